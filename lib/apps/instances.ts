@@ -1,7 +1,7 @@
 import type { EngineError } from "../docker/api.ts";
 import type { Engine } from "../docker/engine.ts";
 import { inspect } from "../docker/inventory.ts";
-import { isAnonymous, isTemporary } from "../docker/mounts.ts";
+import { isAnonymous, isTemporary, reportedData } from "../docker/mounts.ts";
 import type { Restarts } from "../docker/restarts.ts";
 import { requestThroughTunnel, connectFrom, ConnectionError } from "../docker/tunnel.ts";
 import type { App } from "../settings/apps/app.ts";
@@ -40,9 +40,9 @@ export interface InstanceState extends Restarts {
   readonly address: string;
   /** Its aliases on that network. */
   readonly aliases: readonly string[];
-  /** The names of the volumes with its data. */
+  /** The names of the volumes that no other container may use while it runs. */
   readonly volumes: readonly string[];
-  /** The volumes, shared or not, and the folders of the host in which it may keep data. */
+  /** The names of the volumes and host folders that hold its data. */
   readonly data: readonly string[];
   /** In seconds. */
   readonly stopTimeout: number;
@@ -77,10 +77,7 @@ export async function instanceState(
       const isScratch = isAnonymous(Name) && isTemporary(Destination);
       return Type !== "volume" || isScratch || shared.includes(Name) ? [] : [Name];
     }),
-    data: Mounts.flatMap(({ Type, Name = "", Source, Destination, RW }) => {
-      if (!RW || isTemporary(Destination)) return [];
-      return Type === "volume" ? [Name] : Type === "bind" ? [Source] : [];
-    }),
+    data: reportedData(Mounts).map(({ name }) => name),
     stopTimeout: Config.StopTimeout ?? defaultStopTimeout,
     healthCommand: healthCommandOf(Config),
     isReportedUnhealthy: State.Health?.Status === "unhealthy",

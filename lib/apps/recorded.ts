@@ -1,9 +1,10 @@
 /** What apps had after the last `up`, as the state describes it. */
 import { isDeepStrictEqual } from "node:util";
 import { recordedUploads } from "../cluster/containers/userContainer.ts";
-import { recordedVolumes } from "../cluster/containers/volumes.ts";
+import { recordedData, recordedVolumes } from "../cluster/containers/volumes.ts";
 import { commandInputs } from "../cluster/state/recorded.ts";
 import { type RecordedImage, recordedImage } from "../docker/images/tags.ts";
+import type { Mount } from "../docker/mounts.ts";
 import {
   generationLabel,
   groupLabel,
@@ -126,6 +127,8 @@ export interface RecordedInstance {
   readonly files: ReadonlyMap<string, string>;
   /** The names of its volumes on the engine, by their paths in the container. */
   readonly volumes: ReadonlyMap<string, string>;
+  /** The volumes and host folders that hold its data. An app has data if this is not empty. */
+  readonly data: readonly Mount[];
   /** Whether Pulumi started it, as it did before all apps of an `up` were one release. */
   readonly isStartedByPulumi: boolean;
 }
@@ -147,6 +150,7 @@ export function recordedInstance(outputs: Readonly<Record<string, unknown>>): Re
     aliases: (list("networksAdvanced")[0]?.["aliases"] ?? []) as readonly string[],
     files: recordedUploads(outputs),
     volumes: recordedVolumes(outputs),
+    data: recordedData(outputs),
     isStartedByPulumi: outputs["start"] !== false,
   };
 }

@@ -1,5 +1,6 @@
 import { agentRoles, roleLabel } from "../naming/labels.ts";
 import type { Engine } from "./engine.ts";
+import type { Mount, ReportedMount } from "./mounts.ts";
 
 export type FoundLabels = Readonly<Record<string, string>>;
 
@@ -25,6 +26,8 @@ export interface FoundContainer extends FoundVolume {
   readonly addresses?: Readonly<Record<string, string>>;
   /** The volume names, by mount point. */
   readonly volumes?: Readonly<Record<string, string>>;
+  /** The volumes and host folders that hold its data. */
+  readonly data?: readonly Mount[];
   /** The published host addresses, as `address:port/protocol`. */
   readonly published: readonly string[];
 }
@@ -98,13 +101,7 @@ export interface InspectedContainer {
       Record<string, readonly { readonly HostIp: string; readonly HostPort: string }[] | null>
     > | null;
   };
-  readonly Mounts: readonly {
-    readonly Type: string;
-    readonly Name?: string;
-    readonly Source: string;
-    readonly Destination: string;
-    readonly RW: boolean;
-  }[];
+  readonly Mounts: readonly ReportedMount[];
   readonly NetworkSettings: {
     readonly Networks: Readonly<Record<string, EngineEndpoint>> | null;
   };

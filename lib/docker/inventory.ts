@@ -23,6 +23,7 @@ import type {
   InspectedContainer,
   Inventory,
 } from "./found.ts";
+import { reportedData } from "./mounts.ts";
 
 /** Timeout in milliseconds for pinging one of a stack's engines. */
 export const answerTime = 8000;
@@ -153,6 +154,7 @@ export async function findContainers(
     volumes: Object.fromEntries(
       (Mounts ?? []).flatMap(({ Destination, Name }) => (Name ? [[Destination, Name]] : [])),
     ),
+    data: reportedData(Mounts ?? []),
     published: (Ports ?? [])
       .filter(({ PublicPort }) => PublicPort !== undefined)
       .map(({ IP, PublicPort, Type }) => `${IP ?? ""}:${String(PublicPort)}/${Type}`),

@@ -1,9 +1,45 @@
 import { normalize } from "node:path/posix";
 
-/** A folder of a container, and the name of its volume on the engine. */
+/** A folder of a container, and the name of its volume on the engine. The name of a host folder is its path on the host. */
 export interface Mount {
   readonly path: string;
   readonly name: string;
+}
+
+/**
+ * The one rule for what a container's data is: the volumes, shared or not, and the host folders that it can write, except
+ * at temporary folders. What other containers mount does not matter.
+ */
+export function dataAmong(mounts: readonly (Mount & { readonly isReadOnly?: boolean })[]): Mount[] {
+  return mounts
+    .filter(({ path, isReadOnly }) => !isReadOnly && !isTemporary(path))
+    .map(({ path, name }) => ({ path, name }));
+}
+
+/** A mount as the engine reports it. */
+export interface ReportedMount {
+  readonly Type: string;
+  readonly Name?: string;
+  readonly Source: string;
+  readonly Destination: string;
+  readonly RW: boolean;
+}
+
+/** {@link dataAmong} the mounts that the engine reports. */
+export function reportedData(mounts: readonly ReportedMount[]): Mount[] {
+  return dataAmong(
+    mounts
+      .filter(({ Type }) => Type === "volume" || Type === "bind")
+      .map(({ Name, Source, Destination, RW }) => ({
+        path: Destination,
+        name: Name || Source,
+        isReadOnly: !RW,
+      })),
+  );
+}
+
+export function isHostFolder({ name }: Pick<Mount, "name">): boolean {
+  return name.startsWith("/");
 }
 
 /** Whether the content of a folder may be lost at any time, by the Filesystem Hierarchy Standard. */

@@ -1,4 +1,4 @@
-import type { Mount } from "../../docker/mounts.ts";
+import { dataAmong, type Mount } from "../../docker/mounts.ts";
 import type { Outputs } from "../../naming/resourceTypes.ts";
 import type { Program } from "../../settings/program.ts";
 import type { AgentMount } from "./description.ts";
@@ -46,4 +46,24 @@ export function recordedVolumes({ volumes }: Outputs): ReadonlyMap<string, strin
     volumeName?: string | null;
   }[];
   return new Map(list.map(({ containerPath, volumeName }) => [containerPath, volumeName ?? ""]));
+}
+
+/** {@link dataAmong} the mounts in the inputs or outputs of a container, as far as they are known. */
+export function recordedData(container: Outputs): Mount[] {
+  const mounts = (Array.isArray(container["mounts"]) ? container["mounts"] : []) as {
+    type: string;
+    source: string;
+    target: string;
+    readOnly?: boolean;
+  }[];
+  return dataAmong([
+    ...[...recordedVolumes(container)].map(([path, name]) => ({ path, name })),
+    ...mounts
+      .filter(({ type }) => type === "bind")
+      .map(({ source, target, readOnly = false }) => ({
+        path: target,
+        name: source,
+        isReadOnly: readOnly,
+      })),
+  ]);
 }

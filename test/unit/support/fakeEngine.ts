@@ -38,6 +38,8 @@ export interface FakeContainer {
   addresses: Record<string, string>;
   /** The names of its volumes, by mount point. */
   volumes: Record<string, string>;
+  /** As an app's setting of that name. Default: none. */
+  hostFolders?: Record<string, string>;
   log: string;
   /** What its program does when the container starts. Default: it keeps running. */
   onStart?: () => void;

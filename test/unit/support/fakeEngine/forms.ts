@@ -79,13 +79,21 @@ export function inspectedContainer({ networks, images }: FakeEngine, container: 
       User: "",
     },
     HostConfig: { RestartPolicy: { Name: container.restartPolicy } },
-    Mounts: Object.entries(container.volumes).map(([Destination, Name]) => ({
-      Type: "volume",
-      Name,
-      Source: "",
-      Destination,
-      RW: true,
-    })),
+    Mounts: [
+      ...Object.entries(container.volumes).map(([Destination, Name]) => ({
+        Type: "volume",
+        Name,
+        Source: "",
+        Destination,
+        RW: true,
+      })),
+      ...Object.entries(container.hostFolders ?? {}).map(([Destination, source]) => ({
+        Type: "bind",
+        Source: source.replace(/:ro$/, ""),
+        Destination,
+        RW: !source.endsWith(":ro"),
+      })),
+    ],
     NetworkSettings: { Networks: Object.fromEntries(endpoints) },
   };
 }
