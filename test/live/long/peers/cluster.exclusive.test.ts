@@ -25,9 +25,11 @@ function dropFrom(source: Machine, receiver: Machine, action: string): Promise<s
 }
 
 describeUnless(whyHostsUnavailable(), "one cluster across machines", () => {
-  const { a, b, laptop } = machines(1, async () => {
-    await provideDebian();
-    return [debian, await haproxyImage()];
+  const { a, b, laptop } = machines(1, {
+    moreImages: async () => {
+      await provideDebian();
+      return [debian, await haproxyImage()];
+    },
   });
   const key = newKey();
   let groups: Record<"web" | "lb", { workload: object }>;

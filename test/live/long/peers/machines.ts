@@ -1,7 +1,8 @@
-/** Machines on one network, without a Swarm or a registry: two with a Docker engine and a clone each, and one with only Serf. */
-import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+/** Machines on one network, without a Swarm or a registry: some with a Docker engine and a clone each, and one with only Serf. */
+import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll } from "vitest";
+import { pause } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { startDockerd } from "../../support/hosts/dockerd.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
@@ -13,23 +14,34 @@ import { loadWarmImages } from "../../support/hosts/warmImages.ts";
 import { type Config, configText, Project } from "../../support/project.ts";
 import { parseMembers } from "../../support/serfMembers.ts";
 
-/** Both machines have a stack of this name. */
+/** Every machine has a stack of this name. */
 export const stack = "dev";
+
+interface Boot {
+  /** Milliseconds from the engine's first answer until the machine has its address. Default: it has it from the start. */
+  readonly addressDelay?: number;
+  /** A script that runs before the engine starts, in place of the system's configuration. */
+  readonly configure?: string;
+}
 
 /** A host with a Docker engine and a clone of the project. */
 export class Machine {
   readonly address: string;
   readonly project = new Project(600_000);
+  /** `host.cut()` and `host.heal()` switch its link, and `host.kill()` is a power failure. */
   host!: SimulatedHost;
+  /** A change takes effect when the engine next starts. */
+  hasUserlandProxy: boolean;
   readonly #name: string;
   readonly #number: number;
-  readonly #hasUserlandProxy: boolean;
+  readonly #gateway: string;
   readonly #folder: string;
   #hasFile = false;
 
   constructor(network: NetworkPlan, name: string, number: number, hasUserlandProxy: boolean) {
-    [this.#name, this.#number, this.#hasUserlandProxy] = [name, number, hasUserlandProxy];
+    [this.#name, this.#number, this.hasUserlandProxy] = [name, number, hasUserlandProxy];
     this.address = addressOf(network, number);
+    this.#gateway = addressOf(network, 1);
     this.#folder = siteFolder(network);
   }
 
@@ -55,7 +67,7 @@ export class Machine {
     const PATH = [process.env["SERF_TEST_DOCKERD"], process.env["PATH"]]
       .filter(Boolean)
       .join(delimiter);
-    const config = { "userland-proxy": this.#hasUserlandProxy };
+    const config = { "userland-proxy": this.hasUserlandProxy };
     const answers = () => this.docker("version");
     await startDockerd(this.host, join(this.#folder, this.#name), config, answers, {
       ...process.env,
@@ -67,6 +79,36 @@ export class Machine {
     const pid = (await this.host.run("cat", ["/run/docker.pid"])).trim();
     const script = `kill ${pid}; while [ -e /proc/${pid} ]; do sleep 0.1; done`;
     await this.host.run("sh", ["-c", script], { timeout: 120_000 });
+  }
+
+  /**
+   * Kills all processes, unless `host.kill()` has, and starts the engine in new namespaces: with empty conntrack table, no firewall
+   * rules and the kernel's default settings. The link is up afterwards.
+   */
+  async reboot({ addressDelay, configure }: Boot = {}): Promise<void> {
+    await this.host.kill();
+    await this.host.start();
+    if (configure !== undefined) await this.shell(configure);
+    if (addressDelay === undefined) return await this.startEngine();
+    // As before a VPN is up, packets for the cluster take a default route on which they are lost.
+    await this.shell(`
+      ip address flush dev eth0
+      ip link set eth0 down
+      ip link add uplink up type veth peer name provider
+      ip link set provider up
+      ip address add 192.0.2.2/24 dev uplink
+      ip route add default via 192.0.2.1`);
+    await this.startEngine();
+    await pause(addressDelay);
+    await this.shell(`
+      ip address add ${this.address}/24 dev eth0
+      ip link set eth0 up
+      ip route replace default via ${this.#gateway}`);
+  }
+
+  /** Runs a script as root, up to its first error. */
+  shell(script: string): Promise<string> {
+    return this.host.run("sh", ["-ec", script], { timeout: 120_000 });
   }
 
   docker(...args: string[]): Promise<string> {
@@ -89,7 +131,8 @@ export class Machine {
     const ofContainers = await this.host.run("sh", ["-c", script, "sh", since.toISOString()], {
       timeout: 120_000,
     });
-    return ofContainers + linesSince(this.project.path(".serf/host", stack, "agent.log"), since);
+    const ofProcess = this.project.path(".serf/host", stack, "agent.log");
+    return ofContainers + (existsSync(ofProcess) ? linesSince(ofProcess, since) : "");
   }
 
   /** Writes the stack's file, with `advertise`, and keeps its secrets. */
@@ -132,8 +175,8 @@ class PlainAgent {
   readonly #binary: string;
   readonly #log: string;
 
-  constructor(network: NetworkPlan) {
-    this.address = addressOf(network, 4);
+  constructor(network: NetworkPlan, number: number) {
+    this.address = addressOf(network, number);
     this.#binary = join(siteFolder(network), "serf");
     this.#log = `${this.#binary}.log`;
   }
@@ -190,30 +233,35 @@ function linesSince(file: string, since: Date): string {
   return readFileSync(file, "utf8").split("\n").filter(isNew).join("\n");
 }
 
+interface Bed<Name extends string> {
+  /** The machines' names, and whether each engine uses Docker's userland proxy. Default: `a` does, and `b` does not. */
+  readonly userlandProxy?: Readonly<Record<Name, boolean>>;
+  /** Provides further images of this machine's engine that all engines get. */
+  readonly moreImages?: () => Promise<string[]>;
+}
+
 /**
- * The machines, which exist during the tests of one file. The engine of `a` uses Docker's userland proxy, and that of `b` does not.
+ * The machines, which exist during the tests of one file.
  *
  * @param number distinguishes the network from those of other files.
- * @param moreImages provides further images of this machine's engine that both engines get.
  */
-export function machines(
-  number: number,
-  moreImages: () => Promise<string[]> = () => Promise.resolve([]),
-) {
+export function machines<Name extends string = "a" | "b">(number: number, bed: Bed<Name> = {}) {
   const network = { name: `serf-peer${number}`, prefix: `10.213.${100 + number}` };
-  const [a, b] = [new Machine(network, "a", 2, true), new Machine(network, "b", 3, false)];
-  const laptop = new PlainAgent(network);
+  const named = Object.entries<boolean>(bed.userlandProxy ?? { a: true, b: false }).map(
+    ([name, hasProxy], index) => [name, new Machine(network, name, 2 + index, hasProxy)] as const,
+  );
+  const laptop = new PlainAgent(network, 2 + named.length);
   let site: Site | undefined;
   beforeAll(async () => {
-    const images = await moreImages();
-    site = await Site.open(network);
+    const images = (await bed.moreImages?.()) ?? [];
+    const opened = (site = await Site.open(network));
     const archive = images.length > 0 ? join(siteFolder(network), "images.tar") : undefined;
     if (archive !== undefined) await docker(["save", "--output", archive, ...images], 300_000);
-    await Promise.all([a.start(site, archive), b.start(site, archive)]);
-    laptop.host = await site.host(laptop.name, 4);
+    await Promise.all(named.map(([, machine]) => machine.start(opened, archive)));
+    laptop.host = await site.host(laptop.name, 2 + named.length);
   });
   afterAll(() => site?.close());
-  return { a, b, laptop };
+  return { ...(Object.fromEntries(named) as Record<Name, Machine>), laptop };
 }
 
 /** How many members have each status, by address. */
