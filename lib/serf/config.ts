@@ -234,14 +234,17 @@ export interface GroupConfig extends ReloadableConfig {
 export interface GroupSettings extends Omit<GroupConfig, "join"> {
   /** The port for a join address that has none. Default: the same port as that of the group's agents. */
   readonly joinPort?: number;
+  /** The `host:port` that the agents try after the join address. Default: none. */
+  readonly fallbackAddress?: string;
 }
 
 export function withJoinAddress(
-  { place, joinPort, ...settings }: GroupSettings,
+  { place, joinPort, fallbackAddress, ...settings }: GroupSettings,
   address: string,
 ): GroupConfig {
   const join = [
     joinPort === undefined || address.includes(":") ? address : `${address}:${joinPort}`,
+    ...(fallbackAddress === undefined ? [] : [fallbackAddress]),
   ];
   // The JSON of existing stacks has the keys in this order.
   return { ...settings, join, ...(place && { place }) };

@@ -222,6 +222,15 @@ test("the host's agent is a container when the engine's socket leads to another 
   expect(names(declared, types.container)).toEqual(["host", "seed"]);
 });
 
+test.each([
+  [{}, ["127.0.0.1:7946", "172.30.0.2:7946"]],
+  [{ hostAgentPort: "7950", gossipPort: "8000" }, ["127.0.0.1:8000", "172.30.0.2:7946"]],
+  [{ hostAgentPort: "7950", join: "gateway" }, ["172.30.0.1:7950"]],
+])("with %j the host's container joins %j", async (config, join) => {
+  const { declared } = await deploy({ config: { ...config, hostAgentIn: "container" } });
+  expect(configurationsIn(declared, "host-config").fleets).toMatchObject([{ join }]);
+});
+
 test("the host's agent has the configured port, and with join gateway it is the first, which joins itself", async () => {
   const config = { hostAgentPort: "7950", join: "gateway", joiners: "1" };
   const { declared } = await deploy({ config });

@@ -233,6 +233,10 @@ function planJoining(settings: ClusterSettings, members: readonly PlannedMember[
   const { advertise, gossipPort, hostAgentPort, join, peers, subnet } = settings;
   const isHostFirst = join === "gateway";
   const gateway = gossipEndpoint({ address: advertise ?? subnet.gateway, port: hostAgentPort });
+  const seed = members[0]!.container;
+  // Docker Desktop has at times not forwarded published ports to containers on its host network:
+  // https://github.com/docker/for-mac/issues/5678
+  const hasFallback = seed.publish !== undefined && advertise === undefined && !isHostFirst;
   const oneOfEachGroup = new Map(members.map((member) => [member.group, member])).values();
   const groups = [...oneOfEachGroup].map(
     ({ group, tags, container: { rpcPort } }): GroupSettings => {
@@ -248,6 +252,7 @@ function planJoining(settings: ClusterSettings, members: readonly PlannedMember[
         ...(workloadPorts && { workloadPorts }),
         ...(rpcPort !== undefined && { place: { rpcPort } }),
         ...(advertise !== undefined && { joinPort: gossipPort }),
+        ...(group === "host" && hasFallback && { fallbackAddress: gossipEndpoint(seed) }),
         ...(group === "seed" && peers.length > 0 && { peers }),
       };
     },
@@ -259,7 +264,7 @@ function planJoining(settings: ClusterSettings, members: readonly PlannedMember[
     hostGroup: groupNamed("host"),
     isHostFirst,
     gateway,
-    endpoint: endpointOf(members[0]!.container),
+    endpoint: endpointOf(seed),
   };
 }
 

@@ -92,8 +92,10 @@ export class ClusterBed {
     const { engine, labels, names } = this;
     const { settings, agents } = await this.configure(changes);
     const present = (await listContainers(engine, labels)).map(({ name }) => name);
-    const missing = [agents.seed, ...agents.joiners].filter(({ name }) => !present.includes(name));
-    const startHost = () => settings.hostAgent && startHostAgent(engine, this.hostAgent);
+    const members = [agents.seed, ...agents.joiners, ...(agents.isHostProcess ? [] : agents.hosts)];
+    const missing = members.filter(({ name }) => !present.includes(name));
+    const startHost = () =>
+      settings.hostAgent && agents.isHostProcess && startHostAgent(engine, this.hostAgent);
     if (agents.isHostFirst) await startHost();
     await forEachParallel(missing, 4, (member) => this.#create(member));
     if (!agents.isHostFirst) await startHost();
@@ -112,11 +114,14 @@ export class ClusterBed {
     const plan = this.#plan();
     const { settings, agents } = plan;
     await this.#provideBase(plan);
-    const { seed, gateway, joinerGroups, seedConfig } = agents;
+    const { seed, gateway, endpoint, joinerGroups, hostGroup, seedConfig } = agents;
     const address = { ip: seed.address, dns: seed.name, gateway }[settings.join];
     const parts = [
       { part: "members", fleets: [seedConfig] },
       { part: "joiners", fleets: joinerGroups.map((group) => withJoinAddress(group, address)) },
+      ...(hostGroup
+        ? [{ part: "hosts", fleets: [withJoinAddress(hostGroup, endpoint)] } as const]
+        : []),
     ] as const;
     const place = { image: seed.container.image, volumes: names.volumes, labels, generation: "1" };
     const secrets = { gossipKey: settings.gossipKey!, rpcToken: this.#rpcToken };
@@ -227,10 +232,17 @@ export class ClusterBed {
 
   async #create({ name, group, container }: PlannedMember): Promise<void> {
     const description = describeContainer(container);
-    const marks = { role: group === "seed" ? "seed" : "joiner", group, generation: "1" } as const;
+    const marks = {
+      role: group === "seed" || group === "host" ? group : "joiner",
+      group,
+      generation: "1",
+    } as const;
     const labels = containerLabels(this.labels, description, marks);
     const inputs = containerArgs(name, description, labels);
-    await createContainer({ ...inputs, networksAdvanced: inputs.networksAdvanced! });
+    await createContainer({
+      ...inputs,
+      networksAdvanced: inputs.networksAdvanced ?? [{ name: "host" }],
+    });
   }
 }
 
