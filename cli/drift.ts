@@ -10,6 +10,7 @@ import { peerRows, plannedChanges, templateRows } from "./support/drift/rows.ts"
 import { topologyOf } from "./support/drift/topology.ts";
 import { command, type CommandStack } from "./support/stack/arguments.ts";
 import { requireEngine } from "./support/stack/engineOfStack.ts";
+import { refuseLargeConfig } from "./support/stack/settings.ts";
 import { notUpError } from "./support/stack/state.ts";
 import { refreshOptions } from "./support/up.ts";
 
@@ -37,6 +38,7 @@ async function findDrift(selected: CommandStack) {
   const { stack, engine, resources } = selected;
   // Check first: installing the base images would start a Docker engine, which this command must not do.
   await requireEngine(engine);
+  await refuseLargeConfig(stack, selected.env);
   const target = await selected.withTools();
   const { rows, others, kept } = await unrecorded(target);
   // On standard error, since another program may read the differences.

@@ -2,6 +2,7 @@
 /** `npx serf-cluster COMMAND`: runs a command in a project in which this package is installed. */
 import { UserError } from "../lib/host/errors.ts";
 import { foreground } from "../lib/host/foreground.mjs";
+import { platformError } from "../lib/host/platform.mjs";
 import { projectFolder } from "../lib/host/projectFiles.ts";
 import { hasProxy, proxyEnvironment } from "../lib/host/proxies.mjs";
 import { isInOtherProgram } from "../lib/host/usage.ts";
@@ -27,6 +28,8 @@ const stackCommands = [
 ];
 
 await main(async () => {
+  const unsupported = platformError();
+  if (unsupported !== undefined) throw new UserError(unsupported);
   const [name = "", ...args] = process.argv.slice(2);
   const commands = ["init", ...stackCommands, ...clusterCommands];
   if (!commands.includes(name)) {

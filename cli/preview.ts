@@ -17,7 +17,7 @@ import {
 import { type Arguments, command, type CommandStack } from "./support/stack/arguments.ts";
 import { pulumiEnvironment } from "./support/stack/engineOfStack.ts";
 import { requirePassphrase } from "./support/stack/passphrase.ts";
-import { scratchBackend } from "./support/stack/settings.ts";
+import { refuseLargeConfig, scratchBackend } from "./support/stack/settings.ts";
 import { pulumi } from "./support/stack/stack.ts";
 
 const commandLine = {
@@ -54,6 +54,7 @@ async function preview(
   const tools = await (offline ? pulumiTools() : pulumiWithImages(invocation.engine));
   const env = pulumiEnvironment(tools.env, invocation);
   if (!exists) requirePassphrase(env);
+  await refuseLargeConfig(stack, env);
   // A stack that does not exist is previewed in a scratch backend, so that it is not created.
   const backend = exists ? env : await scratchBackend(stack, env);
   const variables = { ...backend, ...(offline && { [offlineVariable]: "true" }) };

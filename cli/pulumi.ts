@@ -10,6 +10,7 @@ import {
   secretArgumentWarnings,
   takesValueFromInput,
   createToConfigure,
+  refuseLarge,
   refuseMisplaced,
 } from "./support/configuring.ts";
 import { pulumi, withInput } from "./support/stack/stack.ts";
@@ -38,6 +39,7 @@ await main(async () => {
   const { env } = await findTools();
   const args = process.argv.slice(2);
   await refuseMisplaced(args, env);
+  await refuseLarge(args, env);
   for (const warning of secretArgumentWarnings(args)) printNote(`warning: ${warning}`);
   await createToConfigure(args, env);
   if (!process.stdin.isTTY && takesValueFromInput(args)) {

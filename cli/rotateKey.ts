@@ -7,6 +7,7 @@ import { stackFileOf } from "../lib/host/projectFiles.ts";
 import { command } from "./support/stack/arguments.ts";
 import { recover, unfinishedMark } from "./support/stack/recovery.ts";
 import { withoutSalts } from "./support/stack/salt.ts";
+import { refuseLargeConfig } from "./support/stack/settings.ts";
 import { runPulumi } from "./support/stack/stack.ts";
 import { notUpError, readState, refuseUnusable } from "./support/stack/state.ts";
 import { bringUp } from "./support/up.ts";
@@ -29,6 +30,7 @@ await command(commandLine, async (initial) => {
   }
   const target = await initial.withTools();
   const { env } = target;
+  await refuseLargeConfig(stack, env);
   await recover(target);
   // A rotation needs a converged cluster, which a failed `up` may not have left. Also, if the project folder was moved,
   // the host's agent cannot write its keyring.

@@ -67,8 +67,7 @@ await command(
 );
 
 function openBrowser(url: string): void {
-  const openers: Partial<Record<NodeJS.Platform, string>> = { darwin: "open", win32: "explorer" };
-  const opener = openers[process.platform] ?? "xdg-open";
+  const opener = process.platform === "darwin" ? "open" : "xdg-open";
   spawn(opener, [url], { stdio: "ignore", detached: true })
     .once("error", () => printNote(`No browser was opened: there is no ${opener} here.`))
     .unref();

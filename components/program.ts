@@ -4,6 +4,7 @@ import { destroyVariable } from "../lib/cluster/preflight/offline.ts";
 import { unlistedEngines } from "../lib/docker/storedEngines.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { patchLoadedSdk } from "../lib/host/sdkPatches.mjs";
+import { configSizeWarning } from "../lib/settings/configSize.ts";
 import type { Settings } from "../lib/settings/types.ts";
 import {
   containerTopology,
@@ -71,6 +72,8 @@ async function runStack(
       await reconcileForDestroy(cluster, chooseTopology);
       return {};
     }
+    const warning = configSizeWarning(pulumi.runtime.allConfig());
+    if (warning !== undefined) void pulumi.log.warn(warning);
     const { outputs, isDone } = await declare(cluster);
     await isDone;
     return outputs;

@@ -7,6 +7,7 @@ import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { foreground } from "../../lib/host/foreground.mjs";
 import { withLock } from "../../lib/host/lock.mjs";
+import { platformError } from "../../lib/host/platform.mjs";
 import { proxyEnvironment } from "../../lib/host/proxies.mjs";
 import { mayInstall, npmCommand } from "./npm.mjs";
 
@@ -158,6 +159,11 @@ function stopWhenShellExits(child) {
   child.once("exit", () => clearInterval(timer));
 }
 
+const unsupported = platformError();
+if (unsupported !== undefined) {
+  console.error(`error: ${unsupported}`);
+  process.exit(1);
+}
 if (!isInstalled()) {
   await withLock(join(root, ".serf", "packages.lock"), async () => {
     if (!isInstalled()) await install();

@@ -4,6 +4,7 @@ import { scriptLine } from "../../lib/host/advice.ts";
 import { stackFileOf, configFiles, yamlText } from "../../lib/host/projectFiles.ts";
 import { SettingsError } from "../../lib/settings/settings.ts";
 import { stackFileErrors } from "../../lib/settings/stackFile.ts";
+import { mayBeTooLarge, refuseLargeConfig } from "./stack/settings.ts";
 import { createStack, isNoStack, runPulumi } from "./stack/stack.ts";
 
 /** Creates a stack that has a file but is not up: Pulumi configures only stacks that exist in its backend. */
@@ -30,10 +31,23 @@ export async function refuseMisplaced(
   const hasErrors = (file: string) =>
     yamlText(file) === undefined || stackFileErrors(file).length > 0;
   if (!configFiles().some(hasErrors)) return;
-  const selected = () => runPulumi(["stack", "--show-name"], env).catch(() => "");
-  const file = stackFileOf(parse(args).stack ?? (await selected()).trim());
+  const file = stackFileOf(await stackOf(args, env));
   const errors = stackFileErrors(file).filter((error) => !isOverwritten(error, args));
   if (errors.length > 0) throw new SettingsError(errors);
+}
+
+/** Refuses to run the program with a configuration that is too large. All other commands work, and can shrink it. */
+export async function refuseLarge(args: readonly string[], env: NodeJS.ProcessEnv): Promise<void> {
+  const { command, help, "config-file": otherFile, cwd } = parse(args);
+  const runsProgram = /^(up|preview) /.test(command) && (help ?? otherFile ?? cwd) === undefined;
+  if (runsProgram && configFiles().some(mayBeTooLarge))
+    await refuseLargeConfig(await stackOf(args, env), env);
+}
+
+/** The stack that the arguments name, or else the selected one; empty if there is none. */
+async function stackOf(args: readonly string[], env: NodeJS.ProcessEnv): Promise<string> {
+  const selected = () => runPulumi(["stack", "--show-name"], env).catch(() => "");
+  return parse(args).stack ?? (await selected()).trim();
 }
 
 /** Whether an error is about the value that the command sets or removes, which is how a user corrects it. */

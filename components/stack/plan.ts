@@ -17,6 +17,7 @@ import { recordedOwner } from "../../lib/cluster/state/recorded.ts";
 import type { FoundVolume } from "../../lib/docker/found.ts";
 import { removedEngines } from "../../lib/docker/storedEngines.ts";
 import { currentUser } from "../../lib/host/backend.ts";
+import { platformError } from "../../lib/host/platform.mjs";
 import { printable } from "../../lib/host/printable.ts";
 import { namesOf } from "../../lib/naming/names.ts";
 import { recordFact } from "../../lib/review/facts.ts";
@@ -36,7 +37,7 @@ import { claimGossipPort, claimPorts } from "./portClaims.ts";
 import { checkEngines, checkReplacements, checkSharedCluster, refuse } from "./preflight.ts";
 import { reconcile, reserveAddresses } from "./reconcile.ts";
 import { describeChange } from "./review.ts";
-import { savedPlan } from "./runMode.ts";
+import { isUnitTest, savedPlan } from "./runMode.ts";
 import type { StackPlan } from "./stackPlan.ts";
 import { StartOrder } from "./startOrder.ts";
 import type { Topology } from "./topology.ts";
@@ -53,6 +54,8 @@ export async function planStack<Plan, Chosen extends Topology>(
   createLayer: LayerFactory<Plan>,
   chooseTopology: (settings: Settings) => Chosen,
 ): Promise<{ readonly plan: Plan; readonly topology: Chosen }> {
+  const unsupported = isUnitTest() ? undefined : platformError();
+  if (unsupported !== undefined) throw new pulumi.RunError(unsupported);
   const { engines } = cluster;
   const recorded = await readClusterState(cluster);
   await checkReplacements(cluster);

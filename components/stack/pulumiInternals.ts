@@ -207,7 +207,7 @@ let command: PulumiCommand | undefined;
 /**
  * The command line of the Pulumi process that runs this program. Pulumi tells a program only whether it is a preview,
  * although it also runs the program for `refresh --run-program` and `destroy --run-program`, and can enforce a saved
- * plan. If the command line cannot be read, as on Windows or in an inline program, the program assumes a plain `up`,
+ * plan. If the command line cannot be read, as in an inline program, the program assumes a plain `up`,
  * which has the most checks.
  */
 export function pulumiCommand(): PulumiCommand {

@@ -66,11 +66,14 @@ export async function pingEngine({ client }: Engine, timeout = 30_000): Promise<
   return (response as { readonly Version: string }).Version;
 }
 
+/** What has selected the engine, as the beginning of a sentence. */
+export function describeChoice({ source, address }: Engine): string {
+  return source === undefined ? "The engine is the local socket's" : `${source} is ${address.host}`;
+}
+
 /** @param error the failure of a request. */
-export function noAnswerMessage({ source, address }: Engine, error: unknown): string {
-  const subject =
-    source === undefined ? "The engine is the local socket's" : `${source} is ${address.host}`;
-  return `${subject}, but no Docker engine answers there: ${(error as Error).message}`;
+export function noAnswerMessage(engine: Engine, error: unknown): string {
+  return `${describeChoice(engine)}, but no Docker engine answers there: ${(error as Error).message}`;
 }
 
 /** The environment of a child process that uses the engine. */

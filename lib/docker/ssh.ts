@@ -26,8 +26,6 @@ export function sshCommand({ hostname, user, port, socket }: SshAddress): string
 }
 
 function multiplexingOptions(): string[] {
-  // OpenSSH for Windows cannot share connections.
-  if (process.platform === "win32") return [];
   const { uid } = userInfo();
   const folder = controlFolder(uid, tmpdir());
   mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -53,7 +51,7 @@ export function controlFolder(uid: number, temporary: string): string {
  */
 export function childStream(file: string, args: readonly string[]): Duplex {
   // A separate process group, so that Ctrl-C at the terminal does not kill the child before this process stops it.
-  const child = spawn(file, [...args], { detached: true, windowsHide: true });
+  const child = spawn(file, [...args], { detached: true });
   const stream = new Duplex({
     // Output is pushed as it arrives.
     read: () => undefined,

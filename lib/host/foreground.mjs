@@ -24,8 +24,7 @@ const duplicateSignalWindow = 2000;
 export function foreground(file, args, { started, signalled, isApart = false, ...options } = {}) {
   return new Promise((resolve, reject) => {
     const hasTerminal = process.stdin.isTTY;
-    // On Windows a detached child would get a console window of its own.
-    const detached = isApart && !hasTerminal && process.platform !== "win32";
+    const detached = isApart && !hasTerminal;
     const child = spawn(file, args, { stdio: "inherit", detached, ...options });
     started?.(child);
     let lastSignalTime = -Infinity;

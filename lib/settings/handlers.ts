@@ -235,19 +235,13 @@ export function isInProject(path: string): boolean {
   return /^[^/~]/.test(path) && !path.split("/").includes("..");
 }
 
-/** Sorted by name. Windows has no executable bits: Docker makes every file from there executable. */
-export function readHandlerFiles(
-  dir: string,
-  platform: NodeJS.Platform = process.platform,
-): HandlerFile[] {
+/** Sorted by name. */
+export function readHandlerFiles(dir: string): HandlerFile[] {
   return readdirSync(dir)
     .sort()
     .map((name) => ({ name, stats: statSync(join(dir, name)) }))
     .filter(({ stats }) => stats.isFile())
-    .map(({ name, stats }) => ({
-      name,
-      isExecutable: platform === "win32" || (stats.mode & 0o100) !== 0,
-    }));
+    .map(({ name, stats }) => ({ name, isExecutable: (stats.mode & 0o100) !== 0 }));
 }
 
 /** The middle of the error for a handler without a script; the names of the existing scripts follow. */

@@ -207,7 +207,7 @@ const commandKeys = ["entrypoint", "command", "release", "checkCommand"] as cons
 type Commands = Partial<Record<(typeof commandKeys)[number], readonly string[]>>;
 
 /** The longest argument, or variable with its name. Source: MAX_ARG_STRLEN in `man 2 execve` */
-const maxExecBytes = 128 * 1024 - 1;
+export const maxExecBytes = 128 * 1024 - 1;
 
 /** Errors for arguments and variables that Linux passes to no program. They omit the values, which may be secret. */
 function execErrors(

@@ -42,3 +42,12 @@ test("a changed subnet is refused in a rolling change, since it would take all m
   expect([declared.map(({ type }) => type), engine.changes]).toEqual([[types.provider], []]);
   await move("all");
 });
+
+test.each([true, false])("Podman is refused, preview: %s", async (preview) => {
+  const [engine, declared]: [FakeEngine, Declared[]] = [new FakeEngine(), []];
+  engine.answers["HEAD /_ping"] = () => ({ "libpod-api-version": "5.8.2" });
+  await expect(deploy({ preview, engines: [engine] }, declared)).rejects.toThrow(
+    "but Podman answers there, which is not supported; use Docker Engine or Docker Desktop.",
+  );
+  expect([declared, engine.changes]).toEqual([[], []]);
+});

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, existsSync, openSync } from "node:fs";
 import { type Engine, pingEngine } from "../../../lib/docker/engine.ts";
 import { defaultHost } from "../../../lib/docker/host.ts";
+import { refusePodman, refusePodmanClient } from "../../../lib/docker/podman.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { poll } from "../../../lib/host/poll.ts";
 import { run } from "../../../lib/host/run.ts";
@@ -18,7 +19,12 @@ const noClient = "A Docker engine answers, but its client, the program docker, i
 /** A running Docker engine: the user's, or Debian's package where it can be installed and started. */
 export function engineProvider(engine: Engine): Provider {
   return {
-    find: () => findRunningEngine(engine, "already running"),
+    find: async () => {
+      const part = await findRunningEngine(engine, "already running");
+      // Debian's docker.io would replace Podman's client.
+      await (part === undefined ? refusePodmanClient() : refusePodman(engine));
+      return part;
+    },
     provide: () => provideEngine(engine),
     missing: () => `No Docker engine answers. Start one, or install it as ${documentation} says.`,
   };

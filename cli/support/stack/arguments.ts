@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
 import { clientEngine } from "../../../lib/docker/engine.ts";
+import { refusePodman } from "../../../lib/docker/podman.ts";
 import { enginesFrom } from "../../../lib/docker/storedEngines.ts";
 import { commandStackVariable, scriptLine } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
@@ -15,7 +16,7 @@ import { main } from "../../setup/main.ts";
 import { rejectOptionsConsumedByNpm } from "../../setup/npmOptions.ts";
 import { findCluster } from "./clusters.ts";
 import { enginesOf, imageNeeds, namesEngineOrImages, pulumiEnvironment } from "./engineOfStack.ts";
-import { StackSettings } from "./settings.ts";
+import { refuseLargeConfig, StackSettings } from "./settings.ts";
 import { noState, readProgramState, readStack, refuseUnusable, type Stack } from "./state.ts";
 
 interface Option {
@@ -111,7 +112,11 @@ export function command<const Own extends Options>(
             line,
           )
         : await loadProjectStack(parsed, line);
+      // A remote engine that hangs would be waited for twice. Setup and the program ask that one, before any change.
+      const isSocket = target.engine.address.host.startsWith("unix:");
+      if (isSocket && !isOffline(line, parsed)) await refusePodman(target.engine);
       if (line.state === "usable") refuseUnusable(target);
+      if (line.bringsUp) await refuseLargeConfig(target.stack, target.env);
       return await work({ ...parsed, ...target });
     } catch (error) {
       await onError?.(parsed, error as Error);
@@ -135,15 +140,14 @@ async function loadProgramCluster(stack: string, line: CommandLine): Promise<Com
 }
 
 async function loadProjectStack(parsed: Arguments, line: CommandLine): Promise<CommandStack> {
-  const { stack, options } = parsed;
+  const { stack } = parsed;
   process.env[commandStackVariable] = stack;
   // Imported lazily, because the commands of another program do not need the setup.
   const setup = await import("../../setup/toolchain.ts");
   const isLocal = line.bringsUp && !namesEngineOrImages(stack);
   const { env } = await (isLocal ? setup.pulumiToolsFirst() : setup.pulumiTools());
   const configured = await readStack(stack, env, line.state !== undefined);
-  const isOffline = line.offlineSwitch !== undefined && options[line.offlineSwitch] === true;
-  const engines = await enginesOf(stack, configured.settings, isOffline);
+  const engines = await enginesOf(stack, configured.settings, isOffline(line, parsed));
   const target = { ...configured, ...engines, env: pulumiEnvironment(env, engines) };
   const needs = imageNeeds(target.settings, line.bringsUp === true);
   return {
@@ -154,6 +158,10 @@ async function loadProjectStack(parsed: Arguments, line: CommandLine): Promise<C
     },
     readAgain: () => loadProjectStack(parsed, line),
   };
+}
+
+function isOffline({ offlineSwitch }: CommandLine, { options }: Arguments): boolean {
+  return offlineSwitch !== undefined && options[offlineSwitch] === true;
 }
 
 export function parseCommandLine<const Own extends Options>(

@@ -1,4 +1,5 @@
 /** A stack's configuration, as Pulumi reads it: the stack's file, with the defaults of Pulumi.yaml. */
+import { statSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -8,6 +9,8 @@ import { UserError } from "../../../lib/host/errors.ts";
 import { ownFolder } from "../../../lib/host/ownFolder.ts";
 import { stackFileOf } from "../../../lib/host/projectFiles.ts";
 import type { AppGroup } from "../../../lib/settings/apps/groups.ts";
+import { configSizeError } from "../../../lib/settings/configSize.ts";
+import { maxExecBytes } from "../../../lib/settings/program.ts";
 import { readGroups } from "../../../lib/settings/readGroups.ts";
 import { configuredEngines, SettingsError } from "../../../lib/settings/settings.ts";
 import { stackFileErrors } from "../../../lib/settings/stackFile.ts";
@@ -70,11 +73,40 @@ const requiredKeys = ["dockerHost", "dockerCertPath", "protect", "retainData", "
 export async function readSettings(stack: string, env: NodeJS.ProcessEnv): Promise<StackSettings> {
   const errors = stackFileErrors(stackFileOf(stack));
   if (errors.length > 0) throw new SettingsError(errors);
+  const values = await readConfig(stack, env);
+  const hasRequiredSecret = requiredKeys.some((key) => values[`${project}:${key}`]?.secret);
+  return new StackSettings(
+    hasRequiredSecret ? await readConfig(stack, env, "--show-secrets") : values,
+  );
+}
+
+/** Refuses a configuration with which Pulumi cannot start the program. */
+export async function refuseLargeConfig(stack: string, env: NodeJS.ProcessEnv): Promise<void> {
+  if (!mayBeTooLarge(stackFileOf(stack))) return;
+  const values = Object.entries(await readConfig(stack, env, "--show-secrets"));
+  const error = configSizeError(
+    Object.fromEntries(values.map(([key, { value = "" }]) => [key, value])),
+  );
+  if (error !== undefined) throw new UserError(error);
+}
+
+/** Spares most stacks a run of Pulumi. Escapes make a value at most seven times as long as it is in the file. */
+export function mayBeTooLarge(file: string): boolean {
+  return (statSync(file, { throwIfNoEntry: false })?.size ?? 0) > maxExecBytes / 8;
+}
+
+async function readConfig(
+  stack: string,
+  env: NodeJS.ProcessEnv,
+  ...flags: readonly string[]
+): Promise<ConfigValues> {
+  const args = ["config", "--json", ...flags, "--stack", stack];
   try {
-    return await loadSettings(stack, env).catch(async (error: unknown) => {
+    const text = await runPulumi(args, env).catch(async (error: unknown) => {
       if (!isNoStack(error)) throw error;
-      return await loadSettings(stack, await scratchBackend(stack, env));
+      return await runPulumi(args, await scratchBackend(stack, env));
     });
+    return JSON.parse(text) as ConfigValues;
   } catch (error) {
     const reason = reasonIn(error);
     // Pulumi does not name the file.
@@ -85,16 +117,6 @@ export async function readSettings(stack: string, env: NodeJS.ProcessEnv): Promi
         : `${stackFileOf(stack)} is not YAML: ${yamlError}`,
     );
   }
-}
-
-async function loadSettings(stack: string, env: NodeJS.ProcessEnv): Promise<StackSettings> {
-  const readConfig = async (...flags: string[]) => {
-    const text = await runPulumi(["config", "--json", ...flags, "--stack", stack], env);
-    return JSON.parse(text) as ConfigValues;
-  };
-  const values = await readConfig();
-  const hasRequiredSecret = requiredKeys.some((key) => values[`${project}:${key}`]?.secret);
-  return new StackSettings(hasRequiredSecret ? await readConfig("--show-secrets") : values);
 }
 
 /**

@@ -1,6 +1,7 @@
 /**
  * Finds what the Docker engine refuses only when it starts a user's container, by which time the previous container may
- * be gone. None of the image's programs runs. In case of doubt, the container passes.
+ * be gone. None of the image's programs runs, unless the image is for another architecture. In case of doubt, the
+ * container passes.
  */
 import {
   filesOfArchive,
@@ -9,6 +10,7 @@ import {
   withUnstartedContainer,
 } from "../../docker/archive.ts";
 import type { Engine } from "../../docker/engine.ts";
+import { architectureProblem, type ProgramStart } from "../../docker/images/architecture.ts";
 import { type EngineImage, findImage } from "../../docker/images/pull.ts";
 import { inspect } from "../../docker/inventory.ts";
 import type { Labels } from "../../naming/labels.ts";
@@ -56,7 +58,9 @@ export async function findStartErrors(
     const errors = [
       await userError(container, found.Config, imageFiles),
       ...(await targetErrors(container, found.Config, imageFiles)),
-      await programError(container, found.Config, imageFiles),
+      await programError(container, found.Config, imageFiles, (start) =>
+        architectureProblem(engine, found, start, labels),
+      ),
       imageCheckError(container, found.Config),
     ].filter((error) => error !== undefined);
     // A container that someone has removed has no files either.
@@ -141,6 +145,7 @@ async function programError(
   container: CheckedContainer,
   config: EngineImage["Config"],
   imageFiles: ImageFiles,
+  tryProgram: (start: ProgramStart) => Promise<string | undefined>,
 ): Promise<string | undefined> {
   const { setting, command, entrypoint = [], environment, uploads, added, mounts } = container;
   const [program] = commandLine(config, command, entrypoint);
@@ -151,14 +156,18 @@ async function programError(
   const path = environment["PATH"] ?? imagePath;
   if ([program, path].includes(unknownString)) return undefined;
   const workingDir = container.workingDir ?? config.WorkingDir ?? "";
-  const problem = await programProblem(program, {
-    image: imageFiles,
-    path,
-    workingDir,
-    uploads,
-    added,
-    mounts,
-  });
+  const search = { image: imageFiles, path, workingDir, uploads, added, mounts };
+  // Only these may be the program, or its interpreter.
+  const files = uploads
+    .filter(({ isExecutable, mode = 0 }) => isExecutable || (mode & 0o111) !== 0)
+    .map((file) => ({
+      path: file.path,
+      content: Buffer.from(file.content, "base64"),
+      mode: 0o755,
+    }));
+  const problem =
+    (await programProblem(program, search)) ??
+    (await tryProgram({ program, path, workingDir, files }));
   if (problem !== notFound) return problem && `${setting} runs ${quote(program)}, but ${problem}`;
   const advice = /\s/.test(program)
     ? "each argument must be an item of its own"

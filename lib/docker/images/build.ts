@@ -16,6 +16,7 @@ import { query } from "../api.ts";
 import { buildEnvironmentFor, type Engine } from "../engine.ts";
 import { listContainers, listImages } from "../inventory.ts";
 import { requestIfExists, requestIgnoringGone } from "../requests.ts";
+import { engineArchitecture, execFormatError } from "./architecture.ts";
 import { type ImageSource, contextFiles } from "./buildContext.ts";
 import { expandHome } from "../../host/localFiles.ts";
 import { type Builder, chooseBuilder, dockerfileOf, sshSource } from "./builder.ts";
@@ -64,8 +65,12 @@ export async function buildImage(engine: Engine, build: ImageBuild): Promise<voi
     const secrets = (build.secrets ?? []).map(
       (_, index) => process.env[secretVariable(index)] ?? "",
     );
+    const output = outputTail(error, secrets) || message;
+    const hint = output.includes(execFormatError)
+      ? ` The Docker engine runs on ${await engineArchitecture(engine)}, and a step's program or its FROM image may be for another architecture.`
+      : "";
     throw new Error(
-      `${subject} cannot be built${reason}. The output ends:\n${quoted(outputTail(error, secrets) || message)}`,
+      `${subject} cannot be built${reason}.${hint} The output ends:\n${quoted(output)}`,
       { cause: error },
     );
   } finally {

@@ -19,6 +19,8 @@ export interface EngineImage {
   readonly Descriptor?: object;
   /** The image's origin. Reported by engines with containerd's image store since API version 1.53. */
   readonly Identity?: { readonly Pull?: readonly { readonly Repository: string }[] };
+  /** For example `arm64`. */
+  readonly Architecture?: string;
   readonly Created?: string;
   readonly RootFS?: object;
   /** Since version 1.52 of the API, fields without a value are left out. */
@@ -74,11 +76,14 @@ export async function pullImage(
     return true;
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
-    throw new Error(
-      `${setting} is ${image}, but the engine does not have this image, and it cannot be pulled: ` +
-        `${error.stderr.trim() || error.message}. If its registry wants a login, run \`docker login\` first.`,
-      { cause: error },
-    );
+    const reason = error.stderr.trim() || error.message;
+    const [, platform] = /no matching manifest for (\S+)/.exec(reason) ?? [];
+    const problem =
+      platform === undefined
+        ? `the engine does not have this image, and it cannot be pulled: ${reason}. If its registry wants a login, run \`docker login\` first`
+        : `it has no variant for the Docker engine's architecture, ${platform}; use another image, or, if the engine has an ` +
+          "emulator, pull a variant with `docker pull --platform` first";
+    throw new Error(`${setting} is ${image}, but ${problem}.`, { cause: error });
   }
 }
 

@@ -21,12 +21,18 @@ export class EngineServer {
   apiVersion: string | undefined = "1.41";
   /** The content type of its answer to a ping. */
   pingType = "text/plain";
+  /** The headers of its answer to `HEAD /_ping`. */
+  pingHeaders: Readonly<Record<string, string>> = {};
   pings = 0;
   readonly #previousHost = process.env["DOCKER_HOST"];
   readonly asked: { request: string; type: string | undefined; body: string }[] = [];
   readonly #server = createServer((request, response) => {
     void text(request).then((body) => {
       const name = nameOf(request);
+      if (name.startsWith("HEAD") && name.endsWith("/_ping")) {
+        response.writeHead(200, this.pingHeaders).end();
+        return;
+      }
       if (name === "GET /_ping") {
         this.pings++;
         const { apiVersion } = this;

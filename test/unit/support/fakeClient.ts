@@ -10,6 +10,8 @@ interface FakeClient {
   readonly isTooNew?: boolean;
   /** What a build runs. */
   readonly build?: string;
+  /** What a pull runs. */
+  readonly pull?: string;
 }
 
 const refusal = "client version 1.53 is too new. Maximum supported API version is 1.41";
@@ -20,7 +22,7 @@ const refusal = "client version 1.53 is too new. Maximum supported API version i
  * @returns their paths.
  */
 export function fakeClients(...clients: readonly FakeClient[]): string[] {
-  const folders = clients.map(({ version, buildx, isTooNew, build = "" }) => {
+  const folders = clients.map(({ version, buildx, isTooNew, build = "", pull = "" }) => {
     const folder = temporaryFolder();
     const ofBuildx = {
       works: "echo running",
@@ -35,6 +37,7 @@ case $1 in
   version) echo ${version}; ${isTooNew ? `echo '${refusal}' >&2; exit 1` : ""} ;;
   buildx) ${ofBuildx[buildx ?? "none"]} ;;
   build) ${build} ;;
+  pull) ${pull} ;;
 esac`;
     writeFileSync(join(folder, "docker"), script, { mode: 0o755 });
     return folder;

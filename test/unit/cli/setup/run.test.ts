@@ -119,6 +119,18 @@ test("a NODE_OPTIONS that breaks the programs is refused by its name", () => {
   expect(start({ NODE_OPTIONS: "--max-old-space-size=4096" })).toBe("it runs\n");
 });
 
+test.each([
+  ["win32", "but this is Node.js for Windows; install Node.js inside WSL2"],
+  ["freebsd", "but this is freebsd."],
+])("%s is refused before anything is installed", (platform, ending) => {
+  const preload = join(dir, "platform.cjs");
+  writeFileSync(preload, `Object.defineProperty(process, "platform", { value: "${platform}" })`);
+  expect(() => start({ NODE_OPTIONS: `--require=${preload}` })).toThrow(
+    `error: serf-cluster needs Linux, macOS, or Windows with WSL2, ${ending}`,
+  );
+  expect(existsSync(join(dir, "node_modules"))).toBe(false);
+});
+
 test("with SERF_INSTALL=no nothing is installed, and packages installed by npm are used", () => {
   const refused = () => start({ SERF_INSTALL: "no" });
   expect(refused).toThrow(

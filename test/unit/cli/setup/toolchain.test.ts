@@ -68,3 +68,17 @@ test("a missing client is not mistaken for a missing engine", async () => {
   );
   engine.stop();
 });
+
+test("Podman's socket is refused", async () => {
+  const engine = await EngineServer.start();
+  engine.pingHeaders = { "Libpod-Api-Version": "5.8.2" };
+  engine.answers = {
+    "GET /v1.41/version": { body: '{"Version":"5.8.2"}' },
+    "GET /v1.41/images/json": { body: "[]" },
+  };
+  const { DOCKER_HOST } = process.env;
+  const env = bareMachine({ DOCKER_HOST });
+  await expect(run(process.execPath, ["cli/setup.ts"], { env })).rejects.toThrow(
+    `error: DOCKER_HOST is ${DOCKER_HOST!}, but Podman answers there, which is not supported`,
+  );
+});

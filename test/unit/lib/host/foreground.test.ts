@@ -34,15 +34,12 @@ async function received(signal: (pid: number) => void): Promise<number> {
   return code - 10;
 }
 
-test.skipIf(process.platform === "win32")(
-  "a program without a terminal receives each termination signal once",
-  async () => {
-    const alone = received((pid) => process.kill(pid, "SIGTERM"));
-    const group = received((pid) => process.kill(-pid, "SIGINT"));
-    const byEachParent = received((pid) => {
-      process.kill(-pid, "SIGINT");
-      setTimeout(() => process.kill(pid, "SIGTERM"), 50);
-    });
-    expect(await Promise.all([alone, group, byEachParent])).toEqual([1, 1, 1]);
-  },
-);
+test("a program without a terminal receives each termination signal once", async () => {
+  const alone = received((pid) => process.kill(pid, "SIGTERM"));
+  const group = received((pid) => process.kill(-pid, "SIGINT"));
+  const byEachParent = received((pid) => {
+    process.kill(-pid, "SIGINT");
+    setTimeout(() => process.kill(pid, "SIGTERM"), 50);
+  });
+  expect(await Promise.all([alone, group, byEachParent])).toEqual([1, 1, 1]);
+});

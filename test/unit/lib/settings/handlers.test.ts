@@ -174,8 +174,7 @@ test("the files of the folder are read with their executable bits", () => {
       { name: "plain", isExecutable: false },
       { name: "program", isExecutable: true },
     ];
-    expect(readHandlerFiles(dir, "linux")).toEqual(found);
-    expect(readHandlerFiles(dir, "win32").every(({ isExecutable }) => isExecutable)).toBe(true);
+    expect(readHandlerFiles(dir)).toEqual(found);
   } finally {
     rmSync(dir, { recursive: true });
   }

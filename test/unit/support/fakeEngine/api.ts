@@ -95,7 +95,8 @@ function routesOf(
     (filters.volume?.some((volume) => mounts(volume)(found)) ?? true);
 
   return {
-    "GET /version": () => ({ Version: engine.version }),
+    "HEAD /_ping": () => ({}),
+    "GET /version": () => ({ Version: engine.version, Arch: "amd64" }),
     "GET /info": () => forms.info(engine),
     "GET /nodes": () => engine.nodes.map(forms.node),
     "GET /(?:services|tasks|secrets|configs)": () => [],

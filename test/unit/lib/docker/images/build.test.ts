@@ -27,6 +27,14 @@ test("the error of a failed build names the setting and ends with the build outp
   );
 });
 
+test("a build that fails with an exec format error names the engine's architecture", async () => {
+  buildWith("echo 'exec /bin/sh: exec format error'; exit 1");
+  const build = { image: "a:1", context: "docker", buildArgs: {}, labels: {} };
+  await expect(buildImage(new FakeEngine(), build)).rejects.toThrow(
+    "cannot be built. The Docker engine runs on amd64, and a step's program or its FROM image may be for another",
+  );
+});
+
 test("the error of a failed build has none of the build's secrets", async () => {
   buildWith('echo "using $SERF_BUILD_SECRET_0 and $SERF_BUILD_SECRET_1"; exit 1');
   process.env[secretVariable(0)] = "first-token";

@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
-import { digestsOf, normalizeImageName } from "../../../../../lib/docker/images/pull.ts";
+import { digestsOf, normalizeImageName, pullImage } from "../../../../../lib/docker/images/pull.ts";
+import { fakeClients } from "../../../support/fakeClient.ts";
+import { FakeEngine } from "../../../support/fakeEngine.ts";
 
 test.each([
   ["team/shop:2", "team/shop"],
@@ -33,4 +35,12 @@ test("an image that is in no registry, or in another one than its name says, has
 test("the engine calls an image without a tag latest", () => {
   expect(normalizeImageName("localhost:5000/shop")).toBe("localhost:5000/shop:latest");
   expect(normalizeImageName("docker.io/library/nginx:1.29")).toBe("nginx:1.29");
+});
+
+test("an image without a variant for the engine is not taken for a missing login", async () => {
+  const said = "no matching manifest for linux/arm64/v8 in the manifest list entries";
+  fakeClients({ version: "28.2.2", pull: `echo ${said} >&2; exit 1` });
+  await expect(pullImage(new FakeEngine(), { image: "old:1", setting: "web" })).rejects.toThrow(
+    "web is old:1, but it has no variant for the Docker engine's architecture, linux/arm64/v8; use another image",
+  );
 });

@@ -1,0 +1,85 @@
+import { createHash } from "node:crypto";
+import { buffer } from "node:stream/consumers";
+import { pack } from "tar-stream";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { findStartErrors } from "../../../../lib/cluster/containers/startCheck.ts";
+import type { UploadedFile } from "../../../../lib/cluster/files/uploads.ts";
+import {
+  filesOfArchive,
+  getArchive,
+  withUnstartedContainer,
+} from "../../../../lib/docker/archive.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
+import { engineArchitecture } from "../../../../lib/docker/images/architecture.ts";
+import { listContainers } from "../../../../lib/docker/inventory.ts";
+import { docker } from "../../../support/docker.ts";
+import { busyboxImage } from "../../support/baseImages.ts";
+
+const engine = clientEngine();
+const image = "serf-e2e-architecture:1";
+const labels = { "serf.project": "serf", "serf.stack": "e2e-architecture", "serf.state": "test" };
+
+function tarOf(files: Readonly<Record<string, Buffer | string>>): Promise<Buffer> {
+  const archive = pack();
+  for (const [name, content] of Object.entries(files))
+    archive.entry({ name, mode: 0o755 }, content);
+  archive.finalize();
+  return buffer(archive);
+}
+
+/**
+ * An image for s390x. The engine can run `/bin/true`, as if it had an emulator, but not `/bin/sh`, which is for a
+ * processor that no emulator knows.
+ */
+beforeAll(async () => {
+  const archive = await withUnstartedContainer(engine, await busyboxImage(), labels, (id) =>
+    getArchive(engine, id, "/bin/busybox"),
+  );
+  const native = (await filesOfArchive(archive))[0]!.content;
+  const foreign = Buffer.from(native);
+  // The field e_machine of the ELF header.
+  foreign.writeUInt16LE(0xfffe, 18);
+  const layer = await tarOf({ "bin/true": native, "bin/sh": foreign });
+  const digest = `sha256:${createHash("sha256").update(layer).digest("hex")}`;
+  const rootfs = { type: "layers", diff_ids: [digest] };
+  const body = await tarOf({
+    "layer.tar": layer,
+    "config.json": JSON.stringify({ architecture: "s390x", os: "linux", config: {}, rootfs }),
+    "manifest.json": JSON.stringify([
+      { Config: "config.json", RepoTags: [image], Layers: ["layer.tar"] },
+    ]),
+  });
+  await engine.client.request({
+    method: "POST",
+    path: "/images/load",
+    body,
+    onData: () => undefined,
+  });
+});
+
+afterAll(() => docker(["image", "rm", image]));
+
+async function errorsOf(program: string, uploads: readonly UploadedFile[] = []) {
+  const plain = { user: undefined, environment: {}, files: {}, added: [], mounts: [] };
+  const container = { ...plain, setting: "groups.web.app", command: [program], uploads };
+  const errors = await findStartErrors(engine, image, container, labels);
+  expect(await listContainers(engine, labels)).toEqual([]);
+  return errors;
+}
+
+test("a program that the engine cannot run is refused with both architectures", async () => {
+  const native = await engineArchitecture(engine);
+  expect(await errorsOf("sh")).toEqual([
+    `groups.web.app runs "sh", but its image is for s390x, and the Docker engine runs on ${native} without an ` +
+      `emulator for s390x; use an image for linux/${native}`,
+  ]);
+});
+
+test("so is a script from files that needs such a program", async () => {
+  const script = { path: "/srv/start", content: btoa("#!/bin/sh\n"), isExecutable: true };
+  expect(await errorsOf(script.path, [script])).toEqual([expect.stringContaining("is for s390x")]);
+});
+
+test("a program that the engine can run passes, whatever its image says", async () => {
+  expect(await errorsOf("true")).toEqual([]);
+});
