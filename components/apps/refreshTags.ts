@@ -1,9 +1,10 @@
 import type { ImageContext } from "../../lib/apps/plan/context.ts";
 import { planApps } from "../../lib/apps/plan/groupApps.ts";
-import { imageResource, imageToPull } from "../../lib/apps/plan/images.ts";
+import { deployedInstance, imageResource, imageToPull } from "../../lib/apps/plan/images.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import type { ResolvedTag } from "../../lib/docker/images/tags.ts";
 import type { Agents } from "../../lib/cluster/plan/agents.ts";
+import { appLabel } from "../../lib/naming/labels.ts";
 import { refreshTag } from "../stack/refreshTag.ts";
 
 /**
@@ -16,12 +17,16 @@ export async function refreshTags(
   agents: Agents,
   mayPull: boolean,
 ): Promise<Map<string, ResolvedTag>> {
-  const lookups = imagesOnEngines(context, agents).map(async ({ resource, engine, wanted }) => {
+  const lookups = imagesOnEngines(context, agents).map(async ({ group, engine, wanted }) => {
+    const resource = imageResource(group, engine.name);
     const recorded = context.recordedApps.appImages.get(resource);
     // A new image is pulled by its resource.
     if (recorded === undefined) return [];
     const lookup = { ...wanted, recorded, mayPull };
-    const tag = await refreshTag(engine, context.nameOf(resource), lookup);
+    const deployed = deployedInstance(context, group, engine.name);
+    const hasData = deployed?.labels.get(appLabel) === wanted.ref && deployed.data.length > 0;
+    const withData = hasData ? { group, id: deployed.image } : undefined;
+    const tag = await refreshTag(engine, context.nameOf(resource), lookup, withData);
     return [[resource, tag] as const];
   });
   return new Map((await Promise.all(lookups)).flat());
@@ -33,7 +38,7 @@ function imagesOnEngines(context: ImageContext, { joiners }: Agents) {
     const wanted = imageToPull(context, groupApp);
     if (wanted === undefined) return [];
     return [...new Set(groupApp.instances.map(({ engine }) => engine))].map((name) => ({
-      resource: imageResource(groupApp.group, name),
+      group: groupApp.group,
       engine: engineNamed(context.engines, name),
       wanted,
     }));

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { ownMounts } from "../../lib/cluster/containers/volumes.ts";
 import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
 import type { UsedImage } from "../../lib/cluster/workloads/build.ts";
 import {
@@ -8,6 +9,7 @@ import {
 } from "../../lib/cluster/workloads/image.ts";
 import { loginFor } from "../../lib/docker/images/logins.ts";
 import { type RecordedImage, recordedImage } from "../../lib/docker/images/tags.ts";
+import { dataAmong } from "../../lib/docker/mounts.ts";
 import { parseJson } from "../../lib/host/json.ts";
 import {
   commandType,
@@ -31,30 +33,43 @@ export function baseImageResource(group: string): string {
 export async function planWorkloadImages(input: LayerInput): Promise<Map<string, WorkloadImage>> {
   const groups = input.settings.groups.filter(({ count, workload }) => count > 0 && workload);
   const entries = groups.map(async (group) => {
-    const { image } = group.workload!;
-    const pulled = image === undefined ? undefined : await planPull(input, group.name, image);
-    return [group.name, planWorkloadImage(input, group, pulled)] as const;
+    const { name, workload } = group;
+    const { image } = workload!;
+    const hasData = dataAmong(ownMounts(input.names.prefix, name, workload!)).length > 0;
+    const pulled = image === undefined ? undefined : await planPull(input, name, image, hasData);
+    return [name, planWorkloadImage(input, group, pulled)] as const;
   });
   return new Map(await Promise.all(entries));
 }
 
-async function planPull(input: LayerInput, group: string, image: string): Promise<PulledBase> {
+async function planPull(
+  input: LayerInput,
+  group: string,
+  image: string,
+  hasData: boolean,
+): Promise<PulledBase> {
   const { cluster, isReachable, nameOf } = input;
   const resource = baseImageResource(group);
   const pull = { image, setting: `groups.${group}.workload.image` };
   const login = loginFor(image, cluster.logins ?? []);
   const recorded = findRecordedImage(input.recorded, group);
+  const withData = hasData && image === recorded?.name ? { group, id: recorded.id } : undefined;
   // A new image is pulled by its resource.
   const tag =
     recorded === undefined || !isReachable
       ? { triggers: recorded?.triggers ?? [] }
-      : await refreshTag(input.engines[0], nameOf(resource), {
-          ...pull,
-          login,
-          recorded,
-          followsTag: true,
-          mayPull: !isReadOnlyRun(),
-        });
+      : await refreshTag(
+          input.engines[0],
+          nameOf(resource),
+          {
+            ...pull,
+            login,
+            recorded,
+            followsTag: true,
+            mayPull: !isReadOnlyRun(),
+          },
+          withData,
+        );
   const isKept = image === recorded?.name && isDeepStrictEqual(tag.triggers, recorded.triggers);
   return { kind: "pulled", pull, login, tag, keptId: isKept ? recorded.id : undefined };
 }

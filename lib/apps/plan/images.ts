@@ -15,6 +15,7 @@ import { perEngineName } from "../../naming/names.ts";
 import type { App } from "../../settings/apps/app.ts";
 import { builtImage, userBuild } from "../../cluster/changes/builtImage.ts";
 import type { ResolvedTag, TagLookup } from "../../docker/images/tags.ts";
+import type { RecordedInstance } from "../recorded.ts";
 import type { AppImage } from "../versions.ts";
 import type { AppContext, ImageContext } from "./context.ts";
 
@@ -71,13 +72,22 @@ export function planAppImage(context: AppContext, source: AppSource): AppImagePl
     const resource = imageResource(group, engine);
     const recorded = recordedApps.appImages.get(resource)?.triggers ?? [];
     const tag = tags.get(resource) ?? { triggers: recorded };
-    const deployed = [...recordedApps.apps.values()].find(
-      ({ labels }) => labels.get(groupLabel) === group && labels.get(engineLabel) === engine,
-    );
+    const deployed = deployedInstance(context, group, engine);
     const deployedId = generations.isOffline ? undefined : deployed?.image;
     return { ...tag, hasMoved: !isDeepStrictEqual(tag.triggers, recorded), deployedId };
   };
   return { kind: "pulled", ref, pull: { image, setting }, login, tagOn };
+}
+
+/** One of the containers that a group has on an engine, according to the state. */
+export function deployedInstance(
+  { recordedApps }: ImageContext,
+  group: string,
+  engine: string | undefined,
+): RecordedInstance | undefined {
+  return [...recordedApps.apps.values()].find(
+    ({ labels }) => labels.get(groupLabel) === group && labels.get(engineLabel) === engine,
+  );
 }
 
 /** Plans the image of one of this project's Go programs in `components/apps/images`. */
