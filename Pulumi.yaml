@@ -137,6 +137,9 @@ config:
   ttl:
     description: "The age, measured from creation, after which `npm run stacks -- --prune` destroys the stack: a whole number of minutes, hours or days, for example 90m, 8h or 3d. Default: never."
     default: ""
+  importedFrom:
+    description: "The Compose project that the stack replaces. `up` and `status` warn while its containers run or can start again: a Compose project's name, of lower-case letters, digits, dashes and underscores. Default: none."
+    default: ""
   tuneKernel:
     description: "Whether to allow enlarging the kernel's neighbour table to the size that the agents need: true or false."
     default: "false"

@@ -1,9 +1,10 @@
 /** `npm run import`: converts a Compose file to a stack's file. */
 import { existsSync } from "node:fs";
+import { findProjectName } from "../lib/apps/compose/containers.ts";
 import { convertProject, type ImportedStack } from "../lib/apps/compose/convert.ts";
+import { composeFiles } from "../lib/apps/compose/inputs.ts";
 import { observeEngine } from "../lib/apps/compose/observe.ts";
 import { readCompose } from "../lib/apps/compose/read.ts";
-import { ownCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { readText } from "../lib/host/localFiles.ts";
 import { print } from "../lib/host/printable.ts";
@@ -43,18 +44,16 @@ await command(commandLine, async ({ positionals, options, ...target }) => {
       `Stack ${stack} has settings already, so nothing is written; name a new stack with --stack NAME, or delete ${file} if the stack was never started.`,
     );
   }
-  const parsed = await readCompose(positionals.map(resolveUserPath));
-  const imported = convertProject(parsed.project, {
-    stack,
-    folder: parsed.folder,
-    inputs: parsed.inputs,
-    isDeployed,
-    allowsHome: options["allow-home"] ?? false,
-    engine: await observeEngine(target.engine, parsed.project),
-  });
+  const named = positionals.map(resolveUserPath);
+  const files = composeFiles(named);
+  const parsed = await readCompose(named, await findProjectName(target.engine, files));
+  const engine = await observeEngine(target.engine, parsed.project);
+  const source = { ...parsed, files, stack, isDeployed, engine };
+  const allowsHome = options["allow-home"] ?? false;
+  const imported = convertProject(parsed.project, { ...source, allowsHome });
+  const report = importReport(source, imported);
   if (hasSettings) {
-    const { text } = importReport(parsed, imported);
-    print((await describeUpdate(target, imported)) + text);
+    print((await describeUpdate(target, imported)) + report.text);
     return 1;
   }
   if (imported.settings["groups"] === undefined) {
@@ -65,14 +64,12 @@ await command(commandLine, async ({ positionals, options, ...target }) => {
   await writeStackFile(target, imported);
 
   const secrets = [...imported.secrets.keys()];
-  const report = importReport(parsed, imported);
   print(
-    `Wrote ${file}${secrets.length > 0 ? `, with these encrypted secrets: ${secrets.join(", ")}` : ""}.${report.text}`,
+    `Wrote ${file}${secrets.length > 0 ? `, with these encrypted secrets: ${secrets.join(", ")}` : ""}.`,
   );
   // YAML and Pulumi give some strings a meaning, so only reading the file back shows that it is right.
   const errors = [...findErrors(stack, imported), ...(await findChanges(target, imported))];
-  if (errors.length > 0) print(list("What you have to fix in the file:", errors).slice(1));
-  print(`\nRead the file, and then run ${ownCommand("preview", `--stack ${stack}`)}.`);
+  print((list("What you have to fix in the file:", errors) + report.text).slice(1));
   if (errors.length > 0) return 1;
   return report.needsDecision ? 2 : 0;
 });

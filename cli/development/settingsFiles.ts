@@ -151,7 +151,7 @@ const topics: readonly Topic[] = [
     settings: named("hostAgent", "hostAgentIn", "hostAgentPort", "rpcPort", "tuneKernel"),
   },
   { title: "Events and guests", settings: named("handlers", "handlerFolder", "events", "guests") },
-  { title: "The stack", settings: named("protect", "retainData", "owner", "ttl") },
+  { title: "The stack", settings: named("protect", "retainData", "owner", "ttl", "importedFrom") },
   { title: "Docker engine", settings: named("dockerHost", "dockerCertPath") },
   {
     title: "Several hosts",

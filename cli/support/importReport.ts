@@ -1,8 +1,15 @@
-/** What an import tells its user: first what needs a decision, then how to move the data, then the rest. */
-import type { ImportNote } from "../../lib/apps/compose/conversion.ts";
+/** What an import tells its user: first what to decide, then what to run, then the other differences. */
+import { basename } from "node:path";
+import {
+  type ImportNote,
+  type ImportOptions,
+  projectPath,
+} from "../../lib/apps/compose/conversion.ts";
 import type { ImportedStack } from "../../lib/apps/compose/convert.ts";
 import { moveCommand } from "../../lib/apps/compose/dataMoves.ts";
 import type { ParsedProject } from "../../lib/apps/compose/read.ts";
+import { shellWord } from "../../lib/apps/compose/shellWords.ts";
+import { ownCommand } from "../../lib/host/advice.ts";
 import { onOneLine } from "../../lib/host/printable.ts";
 
 export interface ImportReport {
@@ -10,33 +17,75 @@ export interface ImportReport {
   readonly needsDecision: boolean;
 }
 
-const ofAllApps =
-  "all services: a container has a host name of the stack's, always restarts, cannot gain privileges as with sudo, and has to be healthy for a start to succeed.";
+interface Source extends ParsedProject, Pick<ImportOptions, "stack" | "isDeployed" | "engine"> {
+  /** The Compose files. */
+  readonly files: readonly string[];
+}
+
+const ofAllApps = [
+  "all services: containers get other host names, always restart, cannot gain privileges, and must become healthy.",
+  "all services: without volumes or stopFirst, old and new containers overlap in a release, so a scheduler may fire twice.",
+];
 
 const unknownEnvFiles =
   "env_file: this Compose does not say which files it has read. Check that none is outside the project, or install version 2.35 or newer.";
 
-export function importReport(parsed: ParsedProject, imported: ImportedStack): ImportReport {
-  const { notes, moves, takesOverFolders } = imported;
+export function importReport(source: Source, imported: ImportedStack): ImportReport {
   const linesOf = (needsDecision: boolean) =>
-    noteLines(notes.filter((note) => note.needsDecision === needsDecision));
-  const decisions = [...linesOf(true), ...(parsed.listsEnvFiles ? [] : [unknownEnvFiles])];
-  const disabled = parsed.disabled.map(
+    noteLines(imported.notes.filter((note) => note.needsDecision === needsDecision));
+  const decisions = [
+    ...projectQuestions(source),
+    ...linesOf(true),
+    ...(source.listsEnvFiles ? [] : [unknownEnvFiles]),
+  ];
+  const disabled = source.disabled.map(
     (service) =>
       `${service}: is left out, since only a profile enables it. COMPOSE_PROFILES selects profiles.`,
   );
-  const stop = `${parsed.program} --project-name ${parsed.project.name} stop`;
-  const commands = moves.length > 0 || takesOverFolders ? [stop, ...moves.map(moveCommand)] : [];
-  const purpose =
-    moves.length > 0
-      ? "To copy the data, run this on the Docker host before the first start. A copy fails if its volume is not empty:"
-      : "Run this on the Docker host before the first start, or Compose and the stack write to the same folders:";
   const text = [
     list("Decide before you start, or the site may break or lose data:", decisions),
-    list(purpose, commands, "    "),
-    list("What else differs from Compose:", [...linesOf(false), ...disabled, ofAllApps]),
+    stepsOf(source, imported),
+    list("What else differs from Compose:", [...linesOf(false), ...disabled, ...ofAllApps]),
   ].join("");
   return { text, needsDecision: decisions.length > 0 };
+}
+
+/** Only its containers show what a project really ran. */
+function projectQuestions({ project, engine, files, isDeployed }: Source): string[] {
+  if (isDeployed) return [];
+  if (!engine?.containers.length) {
+    return [
+      `${project.name}: no container of this project was found, so the stack may start newer images, without the data. ` +
+        "If it ran on another host or under another name, import again with DOCKER_HOST or COMPOSE_PROJECT_NAME.",
+    ];
+  }
+  // The project may have run from another checkout.
+  return engine.containers
+    .flatMap((container) => container.files)
+    .filter((used) => !files.some((file) => basename(file) === basename(used)))
+    .map((used) => `${project.name}: was started with ${used}. Import again with that file.`);
+}
+
+/** The containers are kept, since only they lead to their anonymous volumes. */
+function stepsOf(source: Source, { moves, tags }: ImportedStack): string {
+  const { program, project, files, stack, isDeployed } = source;
+  const compose = `${program} -p ${project.name}`;
+  const commands = [
+    ...tags.map(({ id, name }) => `docker tag ${id} ${name}`),
+    `${compose} ps -aq | xargs -r docker update --restart=no`,
+    `${compose} stop`,
+    ...moves.map(moveCommand),
+  ];
+  if (isDeployed && moves.length === 0) return "";
+  const own = (name: string) => ownCommand(name, `--stack ${stack}`);
+  const fileOptions = files.map((file) => ` -f ${shellWord(projectPath(file))}`).join("");
+  const title = `Before the first start, retire Compose's containers${moves.length > 0 ? " and copy their data" : ""}, on the Docker host:`;
+  return (
+    `${list(title, commands, "    ")}\n\nThen read the file, and run ${own("preview")}. ` +
+    onOneLine(
+      `To go back, run ${own("stop")} and \`${compose}${fileOptions} up -d --force-recreate\`.`,
+    )
+  );
 }
 
 /** What holds for several services is said once. */

@@ -94,9 +94,16 @@ export async function findChanges(
   imported: ImportedStack,
 ): Promise<string[]> {
   const current = await readSettings(stack, env);
-  return ["groups", "balancer"].flatMap((key) =>
-    describeChanges(key, parseJson(current.value(key) ?? "{}"), imported.settings[key] ?? {}),
-  );
+  return [
+    ...describeChanges(
+      "importedFrom",
+      current.value("importedFrom"),
+      imported.settings["importedFrom"],
+    ),
+    ...["groups", "balancer"].flatMap((key) =>
+      describeChanges(key, parseJson(current.value(key) ?? "{}"), imported.settings[key] ?? {}),
+    ),
+  ];
 }
 
 /** As {@link findChanges}, for the secrets. The lines have only their names. */
@@ -129,7 +136,9 @@ export function describeChanges(key: string, current: unknown, imported: unknown
 /** The errors that a preview would report about the settings. */
 export function findErrors(stack: string, { settings, secrets }: ImportedStack): readonly string[] {
   const all = { ...settings, secrets: Object.fromEntries(secrets) };
-  const values = Object.entries(all).map(([key, value]) => [key, JSON.stringify(value)] as const);
+  const values = Object.entries(all).map(
+    ([key, value]) => [key, typeof value === "string" ? value : JSON.stringify(value)] as const,
+  );
   const handlerFiles = findHandlers(join(buildContext, "handlers"), undefined).files;
   const facts = {
     stack,

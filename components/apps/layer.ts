@@ -1,6 +1,7 @@
 /** The apps and the balancer as a layer on the cluster. */
 import * as pulumi from "@pulumi/pulumi";
 import { recordedHaproxyFallback } from "../../lib/apps/balancer/image.ts";
+import { findUnretired, unretiredWarning } from "../../lib/apps/compose/containers.ts";
 import { AppState } from "../../lib/apps/plan/appState.ts";
 import { balancerEngine, type BalancerPlan, planBalancer } from "../../lib/apps/plan/balancer.ts";
 import type { AppContext, ImageContext } from "../../lib/apps/plan/context.ts";
@@ -90,6 +91,8 @@ class AppsLayer implements Layer<AppsPlan> {
   }
 
   async reconcile(agents: Agents, mayChange: boolean): Promise<void> {
+    const unretired = await findUnretired(this.#input.engines, this.#input.settings.importedFrom);
+    if (unretired.length > 0) void pulumi.log.warn(unretiredWarning(unretired));
     this.#tags = await refreshTags(this.#imageContext(), agents, mayChange);
   }
 

@@ -11,6 +11,7 @@ export const notArguments: Partial<Record<keyof typeof table, string>> = {
   protect: "Pulumi's option protect does that",
   owner: "the program's stack has one",
   ttl: "it ends with the program's stack",
+  importedFrom: "an import writes the file of a stack",
 };
 
 /** The defaults that differ from those of a stack's configuration, for a cluster on one engine. */

@@ -33,7 +33,7 @@ import {
   text,
   wholeNumber,
 } from "./values/kinds.ts";
-import type { Form } from "./values/reader.ts";
+import { type Form, matching } from "./values/reader.ts";
 
 const reloaded = "running agents reload the setting without a restart";
 const rotates = "the key is rotated without a restart";
@@ -244,6 +244,13 @@ export const table = {
     description: "Whether to keep the agents' data volume when the stack is destroyed",
   }),
   ...ownershipSettings,
+  importedFrom: optionalText({
+    description:
+      "The Compose project that the stack replaces. `up` and `status` warn while its containers run or can start again",
+    meaning: "none",
+    allowed: "a Compose project's name, of lower-case letters, digits, dashes and underscores",
+    parse: matching(/^[a-z0-9][a-z0-9_-]*$/),
+  }),
   tuneKernel: flag(false, {
     description:
       "Whether to allow enlarging the kernel's neighbour table to the size that the agents need",

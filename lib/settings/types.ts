@@ -34,7 +34,7 @@ export interface Settings
 /** The settings without those of apps and the balancer, which the cluster itself never reads. */
 export interface ClusterSettings extends Omit<
   Settings,
-  "groups" | "balancer" | "startAfterPowerLoss"
+  "groups" | "balancer" | "startAfterPowerLoss" | "importedFrom"
 > {
   readonly groups: readonly JoinerGroup[];
 }

@@ -1,4 +1,5 @@
 /** Reads a cluster's status once, for every output format of `npm run status`. */
+import { findUnretired } from "../../../lib/apps/compose/containers.ts";
 import { describeOwner } from "../../../lib/cluster/observe/leftovers.ts";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
 import { ownCommand, upCommand } from "../../../lib/host/advice.ts";
@@ -25,7 +26,8 @@ export async function readStatus(target: Stack): Promise<Status> {
   if (topology.isComplete) {
     const status = await statusOf(await topology.inspect(), topology);
     const volumes = await topology.listVolumes();
-    return { ...status, ...(volumes && { volumes }) };
+    const unretired = await findUnretired(target.engines, target.settings.value("importedFrom"));
+    return { ...status, ...(volumes && { volumes }), ...(unretired.length > 0 && { unretired }) };
   }
   const {
     rows,

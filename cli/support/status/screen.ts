@@ -3,6 +3,7 @@ import type {
   HostCertificate,
   OpenConnections,
 } from "../../../lib/apps/balancer/control.ts";
+import { unretiredWarning } from "../../../lib/apps/compose/containers.ts";
 import type { OpenReleases } from "../../../lib/apps/releaseMarks.ts";
 import { isOverdue } from "../../../lib/apps/servers.ts";
 import { peerNotes, type PeerStatus } from "../../../lib/cluster/membership/peers.ts";
@@ -46,6 +47,8 @@ export interface Status extends Partial<OpenReleases> {
   readonly silent?: readonly string[];
   /** Those of them that wait for their first release. Default: none. */
   readonly unconfigured?: readonly string[];
+  /** The containers of the imported Compose project that run or can start again. Default: none. */
+  readonly unretired?: readonly string[];
   /** The instances that get no requests. */
   readonly waiting: readonly BalancedServer[];
   /** The balancer's connections; undefined if there is no balancer, or it does not respond. */
@@ -91,6 +94,7 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
   if (isUnderMaintenance) {
     addNote("Every request gets the maintenance page, until `balancer.maintenance` is false.");
   }
+  if (status.unretired !== undefined) addNote(unretiredWarning(status.unretired));
   for (const balancer of status.silent ?? []) {
     addNote(
       unconfigured.includes(balancer)

@@ -9,7 +9,7 @@ import {
   type Service,
   type WrittenApp,
 } from "./conversion.ts";
-import { imageNameOf, normalizeImage } from "./images.ts";
+import { imageNameOf, normalizeImage, shortName } from "./images.ts";
 import type { ComposeProject } from "./model.ts";
 import { requireSource } from "./sources.ts";
 import { convertSecrets } from "./variables.ts";
@@ -24,10 +24,57 @@ export function builderOf(project: ComposeProject, image: string): string | unde
   return services.find(([name, { build }]) => build && imageNameOf(project, name) === image)?.[0];
 }
 
+export interface ImageTag {
+  readonly id: string;
+  readonly name: string;
+}
+
+/**
+ * The name that pins a service's image if no registry has it, since the next build takes its present tag. Without a slash
+ * it is among Docker Hub's official names, where no stranger can publish it. Undefined if the image needs no such name.
+ */
+export function localTagOf(service: Service): ImageTag | undefined {
+  const { compose, build, image } = service;
+  if (build || image.id === undefined || image.digest || compose.image!.includes("@"))
+    return undefined;
+  const id = image.id.replace("sha256:", "").slice(0, 12);
+  return { id, name: `imported-${shortName(service)}:${id}` };
+}
+
+/** Compose keeps the image that it has, whereas a stack follows a tag. */
+function pinImage({ engine }: Conversion, service: Service): string | undefined {
+  const { compose, image, note, requireDecision } = service;
+  if (compose.image?.includes("@") ?? true) return compose.image;
+  if (image.id !== undefined) {
+    note("image", "is pinned to the one that ran. To upgrade, write a tag in its place.");
+    return localTagOf(service)?.name ?? `${compose.image!}@${image.digest!}`;
+  }
+  // If the engine has no containers at all, the report asks where the project has run.
+  if (engine?.containers.length) {
+    requireDecision(
+      "image",
+      "is not on this Docker engine, so the stack follows the tag, which may upgrade your data. Name the version that ran.",
+    );
+  }
+  return compose.image;
+}
+
+/** No image records which one it was built from, so the import cannot pin that. */
+function reportRebuild(service: Service): void {
+  const { compose, dockerfile, image, containers, note, requireDecision } = service;
+  if (containers[0] === undefined || /@|^scratch$/.test(dockerfile?.base ?? "")) return;
+  const mayHaveData = compose.volumes?.some((mount) => !mount.read_only) || image.volumes?.length;
+  (mayHaveData ? requireDecision : note)(
+    "build",
+    `runs again, and FROM may name a newer image by now. To keep the one that ran, write image: ${containers[0].imageName} instead.`,
+  );
+}
+
 export function convertSource(conversion: Conversion, service: Service): WrittenApp {
   const { project, secrets: passwords } = conversion;
   const { compose, build, note, requireDecision } = service;
-  if (build === undefined) return { image: compose.image };
+  if (build === undefined) return { image: pinImage(conversion, service) };
+  reportRebuild(service);
   const { context, dockerfile = "Dockerfile", target, args = {}, secrets, ssh, ...others } = build;
   if (compose.image !== undefined)
     note("image", "is left out: the stack builds this image, and names it itself.");

@@ -4,7 +4,7 @@ import type { Dockerfile } from "./dockerfile.ts";
 import type { ImageFacts } from "./images.ts";
 import type { Input } from "./inputs.ts";
 import type { ComposeBuild, ComposeProject, ComposeService } from "./model.ts";
-import type { EngineFacts } from "./observe.ts";
+import type { EngineFacts, ServiceContainer } from "./observe.ts";
 import type { Secrets } from "./secrets.ts";
 
 /** Settings of an app as they are written in a stack's file. Those that are undefined or empty are left out. */
@@ -61,6 +61,8 @@ export interface Service extends Subject {
   /** Undefined if the image is not built, or the file cannot be read. */
   readonly dockerfile: Dockerfile | undefined;
   readonly image: ImageFacts;
+  /** Those that Compose has created for it on this Docker engine. */
+  readonly containers: readonly ServiceContainer[];
 }
 
 /** A local path as a stack's file has it: relative to the project, so that it is valid in every checkout. */

@@ -5,7 +5,7 @@
 import { isMap } from "../../host/json.ts";
 import { sizeOf } from "../../host/localFiles.ts";
 import { shell } from "../entrypoint.ts";
-import { builderOf, convertSource } from "./build.ts";
+import { builderOf, convertSource, type ImageTag, localTagOf } from "./build.ts";
 import { convertCommands } from "./commands.ts";
 import {
   type Conversion,
@@ -37,8 +37,8 @@ export interface ImportedStack {
   readonly secrets: ReadonlyMap<string, string>;
   readonly notes: readonly ImportNote[];
   readonly moves: readonly DataMove[];
-  /** Whether the stack will write to folders of the host that the containers of Compose may still be using. */
-  readonly takesOverFolders: boolean;
+  /** The names that images of the engine need before the first start. */
+  readonly tags: readonly ImageTag[];
 }
 
 /** What is decided for all services together. */
@@ -76,11 +76,14 @@ export function convertProject(project: ComposeProject, options: ImportOptions):
     return [service.group, { count: countOf(service.compose), app }] as const;
   });
   return {
-    settings: withoutEmpty({ groups: Object.fromEntries(groups), balancer }),
+    settings: withoutEmpty({
+      importedFrom: project.name,
+      groups: Object.fromEntries(groups),
+      balancer,
+    }),
     secrets: secrets.values,
     moves: planMoves(conversion, volumes),
-    takesOverFolders:
-      !options.isDeployed && services.some((service) => writesToHost(conversion, service)),
+    tags: services.flatMap((service) => localTagOf(service) ?? []),
     notes: notes.toSorted((a, b) => a.service.localeCompare(b.service)),
   };
 }
@@ -99,10 +102,14 @@ function describeServices(project: ComposeProject, { engine }: ImportOptions, no
     const imageName = imageNameOf(project, name);
     const build = compose.build ?? services[builderOf(project, imageName) ?? name]!.build;
     const dockerfile = build && readDockerfile(build);
-    const inspected = engine?.images.get(imageName);
+    const containers = (engine?.containers ?? []).filter(({ service }) => service === name);
+    // If the file names another image than the container has, its user has changed that.
+    const ran = containers.find((container) => container.imageName === imageName);
+    const inspected = ran === undefined ? engine?.images.get(imageName) : ran.image;
     const base = engine?.images.get(normalizeImage(dockerfile?.base ?? "")) ?? inspected;
     const image = dockerfile ? builtImageFacts(dockerfile, base) : (inspected ?? {});
-    return { ...subject(name, notes), group: groups.get(name)!, compose, build, dockerfile, image };
+    const group = groups.get(name)!;
+    return { ...subject(name, notes), group, compose, build, dockerfile, image, containers };
   });
 }
 

@@ -4,6 +4,9 @@ import type { ComposeProject, ComposeService } from "./model.ts";
 
 /** A property is undefined if it is unknown. */
 export interface ImageFacts {
+  readonly id?: string | undefined;
+  /** Undefined also if no registry has the image. */
+  readonly digest?: string | undefined;
   readonly entrypoint?: readonly string[] | undefined;
   readonly command?: readonly string[] | undefined;
   /** Those of `EXPOSE`, as in `8000/tcp`. */

@@ -34,6 +34,11 @@ export function findInputs(named: readonly string[]): Input[] {
   return search.inputs;
 }
 
+/** The Compose files of a project: those that are named, or else those that Compose finds. */
+export function composeFiles(named: readonly string[]): readonly string[] {
+  return named.length > 0 ? named : new Search().findFiles();
+}
+
 class Search {
   readonly inputs: Input[] = [];
   readonly #followed = new Set<string>();

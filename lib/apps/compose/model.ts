@@ -4,11 +4,16 @@ export interface ComposeProject {
   readonly name: string;
   readonly services?: Readonly<Record<string, ComposeService>>;
   readonly volumes?: Readonly<Record<string, ComposeVolume | null>>;
-  readonly networks?: Readonly<
-    Record<string, { readonly external?: boolean; readonly internal?: boolean } | null>
-  >;
+  readonly networks?: Readonly<Record<string, ComposeNetwork | null>>;
   readonly secrets?: Readonly<Record<string, ComposeSource>>;
   readonly configs?: Readonly<Record<string, ComposeSource>>;
+}
+
+/** The keys that the import reads. A network may have any others. */
+interface ComposeNetwork {
+  readonly [key: string]: unknown;
+  readonly external?: boolean;
+  readonly internal?: boolean;
 }
 
 interface ComposeVolume {
@@ -66,6 +71,7 @@ export interface ComposeService {
   readonly user?: string;
   readonly init?: boolean;
   readonly restart?: string;
+  readonly network_mode?: string;
   readonly container_name?: string;
   readonly hostname?: string;
   readonly security_opt?: readonly string[];

@@ -28,13 +28,18 @@ export interface ParsedProject {
   readonly listsEnvFiles: boolean;
 }
 
-/** @param files later ones override earlier ones. Empty: those that Compose finds in the current folder. */
+/**
+ * @param files later ones override earlier ones. Empty: those that Compose finds in the current folder.
+ * @param name the project's. Default: Compose chooses it.
+ */
 export async function readCompose(
   files: readonly string[],
+  name?: string,
   timeout = defaultTimeout,
 ): Promise<ParsedProject> {
   const found = await findCompose();
   const [program, ...prefix] = found;
+  if (name !== undefined) prefix.push(`--project-name=${name}`);
   const fileOptions = files.flatMap((file) => ["--file", file]);
   const compose = (...args: string[]) =>
     runWithErrorOutput(program, [...prefix, ...fileOptions, ...args], { timeout });

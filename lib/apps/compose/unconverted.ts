@@ -9,11 +9,12 @@ const handledKeys = [
   ...["image", "build", "entrypoint", "command", "environment", "env_file", "depends_on", "links"],
   ...["ports", "expose", "volumes", "secrets", "configs", "healthcheck", "deploy", "scale"],
   ...["mem_limit", "cpus", "user", "init", "stop_grace_period", "restart", "networks"],
-  ...["container_name", "hostname", "profiles"],
+  ...["container_name", "hostname", "profiles", "network_mode"],
   ...Object.keys(composeOptions),
 ];
 
 const noEquivalent = "it has no equivalent";
+const withoutEquivalent = `${noEquivalent}. Check that the app works without it`;
 
 /** The keys without which a site still works, with the reasons. Any other key needs a decision. */
 const harmless: ReadonlyMap<string, string> = new Map([
@@ -21,7 +22,7 @@ const harmless: ReadonlyMap<string, string> = new Map([
   ["labels", "apps have only the stack's labels"],
   ["logging", "each app has a log of limited size"],
   ["platform", "apps run on the platform of their Docker engine"],
-  ["pull_policy", "each start follows a tag that has moved"],
+  ["pull_policy", "a stack follows a tag, but not a pinned image"],
   ["stdin_open", "apps have no input"],
   ["tty", "apps have no terminal"],
   ...["annotations", "attach", "label_file", "blkio_config", "cpu_count", "cpu_percent"]
@@ -30,10 +31,12 @@ const harmless: ReadonlyMap<string, string> = new Map([
     .map((key) => [key, noEquivalent] as const),
 ]);
 
+/** For the keys of services and of networks. */
 const advice: ReadonlyMap<string, string> = new Map([
   ["gpus", "set containerOptions.gpus"],
-  ["network_mode", "apps run on the cluster's network. Publish what the host needs in ports"],
   ["volumes_from", "name the volumes in sharedVolumes instead"],
+  ["ipam", "apps get addresses from the setting subnet. Update what relies on the old ones"],
+  ["enable_ipv6", "apps have only IPv4. Check that they can do without IPv6"],
 ]);
 
 /** @param hasPort whether the app has a port, and so is a server. */
@@ -48,11 +51,7 @@ export function reportUnconverted(
   );
   for (const key of keys) {
     if (harmless.has(key)) note(key, `is left out: ${harmless.get(key)!}.`);
-    else
-      requireDecision(
-        key,
-        `is left out: ${advice.get(key) ?? `${noEquivalent}. Check that the app works without it`}.`,
-      );
+    else requireDecision(key, `is left out: ${advice.get(key) ?? withoutEquivalent}.`);
   }
   if (Object.keys(compose.labels ?? {}).some((label) => /^(traefik|caddy)\b/.test(label)))
     requireDecision(
@@ -94,6 +93,15 @@ function reportExit(service: Service): void {
 
 function reportNetworks({ project }: Conversion, service: Service): void {
   const { group, compose, note, requireDecision } = service;
+  if (compose.network_mode !== undefined) {
+    const [, other] = /^(?:service|container):(.*)/.exec(compose.network_mode) ?? [];
+    requireDecision(
+      "network_mode",
+      other === undefined
+        ? "is left out: apps run on the cluster's network. Publish what the host needs in ports."
+        : `is left out: traffic no longer goes through ${other}. If that is a VPN, it leaves the VPN and shows the host's address. Run both programs in one container.`,
+    );
+  }
   const networks = Object.entries(compose.networks ?? {});
   if (networks.some(([network]) => network !== "default")) {
     note(
@@ -102,12 +110,19 @@ function reportNetworks({ project }: Conversion, service: Service): void {
     );
   }
   for (const [network, options] of networks) {
-    if (project.networks?.[network]?.external === true)
+    const { external, internal, ...others } = project.networks?.[network] ?? {};
+    for (const [key, value] of Object.entries(others)) {
+      const isDefault = /^({}|false|"bridge")$/.test(JSON.stringify(value));
+      if (isDefault || /^(name|labels|attachable|enable_ipv4|x-.*)$/.test(key)) continue;
+      const reason = advice.get(key) ?? withoutEquivalent;
+      requireDecision("networks", `${key} of ${network} is left out: ${reason}.`);
+    }
+    if (external === true)
       requireDecision(
         "networks",
         `${network} is external, and is left out. Attach its other containers to the cluster's network.`,
       );
-    if (project.networks?.[network]?.internal === true)
+    if (internal === true)
       note("networks", `${network} is internal, but every app can reach the internet.`);
     if (options?.ipv4_address !== undefined)
       requireDecision(

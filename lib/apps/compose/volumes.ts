@@ -240,11 +240,13 @@ function anonymousMoves(
 ): DataMove[] {
   if (isInUse(conversion, nameFor(1))) return [];
   const { project, engine } = conversion;
-  const { name, compose } = service;
+  const { name, compose, containers } = service;
   return Array.from({ length: countOf(compose) }, (_, index): DataMove => {
-    const container = compose.container_name ?? `${project.name}-${name}-${index + 1}`;
+    const found = containers[index];
+    const container =
+      found?.name ?? compose.container_name ?? `${project.name}-${name}-${index + 1}`;
     const [path, to] = [posix.resolve(folder), nameFor(index + 1)];
-    const volume = engine?.mounts.get(container)?.[path];
+    const volume = found?.volumes[path];
     const origin = `the anonymous volume of the container ${container}`;
     reportData(service, folder, origin, engine && volume !== undefined);
     return volume === undefined ? { container, from: path, to } : { from: volume, to };

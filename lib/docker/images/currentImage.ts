@@ -59,7 +59,7 @@ export async function currentImage(
 }
 
 /** The digest under which the registry has had an image of the engine; none if the image is local, or may be. */
-async function findOrigin(
+export async function findOrigin(
   engine: Engine,
   localImage: EngineImage,
   image: string,

@@ -7,7 +7,13 @@ import "../../../cli/import.ts";
 import { runPulumi } from "../../../cli/support/stack/stack.ts";
 import type { ComposeService } from "../../../lib/apps/compose/model.ts";
 import { readCompose } from "../../../lib/apps/compose/read.ts";
-import { enterEmptyFolder, image, volume, write } from "../lib/apps/compose/converted.ts";
+import {
+  composeLabels,
+  enterEmptyFolder,
+  image,
+  volume,
+  write,
+} from "../lib/apps/compose/converted.ts";
 import { FakeEngine } from "../support/fakeEngine.ts";
 import { stateOf, types } from "../support/mocks.ts";
 
@@ -29,7 +35,7 @@ function configInFile(): string {
   const { config = {} } = parse(readFileSync(file, "utf8")) as { config?: object };
   const values = Object.entries(config).map(([key, value]) => [
     key,
-    { value: JSON.stringify(value) },
+    { value: typeof value === "string" ? value : JSON.stringify(value) },
   ]);
   return JSON.stringify(Object.fromEntries(values));
 }
@@ -42,7 +48,11 @@ beforeEach(() => {
   printed = [];
   vi.spyOn(console, "log").mockImplementation((line: string) => printed.push(line));
   engine = new FakeEngine();
-  engine.addImage(image);
+  engine.addImage("sha256:0123", { names: [image] });
+  engine.addContainer("shop-db-1", {
+    image,
+    labels: composeLabels("db", "shop", write("compose.yaml")),
+  });
   vi.mocked(runPulumi)
     .mockReset()
     .mockImplementation((args) => {
@@ -93,7 +103,7 @@ test("a deployed stack gets no file, even if its own is in another clone", async
 test("no file is written if a secret cannot be encrypted", async () => {
   vi.mocked(runPulumi).mockRejectedValue(new Error("incorrect passphrase"));
   await expect(importServices({ db })).rejects.toThrow("incorrect passphrase");
-  expect([readdirSync("."), readdirSync(".serf")].join()).not.toContain(".yaml");
+  expect([readdirSync("."), readdirSync(".serf")].join()).not.toMatch(/(?<!compose)\.yaml/);
 });
 
 test("data that has to be copied first gives the exit code 2, and the command that copies it", async () => {
@@ -105,5 +115,25 @@ test("data that has to be copied first gives the exit code 2, and the command th
 test("the import fails if Pulumi reads other settings than it has written", async () => {
   vi.mocked(runPulumi).mockResolvedValue("{}");
   expect(await importServices({ db: { image } })).toBe(1);
-  expect(printed.join()).toMatch(/What you have to fix in the file:\s+- groups\.db: not set/);
+  expect(printed.join()).toMatch(/What you have to fix in the file:[^]*- groups\.db: not set/);
+});
+
+test("the stack's file names the project that Compose was asked to read", async () => {
+  await importServices({ db: { image } });
+  expect(readCompose).toHaveBeenLastCalledWith([], "shop");
+  expect(readFileSync(file, "utf8")).toContain("serf:importedFrom: shop");
+});
+
+test("the import asks if it cannot see what has run", async () => {
+  engine.containers = [];
+  expect(await importServices({ db: { image } })).toBe(2);
+  expect(printed.join()).toContain("shop: no container of this project was found");
+});
+
+test("the import asks for a file with which the project was started", async () => {
+  engine.containers[0]!.labels = composeLabels("db", "shop", "/srv/compose.yaml,/srv/prod.yaml");
+  expect(await importServices({ db: { image } })).toBe(2);
+  expect(printed.join().match(/was started with \S+/g)).toEqual([
+    "was started with /srv/prod.yaml.",
+  ]);
 });

@@ -6,6 +6,7 @@ import type { DriftObservation } from "../../../cli/support/drift/inspect.ts";
 import { engineRow } from "../../../cli/support/drift/rows.ts";
 import { listContainers } from "../../../lib/docker/inventory.ts";
 import { workloadLabel } from "../../../lib/naming/labels.ts";
+import { composeLabels } from "../lib/apps/compose/converted.ts";
 import { labels } from "../support/cluster.ts";
 import { resources } from "../support/deployed.ts";
 import { FakeEngine } from "../support/fakeEngine.ts";
@@ -32,9 +33,9 @@ beforeEach(() => {
 
 afterEach(() => vi.restoreAllMocks());
 
-function statusWith(found: Partial<DriftObservation>): Promise<number> {
+function statusWith(found: Partial<DriftObservation>, config = {}): Promise<number> {
   stack.observed = { expected: [], containers: [], views: [], balancers: [], faults: [], ...found };
-  return invoke("status", [], { engines: [engine], resources });
+  return invoke("status", [], { engines: [engine], resources, config });
 }
 
 test("a stack without failures is healthy", async () => {
@@ -44,6 +45,18 @@ test("a stack without failures is healthy", async () => {
 test("drift makes it unhealthy", async () => {
   expect(await statusWith({ faults: [engineRow("container seed", "running", "exited")] })).toBe(1);
   expect(printed.join()).toMatch(/container seed.*exited/);
+});
+
+test("a container of the imported project makes it unhealthy until it is retired", async () => {
+  const old = engine.addContainer("shop-db-1", {
+    labels: composeLabels("db"),
+    state: "exited",
+    restartPolicy: "always",
+  });
+  expect(await statusWith({}, { importedFrom: "shop" })).toBe(1);
+  expect(printed.join()).toContain("docker update --restart=no shop-db-1");
+  old.restartPolicy = "no";
+  expect(await statusWith({}, { importedFrom: "shop" })).toBe(0);
 });
 
 test("a peer that is not joined makes it unhealthy", async () => {

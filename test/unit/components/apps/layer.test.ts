@@ -1,5 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { afterEach, expect, test, vi } from "vitest";
+import { composeLabels } from "../../lib/apps/compose/converted.ts";
+import { FakeEngine } from "../../support/fakeEngine.ts";
 import { deploy } from "../../support/program.ts";
 
 afterEach(() => vi.restoreAllMocks());
@@ -18,3 +20,20 @@ test("the program prints the warnings and notes about the settings of apps", asy
     expect.stringContaining("groups.db.app has a port, but neither"),
   );
 });
+
+test.for([true, false])(
+  "a new stack warns of the imported project's containers (preview: %s)",
+  async (preview) => {
+    const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
+    const engine = new FakeEngine();
+    engine.addContainer("shop-db-1", {
+      labels: composeLabels("db"),
+      state: "exited",
+      restartPolicy: "always",
+    });
+    await deploy({ config: { importedFrom: "shop" }, engines: [engine], preview });
+    expect(warn).toHaveBeenCalledWith(
+      expect.stringContaining("docker update --restart=no shop-db-1"),
+    );
+  },
+);

@@ -14,6 +14,7 @@ test("an empty configuration has the documented defaults", () => {
     rpcPort: 24129,
     owner: undefined,
     ttl: undefined,
+    importedFrom: undefined,
     convergenceTimeout: 60,
     profile: "lan",
     limits: { memory: 128, cpus: 1 },

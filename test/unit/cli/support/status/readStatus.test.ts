@@ -1,4 +1,5 @@
 import { expect, test, vi } from "vitest";
+import { StackSettings } from "../../../../../cli/support/stack/settings.ts";
 import type { Stack } from "../../../../../cli/support/stack/state.ts";
 import { readStatus } from "../../../../../cli/support/status/readStatus.ts";
 import { onlyEngine } from "../../../support/engines.ts";
@@ -43,6 +44,7 @@ test("the balancers' reports are merged, and a balancer that serves nothing is n
   expect(
     await readStatus({
       resources: [],
+      settings: new StackSettings({}),
       engine: onlyEngine,
       engines: [onlyEngine],
     } as unknown as Stack),

@@ -61,6 +61,7 @@ test("limits, health checks and options get the stack's names and units", () => 
     limits: { memory: 512, cpus: 0.5 },
   };
   expect(settings).toEqual({
+    importedFrom: "shop",
     groups: {
       db: { count: 2, app: { ...app, startTimeout: 150, stopTimeout: 90, containerOptions } },
     },
@@ -175,7 +176,10 @@ test("strings that YAML would take for something else are quoted in the stack's 
   expect(errorsIn("FILE", text)).toEqual([]);
   for (const version of ["1.1", "1.2"] as const) {
     expect(parse(text, { version })).toEqual({
-      config: { "serf:groups": { web: { count: 1, app: { image, environment } } } },
+      config: {
+        "serf:importedFrom": "shop",
+        "serf:groups": { web: { count: 1, app: { image, environment } } },
+      },
     });
   }
 });

@@ -35,7 +35,15 @@ export function engineWith(
     ([name, facts]) =>
       [name, { entrypoint: [], command: [], ports: [], volumes: [], ...facts }] as const,
   );
-  return { engine: { images: new Map(inspected), volumes: new Set(volumes), mounts: new Map() } };
+  return { engine: { images: new Map(inspected), volumes: new Set(volumes), containers: [] } };
+}
+
+/** The labels of a container that Compose has created. */
+export function composeLabels(service: string, project = "shop", files = "/srv/compose.yaml") {
+  const labels = { project, service, oneoff: "False", "project.config_files": files };
+  return Object.fromEntries(
+    Object.entries(labels).map(([key, value]) => [`com.docker.compose.${key}`, value]),
+  );
 }
 
 /** Converts services, and expects that the result is a valid configuration. */
@@ -58,7 +66,7 @@ export function convert(
   );
   const { settings, secrets, notes } = imported;
   const values = Object.entries({ ...settings, secrets: Object.fromEntries(secrets) }).map(
-    ([key, value]) => [key, JSON.stringify(value)] as const,
+    ([key, value]) => [key, typeof value === "string" ? value : JSON.stringify(value)] as const,
   );
   expect(
     settingsErrorsOf(Object.fromEntries(values), { isSecret: (key: string) => key === "secrets" }),

@@ -24,7 +24,7 @@ function fakeCompose(script: string): void {
 
 test("a file that takes too long is refused with that reason", async () => {
   fakeCompose("echo 'level=info msg=reading' >&2; exec /bin/sleep 10");
-  await expect(readCompose([], 200)).rejects.toThrow("did not finish within 0.2 s");
+  await expect(readCompose([], undefined, 200)).rejects.toThrow("did not finish within 0.2 s");
 });
 
 test("a Compose that cannot list env files still reads the project", async () => {

@@ -7,20 +7,47 @@ beforeEach(enterEmptyFolder);
 
 function report(...args: Parameters<typeof convert>): string {
   const parsed = { project: { name: "shop" }, disabled: [], folder: ".", inputs: [] };
-  return importReport({ ...parsed, program: "compose", listsEnvFiles: true }, convert(...args))
-    .text;
+  const source = { ...parsed, program: "compose", listsEnvFiles: true, files: ["prod.yaml"] };
+  const options = { stack: "dev", isDeployed: false, engine: undefined, ...args[2] };
+  return importReport({ ...source, ...options }, convert(...args)).text;
 }
 
-const stop = "compose --project-name shop stop";
-
-test("Compose has to stop before the stack writes to a folder of the host", () => {
-  const services = (isReadOnly: boolean) => ({
-    db: { image, volumes: [bind("/srv/db", "/data", isReadOnly)] },
-  });
-  expect(report(services(false))).toContain(stop);
-  expect(report(services(true))).not.toContain(stop);
-  expect(report(services(false), {}, { isDeployed: true })).not.toContain(stop);
+test("even a project without data is retired, unless the stack has started already", () => {
+  const retire =
+    /compose -p shop ps -aq \| xargs -r docker update --restart=no\s+compose -p shop stop/;
+  const text = report({ web: { image } });
+  expect(text).toMatch(retire);
+  expect(text).toContain("`compose -p shop -f ./prod.yaml up -d --force-recreate`");
+  expect(report({ web: { image } }, {}, { isDeployed: true })).not.toMatch(retire);
 });
+
+test("what the user has to do comes before the other differences", () => {
+  expect(report({ web: { image, gpus: "all", logging: {} } })).toMatch(
+    /Decide before[^]*gpus[^]*retire[^]*preview[^]*What else[^]*logging[^]*scheduler may fire twice/,
+  );
+});
+
+test.for([
+  [{ ipam: { config: [{ subnet: "10.5.0.0/16" }] } }, "ipam of default is left out"],
+  [{ enable_ipv6: true }, "enable_ipv6 of default is left out: apps have only IPv4"],
+  [{ driver_opts: { mtu: "1400" } }, "driver_opts of default is left out"],
+] as const)("the default network's %j needs a decision", ([keys, text]) => {
+  const plain = { name: "shop_default", ipam: {}, driver: "bridge", enable_ipv6: false };
+  const decisionsWith = (network: typeof plain | typeof keys) =>
+    convert({ web: { image, networks: { default: null } } }, { networks: { default: network } })
+      .decisions;
+  expect(decisionsWith(plain)).toBe("");
+  expect(decisionsWith(keys)).toContain(text);
+});
+
+test.for(["service:vpn", "container:vpn"])(
+  "network_mode %s says that traffic leaves the VPN",
+  (mode) => {
+    expect(convert({ web: { image, network_mode: mode } }).decisions).toMatch(
+      /no longer goes through vpn.*leaves the VPN/,
+    );
+  },
+);
 
 test("a running stack gets copy commands only for its new volumes", () => {
   const services = { db: { image, volumes: [volume("old", "/old"), volume("new", "/new")] } };

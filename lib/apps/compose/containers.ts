@@ -1,0 +1,86 @@
+/** The containers that Compose has created: which project they are, and whether they can still run beside a stack. */
+import { type Engine, type Engines, listOnEach } from "../../docker/engine.ts";
+import type { FoundContainer, InspectedContainer } from "../../docker/found.ts";
+import { ignoreEngineError } from "../../docker/images/pull.ts";
+import { findContainers } from "../../docker/inventory.ts";
+import { requestIfExists } from "../../docker/requests.ts";
+import { unsetAdvice } from "../../host/advice.ts";
+import { UserError } from "../../host/errors.ts";
+import { onOneLine } from "../../host/printable.ts";
+import { realPath } from "../../host/secretFiles.ts";
+
+export function composeLabel({ labels }: FoundContainer, key: string): string {
+  return labels[`com.docker.compose.${key}`] ?? "";
+}
+
+/** The Compose files from which a container was created. */
+export function filesOf(container: FoundContainer): string[] {
+  return composeLabel(container, "project.config_files").split(",").filter(Boolean);
+}
+
+/** An image that Compose has built passes the project's label on to any container, also a stack's, but not `oneoff`. */
+function listComposeContainers(engine: Engine, project?: string): Promise<FoundContainer[]> {
+  const ofProject = `com.docker.compose.project${project === undefined ? "" : `=${project}`}`;
+  return findContainers(engine, { label: [ofProject, "com.docker.compose.oneoff"] });
+}
+
+export async function inspectProject(engine: Engine, project: string) {
+  const inspections = (await listComposeContainers(engine, project)).map(async (container) => {
+    const request = { method: "GET", path: `/containers/${container.id}/json` } as const;
+    const inspected = (await requestIfExists(engine, request)) as InspectedContainer | undefined;
+    return inspected === undefined ? [] : [{ ...container, inspected }];
+  });
+  return (await Promise.all(inspections)).flat();
+}
+
+/**
+ * The name under which Compose files were started, as with `-p`. Undefined if Compose has to choose it.
+ *
+ * @throws UserError if there are several.
+ */
+export async function findProjectName(
+  engine: Engine,
+  files: readonly string[],
+): Promise<string | undefined> {
+  if (process.env["COMPOSE_PROJECT_NAME"]) return undefined;
+  const real = (file: string) => realPath(file) ?? file;
+  const wanted = new Set(files.map(real));
+  const containers = (await listComposeContainers(engine).catch(ignoreEngineError)) ?? [];
+  const started = containers.filter((found) =>
+    filesOf(found).some((file) => wanted.has(real(file))),
+  );
+  const names = [...new Set(started.map((found) => composeLabel(found, "project")))].sort();
+  if (names.length <= 1) return names[0];
+  throw new UserError(
+    onOneLine(
+      `The Compose file was started as the projects ${names.join(" and ")}, so nothing was written; set COMPOSE_PROJECT_NAME to the one to import.`,
+    ),
+  );
+}
+
+/**
+ * The containers of an imported project that run, or that Docker may start. Stopping one is not enough: `always` survives
+ * that, as does `on-failure` after a kill, and the engine does not say whether `unless-stopped` has seen a stop.
+ */
+export async function findUnretired(
+  engines: Engines,
+  project: string | undefined,
+): Promise<string[]> {
+  if (project === undefined) return [];
+  const containers = await listOnEach(engines, (engine) => inspectProject(engine, project));
+  return containers
+    .filter(
+      ({ inspected: { State, HostConfig } }) =>
+        State.Running || !["", "no"].includes(HostConfig.RestartPolicy.Name),
+    )
+    .map(({ name }) => name)
+    .sort();
+}
+
+export function unretiredWarning(containers: readonly string[]): string {
+  return (
+    "Containers of the imported Compose project still run, or can start again after a reboot. They may take the stack's ports, " +
+    `serve old data or write to the same folders. Retire them with \`docker stop $(docker update --restart=no ${containers.join(" ")})\` ` +
+    `on their Docker host. If they are meant to stay, ${unsetAdvice("importedFrom")}.`
+  );
+}
