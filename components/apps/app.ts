@@ -8,6 +8,7 @@ import { engineNamed } from "../../lib/docker/engine.ts";
 import { type Stored, storedEngine, storedVariables } from "../../lib/docker/storedEngines.ts";
 import { appType } from "../../lib/naming/resourceTypes.ts";
 import type { StackEngine, StackEngines } from "../cluster/engines.ts";
+import { encryptedUploads } from "../cluster/userContainer.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import { isUnitTest } from "../stack/runMode.ts";
 import { runScript } from "../stack/runScript.ts";
@@ -147,6 +148,7 @@ export class App extends pulumi.ComponentResource {
   ): Map<PlannedContainer, docker.Container> {
     const { app, instances, releaseCommand } = base.plan;
     const options = this.#optionsOn(engine);
+    const common = { ...options, ...(Object.keys(app.files).length > 0 && encryptedUploads) };
     const isHere = (container: PlannedContainer) => container.engine === engine.name;
     const prepared = instances.filter(isHere).map((instance) => ({
       instance,
@@ -174,7 +176,7 @@ export class App extends pulumi.ComponentResource {
         this.#containerArgs.push(args);
         return [
           instance,
-          new docker.Container(instance.resource, args, { ...options, ...lifecycle }),
+          new docker.Container(instance.resource, args, { ...common, ...lifecycle }),
         ];
       },
     );
@@ -182,7 +184,7 @@ export class App extends pulumi.ComponentResource {
     const args = releaseArgs(context, releaseCommand, shared);
     this.#containerArgs.push(args);
     const container = new docker.Container(releaseCommand.resource, args, {
-      ...options,
+      ...common,
       dependsOn: [...commands],
       ignoreChanges: settledOptions(base.plan, releaseCommand),
     });

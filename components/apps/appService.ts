@@ -80,7 +80,7 @@ export class AppService extends pulumi.ComponentResource {
     const task = describeAppTask(args.service, labels, image.ref);
     const owner = { fileUid: "0", fileGid: "0" };
     const configs = readUploads(app).map(({ content, path, isExecutable, mode }, index) => ({
-      ...declareConfig(`${name}-file-${index + 1}`, content, labels, this),
+      ...declareConfig(`${name}-file-${index + 1}`, pulumi.secret(content), labels, this),
       ...owner,
       fileName: path,
       fileMode: mode ?? (isExecutable ? 0o555 : 0o444),

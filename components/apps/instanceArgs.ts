@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { isDeepStrictEqual } from "node:util";
 import { dataFolders } from "../../lib/apps/dataFolders.ts";
 import { secretsEntrypoint } from "../../lib/apps/entrypoint.ts";
-import { readUploads } from "../../lib/cluster/files/uploads.ts";
+import { readUploads, withMode } from "../../lib/cluster/files/uploads.ts";
 import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/plan/app.ts";
 import { isUnchangedLegacy } from "../../lib/apps/recorded.ts";
 import { isInFolder, stagedPath } from "../../lib/apps/volumeFiles.ts";
@@ -108,15 +108,13 @@ export function instanceArgs(
   const mounts = pulumi
     .all([pulumi.output(volumes.map(({ path, name }) => ({ path, name }))), folders])
     .apply((all) => all.flat());
-  const uploadPath = (mounts: readonly Mount[]) => (file: string) =>
-    mounts.some(({ path }) => isInFolder(file, path)) && !skipsStaging(file)
-      ? stagedPath(file)
-      : file;
+  const isStaged = mounts.apply(
+    (mounts) => (file: string) =>
+      mounts.some(({ path }) => isInFolder(file, path)) && !skipsStaging(file),
+  );
   return {
     ...appArgs(context),
-    ...(hasAny(app.files) && {
-      uploads: mounts.apply((mounts) => uploadsOf(plan, uploadPath(mounts))),
-    }),
+    ...uploadsOf(context, instance, isStaged),
     ...commandArgs(context, instance, app.command),
     ...healthCheckArgs(app),
     hostname: instance.hostname,
@@ -148,12 +146,10 @@ export function releaseArgs(
   shared: readonly MountedVolume[],
 ): docker.ContainerArgs {
   const { plan, network } = context;
-  const uploads = uploadsOf(plan, (file) =>
-    shared.some(({ path }) => isInFolder(file, path)) ? stagedPath(file) : file,
-  );
+  const isStaged = (file: string) => shared.some(({ path }) => isInFolder(file, path));
   return {
     ...appArgs(context),
-    ...(uploads.length > 0 && { uploads }),
+    ...uploadsOf(context, container, isStaged),
     ...(shared.length > 0 && {
       volumes: shared.map(({ path, name }) => ({ containerPath: path, volumeName: name })),
     }),
@@ -167,15 +163,30 @@ export function releaseArgs(
   };
 }
 
-/** @param pathOf returns the upload path for an entry of the setting `files`. */
-function uploadsOf({ app, secretFiles }: AppPlan, pathOf = (path: string) => path) {
-  const files = readUploads(app).map((file) => ({ ...file, path: pathOf(file.path) }));
-  return uploadArgs(secretFiles, files);
+/** @param isStaged whether the release installs the file at a path of the setting `files`. */
+function uploadsOf(
+  { plan: { app, secretFiles }, image }: ContainerContext,
+  { spec, generation, recorded }: PlannedContainer,
+  isStaged: pulumi.Input<(path: string) => boolean>,
+): Pick<docker.ContainerArgs, "uploads"> {
+  if (!hasAny(app.files)) return secretFiles.size > 0 ? { uploads: uploadArgs(secretFiles) } : {};
+  // A container that keeps running is not replaced just to let other users run its files.
+  const mayKeepModes =
+    recorded?.hasProviderModes === true &&
+    recorded.labels.get(specLabel) === spec &&
+    recorded.generation === generation;
+  const keepsModes = mayKeepModes && image.apply((id) => id === recorded.image);
+  const uploads = pulumi.all([isStaged, keepsModes]).apply(([isStaged, keepsModes]) => {
+    const files = readUploads(app)
+      .map((file) => (file.isExecutable && !keepsModes ? withMode(file) : file))
+      .map((file) => (isStaged(file.path) ? { ...file, path: stagedPath(file.path) } : file));
+    return uploadArgs(secretFiles, files);
+  });
+  return { uploads };
 }
 
 function appArgs({ plan, image }: ContainerContext) {
   const { app } = plan;
-  const uploads = uploadsOf(plan);
   const mounts = hostFoldersOf(app).map(({ path: target, source, isReadOnly: readOnly }) => ({
     type: "bind",
     source,
@@ -186,7 +197,6 @@ function appArgs({ plan, image }: ContainerContext) {
     image,
     ...commonArgs(describeUserContainer(app, app.stopTimeout), app.user),
     ...(app.init && { init: true }),
-    ...(uploads.length > 0 && { uploads }),
     ...(mounts.length > 0 && { mounts }),
     // If omitted, the provider reads back the network's name and replaces the container.
     networkMode: "bridge",

@@ -12,7 +12,7 @@ import { firstGeneration } from "../../lib/cluster/observe/generations.ts";
 import type { RolloutSlot } from "../stack/rolloutSlots.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import type { StackEngine } from "./engines.ts";
-import { uploadArgs } from "./userContainer.ts";
+import { encryptedUploads, uploadArgs } from "./userContainer.ts";
 
 /** One member that runs in a container. */
 export interface MemberArgs extends MemberLifecycle {
@@ -94,6 +94,7 @@ export function declareMember(
       provider: engine.link.providers.docker,
       ...(!container.workload?.after.length && { deletedWith: engine.gracefulLeave }),
       ignoreChanges: settledPorts(args.ports, recordedPorts),
+      ...(uploads.length > 0 && encryptedUploads),
       ...deleteTimeoutFor(description.stopGrace),
       ...opts,
       deleteBeforeReplace: true,

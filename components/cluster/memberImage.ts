@@ -62,5 +62,11 @@ export function declareHandlerCheck(
   parent: pulumi.Resource,
 ): void {
   const input: ScriptInput<HandlerCheckInput> = { image: image.name, ...check };
-  runScript(`${name}-handlers`, { create: "handlerCheck", input }, { parent });
+  // The scripts are the content of `files`.
+  const isSecret = Boolean(check.scripts?.length);
+  runScript(
+    `${name}-handlers`,
+    { create: "handlerCheck", input: isSecret ? pulumi.secret(input) : input },
+    { parent, ...(isSecret && { additionalSecretOutputs: ["stdin"] }) },
+  );
 }

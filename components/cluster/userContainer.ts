@@ -26,13 +26,21 @@ export function uploadArgs(
     })),
     ...files.map(({ path: file, content, isExecutable: executable, mode }) => ({
       file,
-      contentBase64: content || emptyInBase64,
+      contentBase64: pulumi.secret(content || emptyInBase64),
       ...(mode === undefined
         ? executable && { executable }
         : { permissions: `0${mode.toString(8).padStart(3, "0")}` }),
     })),
   ];
 }
+
+/**
+ * Earlier versions stored `files` in plain text. Pulumi keeps the outputs of a container that does not change, so making
+ * the input a secret does not encrypt those.
+ */
+export const encryptedUploads: pulumi.CustomResourceOptions = {
+  additionalSecretOutputs: ["uploads"],
+};
 
 /**
  * Refuses a container that the Docker engine would not start. Whatever replaces the previous container must wait for

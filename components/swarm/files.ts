@@ -22,14 +22,15 @@ export function declareSecret(
   return { secretId: secret.id, secretName: secret.name };
 }
 
-/** @param data in base64. */
+/** @param data in base64. As an output it is a secret, also in a state that an earlier version wrote in plain text. */
 export function declareConfig(
   name: string,
-  data: string,
+  data: pulumi.Input<string>,
   labels: Labels,
   parent: pulumi.Resource,
 ): Pick<docker.types.input.ServiceTaskSpecContainerSpecConfig, "configId" | "configName"> {
   const args = { data, labels: labelList(labels) };
-  const config = new docker.ServiceConfig(name, args, { parent });
+  const additionalSecretOutputs = typeof data === "string" ? [] : ["data"];
+  const config = new docker.ServiceConfig(name, args, { parent, additionalSecretOutputs });
   return { configId: config.id, configName: config.name };
 }

@@ -125,6 +125,8 @@ export interface RecordedInstance {
   readonly aliases: readonly string[];
   /** The values of its secrets, by file path. */
   readonly files: ReadonlyMap<string, string>;
+  /** Whether its executable files have the provider's mode, as in earlier versions. */
+  readonly hasProviderModes: boolean;
   /** The names of its volumes on the engine, by their paths in the container. */
   readonly volumes: ReadonlyMap<string, string>;
   /** The volumes and host folders that hold its data. An app has data if this is not empty. */
@@ -149,6 +151,7 @@ export function recordedInstance(outputs: Readonly<Record<string, unknown>>): Re
     command: (outputs["command"] ?? []) as readonly string[],
     aliases: (list("networksAdvanced")[0]?.["aliases"] ?? []) as readonly string[],
     files: recordedUploads(outputs),
+    hasProviderModes: list("uploads").some(({ executable }) => executable === true),
     volumes: recordedVolumes(outputs),
     data: recordedData(outputs),
     isStartedByPulumi: outputs["start"] !== false,

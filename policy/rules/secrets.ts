@@ -45,7 +45,7 @@ export const plainSecrets: ResourceRule = {
   types: Object.keys(exposed),
   check: (declared) => {
     const resource = withoutBuildSecrets(declared);
-    const inputs = exposed[resource.type]!;
+    const inputs = exposed[resource.type]!.filter((input) => !isUserFile(resource, input));
     const allowed = allowedFor(resource.type);
     const marked = resource.secretInputs.filter((path) => inputs.includes(path.split(".")[0]!));
     const violations = [
@@ -62,6 +62,12 @@ export const plainSecrets: ResourceRule = {
     );
   },
 };
+
+/** Whether an input or an output is the content of the setting `files`, which is encrypted whatever it is. */
+function isUserFile(resource: Declared, property: string): boolean {
+  const content = { [containerType]: "uploads", [serviceConfigType]: "data" }[resource.type];
+  return property === content && belongsToApp(resource);
+}
 
 /**
  * Leaves out an app's `build.secrets`. The docker client reads a build secret from a variable or from a file, and a
@@ -92,7 +98,9 @@ export const derivedSecrets: StackRule = {
   description:
     "No container's environment or command line, and no configuration of a service, is made from a secret output.",
   check: (resources) => {
-    const all = resources.filter(({ secretOutputs }) => secretOutputs.length > 0);
+    const all = resources.filter((resource) =>
+      resource.secretOutputs.some((output) => !isUserFile(resource, output)),
+    );
     // A service only references its Docker secrets; only its containers get their content.
     const nonDockerSecrets = all.filter(({ type }) => type !== secretType);
     return resources

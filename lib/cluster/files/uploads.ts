@@ -4,7 +4,7 @@ import { join } from "node:path/posix";
 import { expandHome, filesBelow, sizeOf } from "../../host/localFiles.ts";
 import type { Program } from "../../settings/program.ts";
 
-/** A file that is copied into a container. The state stores its content, not its source path. */
+/** A file that is copied into a container. The state stores its content, encrypted, and not its source path. */
 export interface UploadedFile {
   /** In the container. */
   readonly path: string;
@@ -32,4 +32,9 @@ export function readUploads({ files }: Pick<Program, "files">): UploadedFile[] {
       mode: statSync(join(source, file)).mode & keptPermissions,
     }));
   });
+}
+
+/** Without a mode, the provider gives an executable file 744, which only root can run. */
+export function withMode(file: UploadedFile): UploadedFile {
+  return { mode: file.isExecutable ? 0o755 : 0o644, ...file };
 }

@@ -10,7 +10,7 @@ import { dependenciesOf } from "../containers/dependencies.ts";
 import { hashOf } from "../containers/description.ts";
 import { secretFilesOf } from "../containers/userContainer.ts";
 import type { MemberWorkload, WorkloadFiles } from "../containers/workload.ts";
-import { readUploads } from "../files/uploads.ts";
+import { readUploads, withMode } from "../files/uploads.ts";
 import type { ClusterExtension } from "./extension.ts";
 import type { PlacedMember } from "./members.ts";
 import { secretsRevision } from "./secretsRevision.ts";
@@ -31,9 +31,8 @@ export interface RecordedWorkloads {
 /** Read once for all members of a group, so that they get the content that their spec was computed from. */
 export function readWorkloadFiles({ groups }: ClusterSettings, group: string): WorkloadFiles {
   const { files = {} } = groups.find(({ name }) => name === group)?.workload ?? {};
-  // The provider's own mode for an executable file is 744, which only root could run.
   const uploads = readUploads({ files })
-    .map((file) => ({ mode: file.isExecutable ? 0o755 : 0o644, ...file }))
+    .map(withMode)
     .sort((a, b) => Number(a.path > b.path) - Number(a.path < b.path));
   return { uploads, filesHash: uploads.length > 0 ? hashOf(uploads) : undefined };
 }

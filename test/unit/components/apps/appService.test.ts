@@ -20,6 +20,7 @@ const config = {
         check: "/",
         stopTimeout: 20,
         secrets: ["apiKey"],
+        files: { "/serve": "examples/web/serve" },
         limits: { memory: 128, cpus: 0.5 },
       },
     },
@@ -56,6 +57,8 @@ test("an app is a service with its own settings, where its group's members run",
   expect(labelsIn(app)).toMatchObject({ "serf.role": "app", "serf.app": "nginx:1.29" });
   const { data } = ofType(declared, types.secret)["app-secrets-apiKey"]!.inputs;
   expect(revealSecret(data)).toBe(Buffer.from("s3cret").toString("base64"));
+  const file = ofType(declared, types.serviceConfig)["web-app-file-1"]!;
+  expect(atob(revealSecret(file.inputs["data"]) as string)).toContain("httpd");
 });
 
 test("services use the provider's login, and those of earlier versions keep their own until it changes", async () => {

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { describe, expect, test, vi } from "vitest";
 import { FakeEngine } from "../../support/fakeEngine.ts";
-import { labelsIn, ofType, stateOf, told, types } from "../../support/mocks.ts";
+import { labelsIn, ofType, revealSecret, stateOf, told, types } from "../../support/mocks.ts";
 import { deploy, downEngine, ownLabels } from "../../support/program.ts";
 
 const appsIn = (declared: Parameters<typeof ofType>[0]) =>
@@ -190,9 +190,9 @@ describe("the app of a group", () => {
     const files = { "/etc/site.conf": "examples/web/Dockerfile", "/serve": "./examples/web/serve" };
     const { declared } = await deploy({ config: { groups: groups(1, { files }) } });
     const { inputs } = appsIn(declared)["web-1-app"]!;
-    expect(inputs["uploads"]).toMatchObject([
+    expect(revealSecret(inputs["uploads"])).toMatchObject([
       { file: "/etc/site.conf", contentBase64: readFileSync("examples/web/Dockerfile", "base64") },
-      { file: "/serve" },
+      { file: "/serve", permissions: "0755" },
     ]);
     expect(JSON.stringify(declared)).not.toContain("examples/web");
   });

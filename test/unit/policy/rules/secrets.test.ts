@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { secretVariable } from "../../../../lib/docker/images/build.ts";
 import { serviceConfigType, serviceType } from "../../../../lib/naming/resourceTypes.ts";
 import { type StackResource, unknownValue } from "../../../../policy/rules/rule.ts";
-import { derivedSecrets } from "../../../../policy/rules/secrets.ts";
+import { derivedSecrets, plainSecrets } from "../../../../policy/rules/secrets.ts";
 import {
   broken,
   command,
@@ -163,6 +163,15 @@ describe("a secret output that is not known yet", () => {
     const violations = derivedSecrets.check([secret, service(), config, one], {});
     expect(violations.map(({ urn }) => urn)).toEqual([config.urn, one.urn]);
   });
+});
+
+test("the encrypted files of an app are no secret in the wrong place", () => {
+  const ofApp = (type: string) => `urn:pulumi:dev::serf::serf:swarm:AppService$${type}::web`;
+  const encrypted = { secretInputs: ["data"], secretOutputs: ["data"] };
+  const file = configuration({}, { ...encrypted, urn: ofApp(serviceConfigType) });
+  const task = { ...service(), sources: { taskSpec: [file.urn] } };
+  expect([...plainSecrets.check(file, {}), ...derivedSecrets.check([file, task], {})]).toEqual([]);
+  expect(plainSecrets.check(configuration({}, encrypted), {})).toHaveLength(1);
 });
 
 describe("a build secret", () => {
