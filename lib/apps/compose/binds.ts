@@ -1,41 +1,31 @@
-/**
- * Decides what a bind mount is for. Only `:ro` proves that an app does not write there, so a writable mount that does not
- * become a volume is reported.
- */
+/** Decides what a bind mount becomes. Only `:ro` proves that an app does not write there, and what is written is never copied. */
 import { existsSync, statSync } from "node:fs";
-import { basename, extname, join, posix, relative, resolve } from "node:path";
+import { extname, join, posix, relative, resolve } from "node:path";
 import { contextFiles } from "../../docker/images/buildContext.ts";
 import { UserError } from "../../host/errors.ts";
 import { filesBelow, sizeOf } from "../../host/localFiles.ts";
-import { isWithin } from "../../host/secretFiles.ts";
-import type { Conversion, Service } from "./conversion.ts";
+import { isWithin, realPath } from "../../host/secretFiles.ts";
+import { type Conversion, projectPath, type Service } from "./conversion.ts";
 import type { ComposeMount } from "./model.ts";
 import { placeOf } from "./sources.ts";
 
 /**
  * - `project`: the whole project or build context, which is mounted for development.
  * - `inImage`: a folder that the image has at the same path.
+ * - `inPlace`: a path of the project that stays on the host; see {@link reasonToStay}.
  */
-export type BindKind = "volume" | "files" | "hostFolder" | "project" | "inImage" | "missing";
+export type BindKind =
+  "volume" | "files" | "hostFolder" | "inPlace" | "project" | "inImage" | "missing";
 
-/** Code, templates, configuration and what a web server serves with them. JSON and plain text may just as well be data. */
+/** Code and configuration. JSON and plain text may just as well be data. */
 const authoredFile = new RegExp(
-  "(^|/)(Dockerfile|Caddyfile|Gemfile|Makefile|LICENSE|(package|composer|tsconfig)[\\w.-]*\\.json)$|" +
-    "\\.([cm]?[jt]sx?|vue|svelte|pyc?|rb|ru|erb|php|go|rs|java|kt|cs|exs?|lua|pl|sh|s?css|less|html?|twig|j2|hbs|ejs|tm?pl|" +
-    "template|conf(ig)?|cnf|cfg|ini|toml|ya?ml|xml|properties|vcl|lock|md|svg|ico|woff2?|map|env|pem|crt|key)$",
+  "/(Caddyfile|(package|composer|tsconfig)[\\w.-]*\\.json)$|" +
+    "\\.([cm]?[jt]s|py|rb|php|lua|pl|sh|css|html?|j2|tm?pl|template|conf(ig)?|cnf|cfg|ini|toml|ya?ml|xml|properties|vcl|env|pem|crt|key)$",
   "i",
 );
 
-/** The usual names of what apps write. */
-const dataName =
-  /(^|[/_.-])(uploads?|media|data|storage|files|attachments|backups?|dumps?|logs?|db|sqlite3?|wp-content)($|\/)/i;
-
-/** Files that apps write even among their configuration, such as `acme.json`. */
-const writtenFile = /\.(json|db|sqlite3?|log)$/i;
-
-/** Where images only read. */
-const readPlace =
-  /^\/(docker-entrypoint[^/]*|usr\/(local\/)?(etc|bin|share\/nginx)|etc\/(nginx|apache2|caddy|haproxy|mysql|php|postgresql|prometheus|ssl))(\/|$)/;
+/** Where images look for programs and for the scripts of their first start. */
+const programFolder = /^\/(docker-entrypoint[^/]*|(usr\/(local\/)?)?s?bin)(\/|$)/;
 
 export function bindKind(conversion: Conversion, service: Service, mount: ComposeMount): BindKind {
   const { source = "", target } = mount;
@@ -43,30 +33,59 @@ export function bindKind(conversion: Conversion, service: Service, mount: Compos
   if (placeOf(source, conversion) === "host") return "hostFolder";
   if (isProject(conversion, source)) return "project";
   const size = sizeOf(source);
-  if (typeof size === "number") return "files";
   // A socket or a device cannot be copied.
   if (size === undefined && existsSync(source)) return "hostFolder";
   if (size === undefined && extname(source) !== "" && extname(target) !== "") return "missing";
-  const all = [...conversion.services, ...conversion.oneShots];
-  const mounts = all.flatMap(({ compose }) => compose.volumes ?? []);
-  // Whoever only reads a folder must see what another service writes there.
-  const writable = mounts.filter((other) => other.source === source && mayWrite(other));
+  if (reasonToStay(conversion, source) !== undefined) return "inPlace";
+  if (typeof size === "number") return "files";
   const files = contentOf(source);
-  const isData = !files?.length || (writable.length > 0 && !isAuthored(source, files));
-  if (isData) return "volume";
+  if (!files?.length || isWritten(conversion, source)) return "volume";
   return isInImage(service, source, target, files) ? "inImage" : "files";
 }
 
-/** Whether an app may well write to a mount. */
-export function mayWrite({ source = "", target, read_only: isReadOnly }: ComposeMount): boolean {
-  if (isReadOnly === true) return false;
-  if (typeof sizeOf(source) === "number") {
-    const isReadOnlyPlace = readPlace.test(target) || /^\/(etc|s?bin)\//.test(target);
-    return writtenFile.test(source) || (!authoredFile.test(source) && !isReadOnlyPlace);
-  }
-  // The scripts that fill a new database are often in a folder named like data.
-  if (target.startsWith("/docker-entrypoint")) return false;
-  return !readPlace.test(target) || dataName.test(basename(source));
+/** Why neither a volume nor a copy can take the place of a path; undefined if one can. */
+export function reasonToStay(conversion: Conversion, source: string): string | undefined {
+  const isData = isWritten(conversion, source);
+  const other = overlapping(conversion, source).find(
+    (other) => other !== source && (isData || isWritten(conversion, other)),
+  );
+  if (other !== undefined) return `it and ${projectPath(other)} are one piece of data`;
+  if (typeof sizeOf(source) === "number")
+    return isData ? "the app may write this file (if it does not, add :ro)" : undefined;
+  const file = isData
+    ? undefined
+    : contentOf(source)?.find((file) => needsOwner(join(source, file)));
+  return file && `only root could use a copy of its ${file} (to get one, run chmod a+rX)`;
+}
+
+/** The sources of the bind mounts that are a path, contain it or lie in it. Those of the whole project do not count. */
+export function overlapping(conversion: Conversion, path: string): string[] {
+  const real = (path: string) => realPath(path) ?? path;
+  return [...new Set(bindsOf(conversion).map(({ source }) => source!))]
+    .filter((other) => isWithin(real(other), real(path)) || isWithin(real(path), real(other)))
+    .filter((other) => !isProject(conversion, other));
+}
+
+/** Whether any service may write through a mount of exactly this source. */
+export function isWritten(conversion: Conversion, source: string): boolean {
+  if (authoredFile.test(source) && typeof sizeOf(source) === "number") return false;
+  return bindsOf(conversion).some(
+    (mount) =>
+      mount.source === source && mount.read_only !== true && !programFolder.test(mount.target),
+  );
+}
+
+function bindsOf({ services, oneShots }: Conversion): ComposeMount[] {
+  const mounts = [...services, ...oneShots].flatMap(({ compose }) => compose.volumes ?? []);
+  return mounts.filter(({ type }) => type === "bind");
+}
+
+/** Whether somebody other than root may read or run a file only as its owner or group. A copy belongs to root. */
+function needsOwner(file: string): boolean {
+  if (sizeOf(file) === undefined) return false;
+  const { mode, uid, gid } = statSync(file);
+  const granted = (uid === 0 ? 0 : mode >> 6) | (gid === 0 ? 0 : mode >> 3);
+  return (granted & ~mode & 0o5) !== 0;
 }
 
 function isProject({ folder, services, oneShots }: Conversion, source: string): boolean {
@@ -74,32 +93,11 @@ function isProject({ folder, services, oneShots }: Conversion, source: string): 
   return [resolve(), folder, ...contexts].some((root) => isWithin(root, source));
 }
 
-function isAuthored(folder: string, files: readonly string[]): boolean {
-  const isCode = (file: string) => authoredFile.test(file);
-  return !dataName.test(basename(folder)) && files.every(isCode);
-}
-
-/** Whether a folder has files that somebody wrote, and expects to be deployed when they change. */
-export function hasAuthoredFiles(folder: string): boolean {
-  return contentOf(folder)?.some((file) => authoredFile.test(file)) ?? false;
-}
-
-/** The entries at the top of a folder that look like data. */
-export function dataIn(folder: string): string[] {
-  const skips = (subfolder: string) => /(^|\/)(\.[^/]*|node_modules|vendor|venv)$/.test(subfolder);
-  const files = contentOf(folder, skips) ?? [];
-  const data = files.filter((file) => dataName.test(file) && !authoredFile.test(file));
-  return [...new Set(data.map((file) => file.split("/")[0]!))];
-}
-
 /** Without the files that only keep a folder in git. Undefined if it cannot be read, like the folder of a database. */
-export function contentOf(
-  folder: string,
-  skips?: (subfolder: string) => boolean,
-): string[] | undefined {
+export function contentOf(folder: string): string[] | undefined {
   if (sizeOf(folder) === undefined) return [];
   try {
-    return filesBelow(folder, skips).filter((file) => !/(^|\/)\.(keep|git\w+)$/.test(file));
+    return filesBelow(folder).filter((file) => !/(^|\/)\.(keep|git\w+)$/.test(file));
   } catch (error) {
     if (error instanceof UserError) return undefined;
     throw error;

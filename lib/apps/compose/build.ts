@@ -95,8 +95,11 @@ export function convertSource(conversion: Conversion, service: Service): Written
   }
   const plainArgs = Object.entries(args).filter(([name, value]) => {
     if (value === null) note("build.args", `${name} is left out: it has no value here.`);
-    else if (passwords.isSecret(name, value))
-      requireDecision("build.args", `${name} is left out: it is a secret. Use build.secrets.`);
+    else if (passwords.hasPassword(name, value) || passwords.isPrivate(name, value))
+      requireDecision(
+        "build.args",
+        `${name} is left out: its value may be private. Add it to build.secrets, or else to build.args.`,
+      );
     else if (!isStorable(value))
       requireDecision(
         "build.args",

@@ -32,7 +32,7 @@ function wordsOf({ entrypoint = [], command = [] }: Program): Words {
   return [...entrypoint, ...command];
 }
 
-/** Turns commands into shell scripts that read their passwords from variables. */
+/** Turns commands into shell scripts that read their private values from variables. */
 class Scripts {
   readonly #conversion: Conversion;
   readonly #group: string;
@@ -43,12 +43,12 @@ class Scripts {
   constructor(
     conversion: Conversion,
     { group }: Service,
-    { environment, secretEnvironment }: Variables,
+    { unencrypted, secretEnvironment }: Variables,
   ) {
     this.#conversion = conversion;
     this.#group = group;
     this.#variables = secretEnvironment;
-    this.#restore = restoreEnvCommand(Object.entries(environment).map((entry) => entry.join("=")));
+    this.#restore = restoreEnvCommand(unencrypted);
   }
 
   /** Whether a stack's file cannot have a command as it is. */
@@ -77,7 +77,7 @@ class Scripts {
     const { secrets } = this.#conversion;
     const same = [...this.#variables].find(([, secret]) => secrets.values.get(secret) === password);
     if (same !== undefined) return same[0];
-    const secret = secrets.add(`${this.#group}_password`, password);
+    const secret = secrets.add(secrets.originOf(password) ?? `${this.#group}_password`, password);
     const variable = `SECRET_${secret.toUpperCase().replaceAll(/\W/g, "_")}`;
     this.#variables.set(variable, secret);
     return variable;
@@ -130,7 +130,7 @@ function convertPrograms(
         };
   }
   const reason = needsScript
-    ? `now runs through ${shell}, which reads passwords from secrets and keeps leading white space.`
+    ? `now runs through ${shell}, which reads private values from secrets and keeps leading white space.`
     : `the release command runs through ${shell}.`;
   const isKnown = [own, ...steps].every(({ entrypoint, command }) => entrypoint && command);
   if (compose.entrypoint || (isKnown && own.entrypoint!.length > 0)) {

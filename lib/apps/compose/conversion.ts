@@ -27,6 +27,8 @@ export interface ImportOptions {
   /** The folder of the Compose file. Together with the working directory it counts as the project. */
   readonly folder: string;
   readonly inputs: readonly Input[];
+  /** The content of the Compose files, without the values of variables. */
+  readonly documents: readonly unknown[];
   /** Whether the stack is running, and so has had its first start. */
   readonly isDeployed: boolean;
   /** Whether files in the home folder may be read although they are outside the project. */

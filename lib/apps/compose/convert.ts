@@ -19,6 +19,7 @@ import {
 import type { DataMove } from "./dataMoves.ts";
 import { readDockerfile } from "./dockerfile.ts";
 import { builtImageFacts, databasePort, imageNameOf, normalizeImage } from "./images.ts";
+import { Literals } from "./literals.ts";
 import { type ComposeProject, countOf, mebibytes, seconds } from "./model.ts";
 import { convertMounts, writesToHost } from "./mounts.ts";
 import { convertNames, groupNames } from "./names.ts";
@@ -28,7 +29,7 @@ import { convertEntrance, convertPorts, type Entrance, findEntrance } from "./po
 import { Secrets } from "./secrets.ts";
 import { requireInput, requireSource } from "./sources.ts";
 import { reportUnconverted } from "./unconverted.ts";
-import { convertSecrets, convertVariables } from "./variables.ts";
+import { convertSecrets, convertVariables, exposedVariables } from "./variables.ts";
 import { convertVolumes, planMoves, planVolumes, type Volume } from "./volumes.ts";
 
 export interface ImportedStack {
@@ -57,7 +58,8 @@ export function convertProject(project: ComposeProject, options: ImportOptions):
   const all = describeServices(project, options, notes);
   const oneShots = findOneShots(all);
   const services = all.filter((service) => !oneShots.includes(service));
-  const secrets = new Secrets(project.services ?? {});
+  const literals = new Literals(options.documents, Object.keys(project.services ?? {}));
+  const secrets = new Secrets(project.services ?? {}, literals);
   const conversion: Conversion = { ...options, project, services, oneShots, secrets };
   for (const input of options.inputs)
     requireInput(conversion, subject(projectPath(input.referrer), notes), input);
@@ -66,6 +68,13 @@ export function convertProject(project: ComposeProject, options: ImportOptions):
       ({ path }) => sizeOf(path) !== undefined,
     );
     for (const { path } of envFiles) requireSource(conversion, service, "env_file", path);
+  }
+  const exposed = exposedVariables(options, literals);
+  if (exposed.length > 0) {
+    subject(".env", notes).requireDecision(
+      exposed.join(" + "),
+      "is in plain text in the stack's file, as a name or a path. Check that before you commit.",
+    );
   }
   const entrance = findEntrance(services);
   const order = new Order(conversion, entrance?.service);
@@ -136,6 +145,7 @@ function convertService(
     after: order.after(service).map(({ group }) => group),
     ...commands,
     environment: variables.environment,
+    envFile: variables.envFile,
     secretEnvironment: Object.fromEntries(variables.secretEnvironment),
     secrets: convertSecrets(conversion, service, compose.secrets),
     files,
@@ -159,7 +169,7 @@ function withoutConflicts(service: Service, app: WrittenApp): WrittenApp {
   if (lacksShell && secretEnvironment !== undefined) {
     requireDecision(
       "environment",
-      `secretEnvironment needs ${shell}, which the image lacks. Use secrets, which are files.`,
+      `secretEnvironment needs ${shell}, which the image lacks. Use secrets, which are files, or envFile.`,
     );
   }
   if (compose["read_only"] !== true || (files ?? secrets ?? secretEnvironment) === undefined)

@@ -22,7 +22,7 @@ export interface Input {
 const defaultNames = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 
 /** @param named the files on the command line. The user has asked for them, but not for what they link to. */
-export function findInputs(named: readonly string[]): Input[] {
+export function findInputs(named: readonly string[]): Pick<Search, "inputs" | "documents"> {
   const search = new Search();
   const files = named.length > 0 ? named : search.findFiles();
   const folder = dirname(files[0] ?? resolve(defaultNames[0]!));
@@ -31,7 +31,7 @@ export function findInputs(named: readonly string[]): Input[] {
     search.follow(file, folder);
   }
   for (const place of new Set([folder, resolve()])) search.addDotEnv(files[0] ?? folder, place);
-  return search.inputs;
+  return { inputs: search.inputs, documents: search.documents };
 }
 
 /** The Compose files of a project: those that are named, or else those that Compose finds. */
@@ -41,6 +41,8 @@ export function composeFiles(named: readonly string[]): readonly string[] {
 
 class Search {
   readonly inputs: Input[] = [];
+  /** The content of the Compose files, without the values of variables. */
+  readonly documents: unknown[] = [];
   readonly #followed = new Set<string>();
 
   add(referrer: string, key: string, path: string | undefined): void {
@@ -70,6 +72,7 @@ class Search {
     const documents = readDocuments(file);
     if (documents === undefined) this.add(file, "file", undefined);
     for (const document of documents ?? []) {
+      this.documents.push(document);
       for (const entry of listOf(field(document, "include")))
         this.#include(file, entry, folder, isIncluded);
       for (const service of Object.values(field(document, "services") ?? {})) {
@@ -138,7 +141,7 @@ function defaultFiles(folder: string): string[] {
 }
 
 /** Empty if the file is missing, or in a format that only Compose reads. */
-function variablesIn(file: string): Record<string, string> {
+export function variablesIn(file: string): Record<string, string> {
   try {
     return Object.fromEntries(parseEnvFile(readText(file) ?? "").variables);
   } catch (error) {
@@ -153,13 +156,18 @@ function readDocuments(file: string): unknown[] | undefined {
   if (text === undefined) return undefined;
   const documents = parseAllDocuments(text, { merge: true, uniqueKeys: false, logLevel: "silent" });
   // Go's parser accepts wrong indentation in quotes and brackets, which real files have.
-  if (documents.some(({ errors }) => errors.length > 0))
-    return /\b(include|extends)\b|\\[xuU]/.test(text) ? undefined : [];
-  // Compose has already refused aliases that expand without bounds.
-  return documents.map((document) => document.toJS({ maxAliasCount: -1 }) as unknown);
+  const hasErrors = documents.some(({ errors }) => errors.length > 0);
+  if (hasErrors && /\b(include|extends)\b|\\[xuU]/.test(text)) return undefined;
+  try {
+    // Compose has already refused aliases that expand without bounds.
+    return documents.map((document) => document.toJS({ maxAliasCount: -1 }) as unknown);
+  } catch (error) {
+    if (hasErrors) return [];
+    throw error;
+  }
 }
 
-function field(value: unknown, key: string): unknown {
+export function field(value: unknown, key: string): unknown {
   return isMap(value) ? value[key] : undefined;
 }
 

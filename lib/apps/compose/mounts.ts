@@ -1,21 +1,20 @@
 /** Converts a service's mounts and configs, apart from what becomes a volume. */
-import { join } from "node:path";
 import { isTemporary } from "../../docker/mounts.ts";
-import { readText, sizeOf } from "../../host/localFiles.ts";
+import { sizeOf } from "../../host/localFiles.ts";
 import { maxFolderFiles } from "../../settings/files.ts";
-import { isAtOrBelow } from "../../settings/strings.ts";
 import {
   type BindKind,
   bindKind,
   contentOf,
-  dataIn,
   emptyFoldersIn,
   isCopied,
-  mayWrite,
+  isWritten,
+  overlapping,
+  reasonToStay,
 } from "./binds.ts";
 import { type Conversion, projectPath, type Service } from "./conversion.ts";
 import type { ComposeMount } from "./model.ts";
-import { mayCopy, placeOf } from "./sources.ts";
+import { mayCopy, mayMove } from "./sources.ts";
 
 /** `scratch` is an anonymous volume without data. */
 type MountKind = BindKind | "tmpfs" | "scratch" | "unsupported";
@@ -57,6 +56,8 @@ export function convertMounts(conversion: Conversion, service: Service): Convert
     if (kind === "files" && copyFiles(conversion, service, mount))
       converted.files[target] = projectPath(source);
     if (kind === "hostFolder") converted.hostFolders[target] = hostFolder(service, mount);
+    if (kind === "inPlace" && mayMove(conversion, service, source, "is left out"))
+      converted.hostFolders[target] = hostFolder(service, mount, reasonToStay(conversion, source));
     if (kind === "tmpfs") converted.tmpfs[target] = tmpfsOptions(mount);
     if (kind === "project" || kind === "inImage") reportSourceCode(conversion, service, mount);
     if (mount.volume?.nocopy === true)
@@ -86,51 +87,59 @@ export function convertMounts(conversion: Conversion, service: Service): Convert
         "configs",
         `${source} is left out: save it as a file, and add that to files.`,
       );
-    else if (mayCopy(conversion, service, "configs", file))
+    else if (mayFreeze(conversion, service, "configs", file))
       converted.files[target] = projectPath(file);
   }
   return converted;
 }
 
+/** As {@link mayCopy}, for an entry of `configs` or `secrets`, which Compose mounts. Reports a file that is written. */
+export function mayFreeze(conversion: Conversion, service: Service, key: string, file: string) {
+  if (overlapping(conversion, file).some((source) => isWritten(conversion, source))) {
+    service.requireDecision(
+      key,
+      `${projectPath(file)} is copied, although a service may write it. If one does, mount it in volumes, and import again.`,
+    );
+  }
+  return mayCopy(conversion, service, key, file);
+}
+
 export function writesToHost(conversion: Conversion, service: Service): boolean {
   return (service.compose.volumes ?? []).some(
     (mount) =>
-      kindOf(conversion, service, mount) === "hostFolder" &&
+      ["hostFolder", "inPlace"].includes(kindOf(conversion, service, mount)) &&
       mount.read_only !== true &&
       !timeZoneFiles.includes(mount.source!),
-  );
-}
-
-function writeAdvice(target: string): string {
-  return (
-    `What the app writes to ${target} is lost with the next deployment. If it writes there, put that data into a folder of ` +
-    "volumes. If it does not, add :ro in the Compose file to say so."
   );
 }
 
 function reportSourceCode(conversion: Conversion, service: Service, mount: ComposeMount): void {
   const { source = "", target, read_only: isReadOnly = false } = mount;
   const hasCopy = isCopied(service, source, target);
-  const others = (service.compose.volumes ?? []).filter((other) => other !== mount);
-  const data = (placeOf(source, conversion) === "project" ? dataIn(source) : []).filter(
-    (entry) => !others.some((other) => isAtOrBelow(other.target, `${target}/${entry}`)),
+  const own = service.compose.volumes!.map(({ source }) => source);
+  const shared = overlapping(conversion, source).filter(
+    (other) =>
+      !own.includes(other) &&
+      (isWritten(conversion, other) || (!isReadOnly && sizeOf(other) === "folder")),
   );
   const sentences = [
     `${target} is left out: it mounts source code (${projectPath(source)}).`,
     hasCopy ? "The image has a copy." : `Make sure that the image has that code at ${target}.`,
-    !isReadOnly && writeAdvice(target),
-    !isReadOnly && data.length > 0 && `These look like data: ${data.join(", ")}.`,
+    !isReadOnly &&
+      "What the app writes there, such as uploads or SQLite's file, is lost with the next deployment. Mount those paths on " +
+        "their own, or else add :ro, and import again.",
+    shared.length > 0 &&
+      `It no longer shares ${shared.map(projectPath).join(", ")} with other services, unless you mount that too.`,
   ];
-  const report = hasCopy && isReadOnly ? service.note : service.requireDecision;
-  report("volumes", sentences.filter(Boolean).join(" "));
+  const isSafe = hasCopy && isReadOnly && shared.length === 0;
+  (isSafe ? service.note : service.requireDecision)("volumes", sentences.filter(Boolean).join(" "));
 }
 
 /** Whether a mount becomes an entry of `files`. Reports what differs. */
 function copyFiles(conversion: Conversion, service: Service, mount: ComposeMount): boolean {
   const { source = "", target, read_only: isReadOnly = false } = mount;
   const isFolder = sizeOf(source) === "folder";
-  const files = isFolder ? contentOf(source)!.map((file) => join(source, file)) : [source];
-  if (files.length > maxFolderFiles) {
+  if (isFolder && contentOf(source)!.length > maxFolderFiles) {
     service.requireDecision(
       "volumes",
       `${target} is left out: ${projectPath(source)} has more than ${maxFolderFiles} files. Copy it into an image, or add it to hostFolders.`,
@@ -138,15 +147,13 @@ function copyFiles(conversion: Conversion, service: Service, mount: ComposeMount
     return false;
   }
   if (!mayCopy(conversion, service, "volumes", source)) return false;
-  const copy = `${target} is a copy of ${projectPath(source)}`;
   const overlay = isFolder ? ", added to what the image has there" : "";
-  if (mayWrite(mount))
-    service.requireDecision("volumes", `${copy}${overlay}. ${writeAdvice(target)}`);
-  else if (isFolder || !isReadOnly)
+  if (isFolder || !isReadOnly) {
     service.note(
       "volumes",
-      `${copy}${overlay}. Only root may change it, and changes do not persist.`,
+      `${target} is a copy of ${projectPath(source)}${overlay}. Only root may change it, and changes do not persist.`,
     );
+  }
   const empty = isFolder ? emptyFoldersIn(source) : [];
   if (empty.length > 0) {
     service.note(
@@ -154,17 +161,14 @@ function copyFiles(conversion: Conversion, service: Service, mount: ComposeMount
       `${target} lacks the empty folders ${empty.join(", ")}. If the app needs one, put a file into it.`,
     );
   }
-  const exposed = files.find((file) => conversion.secrets.occursIn(readText(file) ?? ""));
-  if (exposed !== undefined) {
-    service.requireDecision(
-      "volumes",
-      `${projectPath(exposed)} has a password or a key, and the state stores files unencrypted. Move it to secrets.`,
-    );
-  }
   return true;
 }
 
-function hostFolder({ note, requireDecision }: Service, mount: ComposeMount): string {
+function hostFolder(
+  { note, requireDecision }: Service,
+  mount: ComposeMount,
+  reason = "it is outside the project",
+): string {
   const { source = "", target, read_only: isReadOnly = false } = mount;
   if (timeZoneFiles.includes(source)) {
     note("volumes", `${target} is ${source} of the Docker host, read-only. It has to exist there.`);
@@ -177,7 +181,7 @@ function hostFolder({ note, requireDecision }: Service, mount: ComposeMount): st
     );
   requireDecision(
     "volumes",
-    `${target} is ${source} of the Docker host, outside the project, and has to exist there. To allow it, relax the policy no-host-folders.`,
+    `${target} is ${source} of the Docker host, since ${reason}. It has to exist there. To allow it, relax the policy no-host-folders.`,
   );
   return `${source}${isReadOnly ? ":ro" : ""}`;
 }

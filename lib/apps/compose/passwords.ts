@@ -2,7 +2,7 @@
 import { type Span, spansOfWords } from "./shellWords.ts";
 
 const secretWord =
-  /^(pass|pw|salt|pepper|webhook|masterauth|(api|access|private|master|app|auth|license|encryption|signing)?keys?)$|passw(or)?d|passphrase|pwd|requirepass|secret|token(?!i[sz])|credential/;
+  /^(pw|salt|pepper|webhook|masterauth|(api|access|private|master|app|auth|license|encryption|signing)?keys?)$|(?<!by|com)pass$|passw(or)?d|passphrase|pwd|requirepass|secret|token(?!i[sz])|credential/;
 
 /** The ends of names whose words mean no secret on their own. */
 const secretEnd = /\b((redis|valkey) ?(cli)? auth|(erlang|release|node) cookie)$/;
@@ -45,9 +45,9 @@ const valueUpTo = (ends: string) =>
 
 const patterns = [
   // A URL with a password, which may have any character. After a port, a slash begins the path.
-  String.raw`(?:(?<!https?)://[^\s:@/]*:|://[^\s:@/]*:(?!\d+/))(?<value>\S{1,2000})@`,
-  // A URL with a token in place of the user.
-  String.raw`https?://(?<value>[^\s:@/]+)@`,
+  String.raw`(?:(?<!https?)://[^\s:/]*:|://[^\s:/]*:(?!\d+/))(?<value>\S{1,2000})@`,
+  // A URL with a token in place of the user, unless its scheme usually has a user alone.
+  String.raw`(?<!ssh|ftp|sql|postgres)://(?<value>[^\s:@/]+)@(?![^\s/]*@)`,
   // The connection strings of Go's MySQL driver.
   String.raw`(?<![\w.-])[\w.-]+:(?!//)(?<value>\S{1,2000})@(?:(?:tcp|unix)\(|/)`,
   // A query parameter, a part of a connection string or an option.

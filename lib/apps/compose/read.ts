@@ -22,6 +22,8 @@ export interface ParsedProject {
   readonly folder: string;
   /** The files that Compose has read to load it. */
   readonly inputs: readonly Input[];
+  /** The content of those that are Compose files, without the values of variables. */
+  readonly documents: readonly unknown[];
   /** The command that runs Compose. */
   readonly program: string;
   /** Whether the services have their `env_file`. Compose prints that since version 2.35. */
@@ -56,8 +58,14 @@ export async function readCompose(
     const disabled = all.filter((name) => name !== "" && !project.services?.[name]);
     const folder = files[0] === undefined ? resolve() : dirname(files[0]);
     const listsEnvFiles = unresolved !== undefined;
-    const inputs = findInputs(files);
-    return { project, disabled, folder, inputs, program: found.join(" "), listsEnvFiles };
+    return {
+      project,
+      disabled,
+      folder,
+      ...findInputs(files),
+      program: found.join(" "),
+      listsEnvFiles,
+    };
   } catch (error) {
     throw error instanceof CommandError ? refusal(error, timeout) : error;
   }

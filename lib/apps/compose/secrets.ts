@@ -1,8 +1,9 @@
-/** Collects the passwords of a Compose project as the stack's secrets. */
+/** Collects what is private in a Compose project as the stack's secrets: passwords, and what its files do not have. */
 import { basename } from "node:path/posix";
+import type { Literals, PrivateSpan } from "./literals.ts";
 import type { ComposeService } from "./model.ts";
 import { isNamedSecret, passwordSpans, passwordSpansInCommand } from "./passwords.ts";
-import type { Span } from "./shellWords.ts";
+import { type Span, spansOfWords } from "./shellWords.ts";
 
 /** The variables whose values name something, such as a user or a database. */
 const identifierName = /(user|login|name|db|database|host|schema|module|app|env|project)$/i;
@@ -23,10 +24,22 @@ export class Secrets {
   readonly #reserved: ReadonlySet<string>;
   /** The names of the secrets, by what they were added for. */
   readonly #added = new Map<string, string>();
+  /** The private parts of the words that Compose has made. Other words are an image's, or the import's. */
+  readonly #private = new Map<string, readonly PrivateSpan[]>();
 
-  constructor(services: Readonly<Record<string, ComposeService>>) {
+  constructor(services: Readonly<Record<string, ComposeService>>, literals: Literals) {
     const all = Object.values(services);
     const variables = all.flatMap(variablesOf);
+    const args = all.flatMap(({ build }) => Object.entries(build?.args ?? {}));
+    for (const [name, value] of [...variables, ...args]) {
+      if (value !== null && !literals.isHarmless(value))
+        this.#private.set(`${name}=${value}`, literals.privateSpans(`${name}=${value}`));
+    }
+    for (const word of all.flatMap(commandsOf).flat())
+      this.#private.set(word, literals.privateSpans(word));
+    // The words after `CMD-SHELL` become one script.
+    for (const script of all.map(({ healthcheck }) => healthcheck?.test?.slice(1) ?? []))
+      this.#private.set(script.join(" "), this.#privateSpans(script));
     const slices = (text: string, spans: readonly Span[]) =>
       spans.map(({ start, end }) => text.slice(start, end));
     const passwords = [
@@ -60,18 +73,26 @@ export class Secrets {
     this.#reserved = new Set(references.map(({ source, target = source }) => basename(target)));
   }
 
-  /** Whether a variable or a build argument is a secret, or contains one. */
-  isSecret(name: string, value: string): boolean {
+  /** Whether a variable or a build argument is a password, or contains one. */
+  hasPassword(name: string, value: string): boolean {
     const spans = [...passwordSpans(value), ...this.#knownSpans(value)];
     return isNamedSecret(name, value) || spans.length > 0;
   }
 
-  /** Whether the text of a file has a private key, or a password that the Compose file has too. */
-  occursIn(text: string): boolean {
-    return text.includes("PRIVATE KEY-----") || this.#knownSpans(text).length > 0;
+  /** Whether a variable or a build argument has anything that the Compose files do not have. */
+  isPrivate(name: string, value: string): boolean {
+    return this.#privateSpans([`${name}=${value}`]).length > 0;
   }
 
-  /** The passwords in the words of a command joined by spaces, in order and without overlaps. */
+  /** The variable that has filled a value into a command; undefined if that is unknown. */
+  originOf(value: string): string | undefined {
+    const spans = [...this.#private].flatMap(([word, spans]) =>
+      spans.filter(({ start, end }) => word.slice(start, end) === value),
+    );
+    return spans.find(({ variable }) => variable !== undefined)?.variable;
+  }
+
+  /** The passwords and private parts in the words of a command joined by spaces, in order and without overlaps. */
   spansIn(words: readonly string[]): Span[] {
     let offset = 0;
     const known = words.flatMap((word) => {
@@ -80,14 +101,26 @@ export class Secrets {
       return spans;
     });
     const merged: Span[] = [];
-    for (const span of [...passwordSpansInCommand(words), ...known].sort(
-      (a, b) => a.start - b.start,
-    )) {
+    for (const span of [
+      ...passwordSpansInCommand(words),
+      ...known,
+      ...this.#privateSpans(words),
+    ].sort((a, b) => a.start - b.start)) {
       const previous = merged.at(-1);
       if (previous === undefined || previous.end <= span.start) merged.push(span);
       else merged[merged.length - 1] = { ...previous, end: Math.max(previous.end, span.end) };
     }
     return merged;
+  }
+
+  #privateSpans(words: readonly string[]): PrivateSpan[] {
+    return spansOfWords(words).flatMap(({ start: offset }, index) =>
+      (this.#private.get(words[index]!) ?? []).map((span) => ({
+        ...span,
+        start: offset + span.start,
+        end: offset + span.end,
+      })),
+    );
   }
 
   /** @param before the text that precedes this one. The spans count it too. */

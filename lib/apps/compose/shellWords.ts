@@ -1,4 +1,4 @@
-/** Writes commands for a POSIX shell. */
+/** Reads and writes commands for a POSIX shell. */
 import { shellQuote } from "../../host/shellQuote.ts";
 
 /** A part of a text. */
@@ -36,6 +36,14 @@ export function commandLine(
       return line + literal(position, word.end) || "''";
     })
     .join(" ");
+}
+
+/** The words of a command line without their quotes. Nothing is expanded. */
+export function splitWords(line: string): string[] {
+  const unquote = (_: string, single?: string, double?: string, escaped?: string) =>
+    single ?? escaped ?? double!.replaceAll(/\\(.)/gs, "$1");
+  const words = line.match(/(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s'"\\;&|<>])+/gs) ?? [];
+  return words.map((word) => word.replaceAll(/'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)/gs, unquote));
 }
 
 /** Where each word is once the words are joined by spaces. */

@@ -38,11 +38,19 @@ export function mayCopy(
   return refusal === undefined;
 }
 
-/** As {@link mayCopy}, for a folder that a printed command would copy. Its links stay links. */
-export function mayMove(conversion: Conversion, service: Service, folder: string): boolean {
+/**
+ * As {@link mayCopy}, for a path that is mounted, or that a printed command would copy. Its links stay links.
+ *
+ * @param outcome what happens to the mount otherwise.
+ */
+export function mayMove(
+  conversion: Conversion,
+  service: Service,
+  folder: string,
+  outcome: string,
+): boolean {
   const refusal = check(conversion, service, "volumes", [folder]);
-  if (refusal !== undefined)
-    service.requireDecision("volumes", `starts with an empty volume: ${refusal}.`);
+  if (refusal !== undefined) service.requireDecision("volumes", `${outcome}: ${refusal}.`);
   return refusal === undefined;
 }
 

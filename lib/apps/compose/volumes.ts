@@ -1,11 +1,10 @@
 /** Converts the mounts that hold data to volumes, and says how their data gets there. */
 import { basename, posix } from "node:path";
 import { isTemporary } from "../../docker/mounts.ts";
-import { sizeOf } from "../../host/localFiles.ts";
 import { isWithin } from "../../host/secretFiles.ts";
 import { joinerName, namesOf, project as pulumiProject } from "../../naming/names.ts";
 import { imageVolumeName } from "../../cluster/data/groupVolumes.ts";
-import { contentOf, hasAuthoredFiles, hasOwner } from "./binds.ts";
+import { contentOf, hasOwner } from "./binds.ts";
 import { best, type Conversion, projectPath, type Service, uniqueName } from "./conversion.ts";
 import type { DataMove } from "./dataMoves.ts";
 import { databasePort, pullAdvice } from "./images.ts";
@@ -110,9 +109,10 @@ export function planMoves(conversion: Conversion, volumes: readonly Volume[]): D
       return anonymousMoves(conversion, service, mount.target, nameFor);
     if (isInUse(conversion, to)) return [];
     if (mount.type === "volume") return volumeMove(conversion, volume.owner, to);
-    if (!mayMove(conversion, service, mount.source)) return [];
-    reportFolder(conversion, volume, volumes);
-    return folderMove(volume.owner, to);
+    if (!mayMove(conversion, service, mount.source, "starts with an empty volume")) return [];
+    const moves = folderMove(volume.owner, to);
+    reportFolder(conversion, volume.owner);
+    return moves;
   });
   const ofImages = conversion.services.flatMap((service) =>
     imageFolders(service).flatMap((folder) =>
@@ -164,53 +164,47 @@ function volumeMove(
 
 function folderMove({ service, mount }: Use, to: string): DataMove[] {
   const { source = "", target } = mount;
-  const subject = `${target} is a new, empty volume`;
-  const path = projectPath(source);
+  const subject = `${projectPath(source)} becomes a volume at ${target}`;
   if (contentOf(source)?.length !== 0) {
-    reportData(service, target, path, true);
+    service.requireDecision("volumes", `${subject}. Copy its data ${moveAdvice}`);
     return [{ from: source, to }];
   }
   const user = service.compose.user ?? service.image.user ?? "";
   if (/^(|root|0)(:|$)/.test(user) || !hasOwner(source)) {
-    const state = sizeOf(source) === undefined ? "does not exist here" : "is empty here";
-    service.note(
+    reporterOf({ service, mount })(
       "volumes",
-      `${subject}, or has what the image has there. ${path} ${state}; if it has data on another host, copy that to ${to}.`,
+      `${subject}. If it has data on another host, copy that to ${to}.`,
     );
     return [];
   }
   service.requireDecision(
     "volumes",
-    `${subject}, to which the user ${user} may be unable to write. Give it the owner of ${path} ${moveAdvice}`,
+    `${subject}, to which the user ${user} may be unable to write. Give it the folder's owner ${moveAdvice}`,
   );
   // A database refuses to initialize a folder that has any file.
   return [{ from: source, to, needsPlaceholder: databasePort(service) === undefined }];
 }
 
-/** Reports how a volume differs from a folder, apart from its data. */
-function reportFolder(conversion: Conversion, { owner }: Volume, all: readonly Volume[]): void {
-  const { service, mount } = owner;
-  const { source = "" } = mount;
-  const path = projectPath(source);
-  if (hasAuthoredFiles(source) && databasePort(service) === undefined) {
-    service.requireDecision(
-      "volumes",
-      `${path} has code or configuration, but may have data too. It is a volume now, so a change in ${path} is not deployed. Add what you edit to files, or to the image.`,
-    );
-  }
+/** Somebody on the host may use any folder, except that of a database. */
+function reporterOf({ service, mount }: Use): Service["note"] {
+  return databaseFolder.test(mount.target) ? service.note : service.requireDecision;
+}
+
+/** Reports how a volume differs from a folder, apart from its data. The first text is the same for all, so it is printed once. */
+function reportFolder(conversion: Conversion, use: Use): void {
+  const { source = "" } = use.mount;
   const isInContext = ({ build }: Service) =>
     build !== undefined && isWithin(source, build.context);
+  reporterOf(use)(
+    "volumes",
+    "a folder that becomes a volume no longer reaches the app, and no longer gets its files. To keep it on the host, list its " +
+      "absolute path in hostFolders instead. If the app only reads it, add :ro and import again.",
+  );
   if (conversion.services.some(isInContext) && contentOf(source)?.length !== 0)
-    service.note("volumes", `${path} is in a build context. Exclude its data in .dockerignore.`);
-  const outer = all
-    .map(({ owner }) => owner.mount)
-    .find((other) => other.type === "bind" && other !== mount && isWithin(source, other.source!));
-  if (outer !== undefined) {
-    service.requireDecision(
+    use.service.note(
       "volumes",
-      `${path} is now separate from ${projectPath(outer.source!)}, which contains it. Mount the same folder in both places.`,
+      `${projectPath(source)} is in a build context. Exclude its data in .dockerignore.`,
     );
-  }
 }
 
 /** The folders for which Compose creates an anonymous volume because the image declares one. */

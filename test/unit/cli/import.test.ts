@@ -66,7 +66,13 @@ beforeEach(() => {
 afterEach(() => vi.restoreAllMocks());
 
 function importServices(services: Record<string, ComposeService>, given: Partial<GivenStack> = {}) {
-  const parsed = { disabled: [], folder: process.cwd(), inputs: [], program: "compose" };
+  const parsed = {
+    disabled: [],
+    folder: process.cwd(),
+    inputs: [],
+    documents: [],
+    program: "compose",
+  };
   const project = { name: "shop", services };
   vi.mocked(readCompose).mockResolvedValue({ ...parsed, project, listsEnvFiles: true });
   return invoke("import", [], { engines: [engine], ...given });

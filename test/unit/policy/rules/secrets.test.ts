@@ -170,8 +170,8 @@ test("the encrypted files of an app are no secret in the wrong place", () => {
   const encrypted = { secretInputs: ["data"], secretOutputs: ["data"] };
   const file = configuration({}, { ...encrypted, urn: ofApp(serviceConfigType) });
   const task = { ...service(), sources: { taskSpec: [file.urn] } };
-  expect([...plainSecrets.check(file, {}), ...derivedSecrets.check([file, task], {})]).toEqual([]);
-  expect(plainSecrets.check(configuration({}, encrypted), {})).toHaveLength(1);
+  expect([...plainSecrets.check(file), ...derivedSecrets.check([file, task], {})]).toEqual([]);
+  expect(plainSecrets.check(configuration({}, encrypted))).toHaveLength(1);
 });
 
 describe("a build secret", () => {

@@ -91,12 +91,12 @@ describe("mounts", () => {
     const { apps, listed } = convert({
       web: {
         build: { context: resolve("web") },
-        volumes: [bind("web/src", "/app/src"), bind("web/uploads", "/app/uploads")],
+        volumes: [bind("web/src", "/app/src", true), bind("web/uploads", "/app/uploads")],
       },
       other: {
         image,
         volumes: [
-          bind("nginx", "/etc/nginx/conf.d"),
+          bind("nginx", "/etc/nginx/conf.d", true),
           bind("app.ini", "/app.ini"),
           bind("db", "/var/lib/mysql"),
           bind("/srv/media", "/media"),
@@ -114,7 +114,7 @@ describe("mounts", () => {
       },
     });
     expect(listed).toContain("web, volumes: /app/src is left out: it mounts source code");
-    expect(listed).toContain("Copy the data of ./db");
+    expect(listed).toContain("./db becomes a volume at /var/lib/mysql. Copy its data");
   });
 });
 

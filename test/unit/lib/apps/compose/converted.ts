@@ -58,6 +58,8 @@ export function convert(
       stack: "dev",
       folder: resolve(),
       inputs: [],
+      // As if the file had every value itself.
+      documents: [JSON.parse(JSON.stringify(services).replaceAll("$", () => "$$"))],
       isDeployed: false,
       allowsHome: false,
       engine: undefined,

@@ -45,6 +45,9 @@ describe("passwords", () => {
 
   const password = "Zq7horse";
   test.each<ComposeService>([
+    { environment: { SHOP_DBPASS: password } },
+    { environment: { MAIL: `smtp://me@example.com:${password}@host` } },
+    { environment: { NOTIFY: `discord://${password}@id` } },
     { environment: { SECRET_KEY_BASE: password } },
     { environment: { DATABASE_URL: `postgres://u:${password}@db/x` } },
     { environment: { CONNECTION: `Server=db;Password=${password};` } },
@@ -96,6 +99,8 @@ describe("passwords", () => {
     ["URL_AUTH", "https://host/login"],
     ["INITDB_ARGS", "--auth=scram-sha-256"],
     ["SESSION_COOKIE", "sid"],
+    ["CACHE_BYPASS", "/admin"],
+    ["DATABASE", "postgres://shop@db/shop"],
     ["TOKENIZER", "whitespace"],
     ["SITE", "http://host:8080/users/a@b"],
     ["REMOTE", "ssh://git@host/x.git"],

@@ -6,7 +6,13 @@ import { bind, convert, engineWith, enterEmptyFolder, image, volume, write } fro
 beforeEach(enterEmptyFolder);
 
 function report(...args: Parameters<typeof convert>): string {
-  const parsed = { project: { name: "shop" }, disabled: [], folder: ".", inputs: [] };
+  const parsed = {
+    project: { name: "shop" },
+    disabled: [],
+    folder: ".",
+    inputs: [],
+    documents: [],
+  };
   const source = { ...parsed, program: "compose", listsEnvFiles: true, files: ["prod.yaml"] };
   const options = { stack: "dev", isDeployed: false, engine: undefined, ...args[2] };
   return importReport({ ...source, ...options }, convert(...args)).text;

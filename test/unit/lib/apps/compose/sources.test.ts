@@ -54,6 +54,11 @@ test("neither does a folder, a link in a folder, or a project that is the home f
   expect(read(readers["volumes"]!, ".ssh").apps["web"]).toEqual({ image });
 });
 
+test("nor does a folder of the home folder stay on the host", () => {
+  const volumes = [bind("../.ssh", "/a"), bind("../.ssh/id", "/b")];
+  expect(convert({ web: { image, volumes } }).apps["web"]).not.toHaveProperty("hostFolders");
+});
+
 test("no printed command copies a folder of the home folder unless that is allowed", () => {
   const writing: Reader = (folder) => [{ image, volumes: [bind(folder, "/root/.ssh")] }];
   expect(read(writing, "../.ssh").moves).toEqual([]);
@@ -81,7 +86,7 @@ test("so does a Dockerfile that links there", () => {
 /** Imports as if Compose had loaded the project from `compose.yaml`. */
 function load(text: string, allowsHome = false) {
   write("compose.yaml", text);
-  return convert({ web: { image } }, {}, { inputs: findInputs([]), allowsHome });
+  return convert({ web: { image } }, {}, { ...findInputs([]), allowsHome });
 }
 
 test.each([

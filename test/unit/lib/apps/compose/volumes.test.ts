@@ -3,7 +3,6 @@ import { chownSync, mkdirSync } from "node:fs";
 import { resolve } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { moveCommand } from "../../../../../lib/apps/compose/dataMoves.ts";
-import { randomNumbers } from "../../../../support/random.ts";
 import {
   bind,
   built,
@@ -30,24 +29,16 @@ test.each([
   });
   expect(apps["web"]).toEqual({ build: ".", volumes: { [folder]: `/app/${folder}` } });
   expect(moves).toEqual([{ from: resolve(folder), to: `serf-dev-web-1-${folder}` }]);
-  expect(decisions).toContain(`Copy the data of ./${folder}`);
+  expect(decisions).toContain(`./${folder} becomes a volume at /app/${folder}. Copy its data`);
 });
 
-test("a folder with code and data persists, and the import says that its code is no longer deployed", () => {
-  for (const file of ["plugins/a.php", "uploads/a.png"]) write(`wp-content/${file}`);
-  const target = "/var/www/html/wp-content";
-  const { apps, decisions } = convert({ blog: { image, volumes: [bind("wp-content", target)] } });
-  expect(apps["blog"]).toEqual({ image, volumes: { "wp-content": target } });
-  expect(decisions).toContain("a change in ./wp-content is not deployed");
-});
-
-test("templates are copied unless the image has them, and only :ro makes that certain", () => {
+test("read-only templates are copied unless the image has them", () => {
   write("templates/page.html");
   const mounting = (service: object, isReadOnly: boolean) =>
     convert({ web: { ...service, volumes: [bind("templates", "/app/templates", isReadOnly)] } });
   const files = { "/app/templates": "./templates" };
-  expect(mounting({ image }, false).apps["web"]).toEqual({ image, files });
-  expect(mounting({ image }, false).decisions).toMatch(/\/app\/templates .* is lost .* add :ro/);
+  expect(mounting({ image }, false).decisions).toMatch(/templates becomes a volume[^]* add :ro/);
+  expect(mounting({ image }, true).apps["web"]).toEqual({ image, files });
   expect(mounting({ image }, true).decisions).toBe("");
   expect(mounting(built(), true)).toMatchObject({ apps: { web: { build: "." } }, decisions: "" });
   expect(mounting(built(), true).apps["web"]).not.toHaveProperty("files");
@@ -65,17 +56,11 @@ test.each([
   ["nginx.conf", "/etc/nginx/nginx.conf", false],
   ["wait-for", "/bin/wait-for", false],
   ["db/", "/docker-entrypoint-initdb.d", false],
-])("./%s at %s is copied; needs a decision: %s", (path, target, needsDecision) => {
+])("./%s at %s stays on the host: %s", (path, target, stays) => {
   write(path.replace(/\/$/, "/schema.sql"));
   const { apps, decisions } = convert({ web: { image, volumes: [bind(path, target)] } });
-  expect(apps["web"]).toHaveProperty(["files", target]);
-  expect(decisions.includes(target)).toBe(needsDecision);
-});
-
-test("a mounted project needs a decision, which names the data in it", () => {
-  for (const file of ["db.sqlite3", "media/a.png", "shop/views.py"]) write(file);
-  const { decisions } = convert({ web: { ...built(), volumes: [bind(".", "/app")] } });
-  expect(decisions).toMatch(/\/app is left out.*db\.sqlite3, media\./);
+  expect(apps["web"]).toHaveProperty([stays ? "hostFolders" : "files", target]);
+  expect(decisions.includes(target)).toBe(stays);
 });
 
 test.runIf(process.getuid?.() === 0)("an empty folder gives its owner to the volume", () => {
@@ -88,28 +73,6 @@ test.runIf(process.getuid?.() === 0)("an empty folder gives its owner to the vol
     { from: resolve("uploads"), to: "serf-dev-web-1-uploads", needsPlaceholder: true },
   ]);
   expect(decisions).toContain("1000:1000");
-});
-
-test("whatever a writable folder has, it either persists or needs a decision", () => {
-  const random = randomNumbers(91);
-  const pick = (items: readonly string[]) => items[Math.floor(random() * items.length)]!;
-  for (let round = 0; round < 100; round++) {
-    const folder = `${round}/${pick(["src", "uploads", "config", "static", "db", "x"])}`;
-    const files = ["a.py", "b.yml", "c.png", "d.db", "e/f.html", ".gitkeep"].filter(
-      () => random() < 0.3,
-    );
-    for (const file of files) write(`${folder}/${file}`);
-    const target = pick([`/app/${folder}`, "/config", "/etc/app", "/var/www/html", "/usr/src/app"]);
-    const source = random() < 0.5 ? built() : { image };
-    const { apps, decisions, moves } = convert({
-      web: { ...source, volumes: [bind(folder, target)] },
-    });
-    const persists = Object.values(apps["web"]!["volumes"] ?? {}).includes(target);
-    const hasFiles = files.some((file) => file !== ".gitkeep");
-    const scene = JSON.stringify({ folder, files, target });
-    if (hasFiles || !persists) expect(decisions, scene).toContain(target);
-    if (hasFiles && persists) expect(moves, scene).toHaveLength(1);
-  }
 });
 
 test("a database's volume belongs to the database, although the web app mounts it too", () => {

@@ -1,0 +1,68 @@
+import { beforeEach, expect, test } from "vitest";
+import { findInputs } from "../../../../../lib/apps/compose/inputs.ts";
+import type { ComposeService } from "../../../../../lib/apps/compose/model.ts";
+import { convert, enterEmptyFolder, image, write } from "./converted.ts";
+
+// test/live/engine/data/privateValues.test.ts has the same subject with Compose itself.
+
+beforeEach(enterEmptyFolder);
+
+/** Imports a service that is written in one way, and that Compose has filled in. */
+function load(written: string, web: ComposeService) {
+  write("compose.yaml", `services:\n  web: ${written}`);
+  const { apps, ...rest } = convert({ web: { image, ...web } }, {}, findInputs([]));
+  return { web: apps["web"]!, ...rest };
+}
+
+test.each([
+  ["${A}", "8080"],
+  ["${A}", "Europe/Berlin"],
+  ["${A}", "web"],
+  ["${A:-https://example.com}", "https://example.com"],
+  ["http://backend:${A}/index", "http://backend:8080/index"],
+  ["$${AMOUNT} each", "${AMOUNT} each"],
+])("%s as %s stays in plain text", (written, A) => {
+  expect(load(`{ environment: { A: "${written}" } }`, { environment: { A } }).web).toEqual({
+    image,
+    environment: { A },
+  });
+});
+
+test("only the private part of a command becomes a secret, under its variable's name", () => {
+  const { web, secrets } = load(`{ entrypoint: 'serve --at "the \${PLACE:?} now"' }`, {
+    entrypoint: ["serve", "--at", "the old mill now"],
+  });
+  expect(web["command"]).toEqual([`exec serve --at 'the '"\${SECRET_PLACE}"' now'`]);
+  expect(Object.fromEntries(secrets)).toEqual({ place: "old mill" });
+});
+
+test("an env file stays, and what it would set differently is encrypted", () => {
+  const path = write(
+    "site.env",
+    "PHRASE=old mill\nLONG=${PHRASE} road\nDB_PASSWORD=1234\na.b=old mill",
+  );
+  const environment = {
+    PHRASE: "old mill",
+    LONG: "old mill road",
+    DB_PASSWORD: "1234",
+    "a.b": "old mill",
+  };
+  expect(load("{ env_file: site.env }", { env_file: [{ path }], environment }).web).toEqual({
+    image,
+    envFile: ["./site.env"],
+    secretEnvironment: { LONG: "long", DB_PASSWORD: "db_password" },
+  });
+});
+
+test("a private value in a setting that cannot be encrypted needs a decision", () => {
+  write(".env", "REGISTRY=inner.example\nTAG=1.2\nPHRASE=old mill");
+  const written = '{ image: "${REGISTRY}/a:${TAG}", user: "${WHO:-root}", labels: [$PHRASE] }';
+  expect(load(written, {}).decisions).toMatch(/^\.env, REGISTRY: is in plain text/);
+});
+
+test("a file whose indentation only Compose accepts still has its own values", () => {
+  const { web } = load('\n    environment: { A: "a long value" }\n    command: [\n  "serve"\n  ]', {
+    environment: { A: "a long value" },
+  });
+  expect(web).toEqual({ image, environment: { A: "a long value" } });
+});
