@@ -62,7 +62,7 @@ const blocks: readonly Block[] = [
   folder("data", "/srv/data", "site.sqlite3", "rows"),
   contentMayDiffer(
     folder("templates", "/app/templates", "page.html", "page VERSION"),
-    /volumes: \/app\/templates .* is lost/,
+    /volumes: \S*\/templates becomes a volume/,
     true,
   ),
   contentMayDiffer(
@@ -75,7 +75,7 @@ const blocks: readonly Block[] = [
       ...folder("content", "/var/www/content", "a.png", "an image"),
       files: { "content/a.png": "an image", "content/a.php": "code VERSION" },
     },
-    /volumes: \S*\/content .* is not deployed/,
+    /volumes: \S*\/content becomes a volume/,
     true,
   ),
   { keys: { volumes: ["named:/named"] }, paths: ["/named"] },
