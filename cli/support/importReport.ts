@@ -24,7 +24,7 @@ interface Source extends ParsedProject, Pick<ImportOptions, "stack" | "isDeploye
 
 const ofAllApps = [
   "all services: containers get other host names, always restart, cannot gain privileges, and must become healthy.",
-  "all services: without volumes or stopFirst, old and new containers overlap in a release, so a scheduler may fire twice.",
+  "all services: old and new containers overlap in a release, so a scheduler may fire twice. stopFirst or unshared volumes prevent that.",
 ];
 
 const unknownEnvFiles =

@@ -174,7 +174,7 @@ function exposedPort({ services, oneShots }: Conversion, service: Service): numb
   const exposed = runsDefaultProgram(compose) ? onlyTcpPort(image.ports ?? []) : undefined;
   const port = mayHaveMoved ? undefined : (exposed ?? wellKnown);
   if (port !== undefined) {
-    note("expose", `port is ${port}, as in the image. If the app listens elsewhere, change it.`);
+    note("expose", "port is the image's. If the app listens elsewhere, change it.");
   } else if (!hasCheck) {
     const advice = image.ports === undefined ? ` ${pullAdvice}, or set` : " Set";
     note(

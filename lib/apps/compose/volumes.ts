@@ -89,12 +89,6 @@ export function convertVolumes(all: readonly Volume[], service: Service) {
   // Compose never runs the old and the new container together, and a database must not.
   const isExclusive =
     databasePort(service) !== undefined || shared.some((path) => exclusiveFolder.test(path));
-  if (shared.length > 0 && !isExclusive) {
-    note(
-      "volumes",
-      "during a release, old and new containers use the shared volumes together. If they must not, set stopFirst.",
-    );
-  }
   return { volumes, sharedVolumes, stopFirst: shared.length > 0 && isExclusive };
 }
 
@@ -129,19 +123,20 @@ function isInUse({ isDeployed, engine }: Conversion, volume: string): boolean {
   return isDeployed && engine?.volumes.has(volume) === true;
 }
 
-const moveAdvice = "with the commands below, before the first start.";
+const moveAdvice = "with the commands below.";
 
 /** @param exists undefined if that is unknown. */
-function reportData(service: Service, target: string, origin: string, exists: boolean | undefined) {
-  const subject = `${target} is a new, empty volume.`;
-  if (exists === false) {
-    service.note(
+function reportData(
+  { note, requireDecision }: Service,
+  origin: string,
+  exists: boolean | undefined,
+) {
+  if (exists === false)
+    note(
       "volumes",
-      `${subject} This Docker engine does not have ${origin}. If another host does, copy its data there ${moveAdvice}`,
+      `this Docker engine lacks ${origin}. If another host has it, copy it there ${moveAdvice}`,
     );
-  } else {
-    service.requireDecision("volumes", `${subject} Copy the data of ${origin} ${moveAdvice}`);
-  }
+  else requireDecision("volumes", `start empty, unless you copy their data ${moveAdvice}`);
 }
 
 function volumeMove(
@@ -152,7 +147,7 @@ function volumeMove(
   const { source = "", target } = mount;
   const volume = project.volumes?.[source] ?? {};
   const { name = `${project.name}_${source}`, driver = "local", driver_opts: options } = volume;
-  reportData(service, target, `the volume ${name}`, engine?.volumes.has(name));
+  reportData(service, `the volume ${name}`, engine?.volumes.has(name));
   if (driver !== "local" || options !== undefined || volume.external === true) {
     service.requireDecision(
       "volumes",
@@ -241,8 +236,8 @@ function anonymousMoves(
       found?.name ?? compose.container_name ?? `${project.name}-${name}-${index + 1}`;
     const [path, to] = [posix.resolve(folder), nameFor(index + 1)];
     const volume = found?.volumes[path];
-    const origin = `the anonymous volume of the container ${container}`;
-    reportData(service, folder, origin, engine && volume !== undefined);
+    const origin = `the volume at ${folder} of the container ${container}`;
+    reportData(service, origin, engine && volume !== undefined);
     return volume === undefined ? { container, from: path, to } : { from: volume, to };
   });
 }

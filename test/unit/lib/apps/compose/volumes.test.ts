@@ -87,8 +87,8 @@ test("a database's volume belongs to the database, although the web app mounts i
 
 test("a volume needs a decision unless the engine is known to lack it", () => {
   const services = { web: { image, volumes: [volume("data", "/data")] } };
-  expect(convert(services).decisions).toContain("shop_data");
-  expect(convert(services, {}, engineWith({}, "shop_data")).decisions).toContain("shop_data");
+  expect(convert(services).decisions).toContain("start empty");
+  expect(convert(services, {}, engineWith({}, "shop_data")).decisions).toContain("start empty");
   expect(convert(services, {}, engineWith({}))).toMatchObject({
     decisions: "",
     moves: [{ from: "shop_data" }],
