@@ -1,5 +1,6 @@
 import { query } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
+import { engineArchitecture } from "../../docker/images/architecture.ts";
 import { buildImage, type ImageBuild } from "../../docker/images/build.ts";
 import { findImage } from "../../docker/images/pull.ts";
 import { requestIgnoringGone, withContainer } from "../../docker/requests.ts";
@@ -35,10 +36,12 @@ export async function buildMemberImage(
     );
   }
   const { Entrypoint, Cmd, StopSignal, Shell, Healthcheck, User, OnBuild } = image.Config;
+  const architecture = image.Architecture || (await engineArchitecture(engine));
   const buildFrom = (base: string) => {
     const buildArgs = {
       ...build.buildArgs,
       WORKLOAD_IMAGE: base,
+      WORKLOAD_PLATFORM: ["linux", architecture, image.Variant].filter(Boolean).join("/"),
       WORKLOAD_PROGRAM: JSON.stringify({ Entrypoint, Cmd, StopSignal, Shell, Healthcheck }),
       WORKLOAD_USER: User || "0",
     };

@@ -21,6 +21,8 @@ export interface EngineImage {
   readonly Identity?: { readonly Pull?: readonly { readonly Repository: string }[] };
   /** For example `arm64`. */
   readonly Architecture?: string;
+  /** For example `v7`, for `arm`. */
+  readonly Variant?: string;
   readonly Created?: string;
   readonly RootFS?: object;
   /** Since version 1.52 of the API, fields without a value are left out. */

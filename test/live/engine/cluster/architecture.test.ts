@@ -14,6 +14,8 @@ import { engineArchitecture } from "../../../../lib/docker/images/architecture.t
 import { listContainers } from "../../../../lib/docker/inventory.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
+import { fieldOf } from "../../support/inspect.ts";
+import { ClusterBed } from "./bed.ts";
 
 const engine = clientEngine();
 const image = "serf-e2e-architecture:1";
@@ -28,7 +30,7 @@ function tarOf(files: Readonly<Record<string, Buffer | string>>): Promise<Buffer
 }
 
 /**
- * An image for s390x. The engine can run `/bin/true`, as if it had an emulator, but not `/bin/sh`, which is for a
+ * An image for s390x. The engine can run `/bin/sleep`, as if it had an emulator, but not `/bin/ash`, which is for a
  * processor that no emulator knows.
  */
 beforeAll(async () => {
@@ -39,7 +41,7 @@ beforeAll(async () => {
   const foreign = Buffer.from(native);
   // The field e_machine of the ELF header.
   foreign.writeUInt16LE(0xfffe, 18);
-  const layer = await tarOf({ "bin/true": native, "bin/sh": foreign });
+  const layer = await tarOf({ "bin/sleep": native, "bin/ash": foreign });
   const digest = `sha256:${createHash("sha256").update(layer).digest("hex")}`;
   const rootfs = { type: "layers", diff_ids: [digest] };
   const body = await tarOf({
@@ -59,6 +61,9 @@ beforeAll(async () => {
 
 afterAll(() => docker(["image", "rm", image]));
 
+const config = { subnet: "172.31.232.0/24", gossipPort: 19_474, joiners: 0, hostAgent: false };
+const bed = new ClusterBed("e2e-architecture", config, { isUp: false });
+
 async function errorsOf(program: string, uploads: readonly UploadedFile[] = []) {
   const plain = { user: undefined, environment: {}, files: {}, added: [], mounts: [] };
   const container = { ...plain, setting: "groups.web.app", command: [program], uploads };
@@ -69,17 +74,22 @@ async function errorsOf(program: string, uploads: readonly UploadedFile[] = []) 
 
 test("a program that the engine cannot run is refused with both architectures", async () => {
   const native = await engineArchitecture(engine);
-  expect(await errorsOf("sh")).toEqual([
-    `groups.web.app runs "sh", but its image is for s390x, and the Docker engine runs on ${native} without an ` +
+  expect(await errorsOf("ash")).toEqual([
+    `groups.web.app runs "ash", but its image is for s390x, and the Docker engine runs on ${native} without an ` +
       `emulator for s390x; use an image for linux/${native}`,
   ]);
 });
 
 test("so is a script from files that needs such a program", async () => {
-  const script = { path: "/srv/start", content: btoa("#!/bin/sh\n"), isExecutable: true };
+  const script = { path: "/srv/start", content: btoa("#!/bin/ash\n"), isExecutable: true };
   expect(await errorsOf(script.path, [script])).toEqual([expect.stringContaining("is for s390x")]);
 });
 
 test("a program that the engine can run passes, whatever its image says", async () => {
-  expect(await errorsOf("true")).toEqual([]);
+  expect(await errorsOf("sleep")).toEqual([]);
+});
+
+test("and becomes a workload without a registry", async () => {
+  await bed.up({ groups: { web: { count: 1, workload: { image, command: "sleep 600" } } } });
+  expect(await fieldOf(bed.named("web-1"), "State.Status")).toBe("running");
 });
