@@ -44,6 +44,7 @@ func (a *agent) start(output *os.File, variables ...string) (err error) {
 	// Programs of other users, such as a name server, read the file of the handler "hosts" there.
 	os.Chmod(dataFolder(), 0o711)
 	os.MkdirAll(runFolder(), 0o700)
+	forgetPreviousStack()
 	if err := copyKeyring(); err != nil {
 		return err
 	}
@@ -115,7 +116,7 @@ func (a *agent) isAdvertised() bool { return a.argument("advertise") != "" }
 // snapshotPath differs for an advertised agent: without that setting it must not rejoin the members of other machines.
 func (a *agent) snapshotPath() string {
 	if a.isAdvertised() {
-		return filepath.Join(dataFolder(), "advertised-snapshot")
+		return advertisedSnapshotPath()
 	}
 	return filepath.Join(dataFolder(), "snapshot")
 }

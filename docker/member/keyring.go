@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"time"
 )
@@ -63,8 +64,11 @@ type rotatedKeys struct {
 func rotatedKeysPath() string { return filepath.Join(dataFolder(), "rotated-keys") }
 
 func originOf(declared []string) string {
-	container, _ := os.Hostname()
-	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, container, declared)))
+	hostname, _ := os.Hostname()
+	// A workload's host name is the same in each container. Docker mounts files from a folder that has the container's ID.
+	mounts, _ := os.ReadFile("/proc/self/mountinfo")
+	id := regexp.MustCompile(`[0-9a-f]{64}/hostname `).FindString(string(mounts))
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, hostname, id, declared)))
 }
 
 // rotatedKeysOr returns the saved keys if they replace the declared ones. Otherwise it removes them.

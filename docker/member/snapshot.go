@@ -12,6 +12,10 @@ import (
 	"time"
 )
 
+func advertisedSnapshotPath() string { return filepath.Join(dataFolder(), "advertised-snapshot") }
+
+func knownPath() string { return filepath.Join(dataFolder(), "known") }
+
 // A snapshot is what an agent has recorded before it stopped. Source of the format: serf/snapshot.go in Serf.
 type snapshot struct {
 	// The length of the complete lines. A kill or a full disk can leave half a line at the end.
@@ -76,7 +80,7 @@ func withholdKnown(snapshotPath string, content []byte, known []string) []string
 		}
 	}
 	replaceFile(snapshotPath, clocks, 0o644)
-	path := filepath.Join(dataFolder(), "known")
+	path := knownPath()
 	// An agent that never joined has recorded only itself.
 	if len(known) > 1 {
 		replaceFile(path, []byte(strings.Join(known, "\n")), 0o644)

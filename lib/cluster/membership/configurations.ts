@@ -1,4 +1,5 @@
 /** Updates the configuration files and gossip keys of agents in containers while the agents keep running. */
+import { randomUUID } from "node:crypto";
 import { basename } from "node:path";
 import type { Engine } from "../../docker/engine.ts";
 import {
@@ -88,6 +89,8 @@ export async function updateConfigurations(
     if (!hasReaders && !existingFiles.has(sealFile(part))) {
       // No agent can read one file before the others, so a single request writes all of them.
       if (hasKeys) files.set(tokenName, rpcToken).set(keyringName, keyringFile([gossipKey]));
+      // Tells the members that retained data is another stack's; see docker/member/retained.go.
+      if (hasKeys) files.set("stack-id", randomUUID());
       await writeConfigVolume(engine, writer, [...files, sealEntry(files)]);
       return configs.size;
     }

@@ -36,7 +36,7 @@ const reloaded = () =>
 
 test("the files of a new stack are written by one request for each part", async () => {
   expect(await update("members")).toBe(1);
-  const ofMembers = ["seed.json", "rpc-token", "keyring", "seal-members"];
+  const ofMembers = ["seed.json", "rpc-token", "keyring", "stack-id", "seal-members"];
   expect([writeCount(), [...files().keys()]]).toEqual([1, ofMembers]);
   runs("seed");
   expect(await update("joiners")).toBe(1);
@@ -45,6 +45,19 @@ test("the files of a new stack are written by one request for each part", async 
     [...ofMembers, "joiner.json", "seal-joiners"],
   ]);
   expect(sealedGeneration(files())).toBe("1");
+});
+
+test("only a new volume gets an ID, which makes members forget the cluster in their data", async () => {
+  await update("members");
+  const id = files().get("stack-id");
+  await update("members");
+  expect(files().get("stack-id")).toBe(id);
+  engine.addVolume("config").files.delete("stack-id");
+  await update("members");
+  expect(files().has("stack-id")).toBe(false);
+  engine.addVolume("config").files.clear();
+  await update("members");
+  expect([id, undefined]).not.toContain(files().get("stack-id"));
 });
 
 test("later, only agents whose configuration has changed reload it", async () => {
