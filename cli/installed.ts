@@ -19,6 +19,7 @@ const clusterCommands = [
   "event",
   "query",
   "monitor",
+  "forget",
 ];
 
 /** These need a project that `init` has written. */

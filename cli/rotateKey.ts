@@ -1,20 +1,35 @@
 /** `npm run rotate-key`: replaces the gossip key while all members keep running. */
 import { existsSync } from "node:fs";
-import { newKey } from "../lib/serf/keyring.ts";
-import { runsInAnotherFolder } from "../lib/serf/process.ts";
-import { namesOf, project } from "../lib/naming/names.ts";
-import { stackFileOf } from "../lib/host/projectFiles.ts";
-import { command } from "./support/stack/arguments.ts";
-import { recover, unfinishedMark } from "./support/stack/recovery.ts";
-import { withoutSalts } from "./support/stack/salt.ts";
-import { refuseLargeConfig } from "./support/stack/settings.ts";
-import { runPulumi } from "./support/stack/stack.ts";
-import { notUpError, readState, refuseUnusable } from "./support/stack/state.ts";
-import { bringUp } from "./support/up.ts";
-import { ownCommand } from "../lib/host/advice.ts";
+import { readFile, rm } from "node:fs/promises";
+import { checkKeyChange, listKeysCommand } from "../lib/cluster/membership/keyChange.ts";
+import { notRotated } from "../lib/cluster/membership/rotation.ts";
+import { readRecordedState } from "../lib/cluster/state/recorded.ts";
+import { taskKeyringPath } from "../lib/cluster/swarm/description.ts";
+import { type FoundContainer, runningAgentContainers } from "../lib/docker/found.ts";
+import { listContainers } from "../lib/docker/inventory.ts";
+import { ownCommand, upCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { print } from "../lib/host/printable.ts";
-import { readRecordedState } from "../lib/cluster/state/recorded.ts";
+import { stackFileOf } from "../lib/host/projectFiles.ts";
+import { firstAnswer } from "../lib/host/run.ts";
+import { namesOf, project } from "../lib/naming/names.ts";
+import { keyringPath } from "../lib/serf/config.ts";
+import { newKey } from "../lib/serf/keyring.ts";
+import { readAgentFile } from "../lib/serf/open.ts";
+import { runsInAnotherFolder } from "../lib/serf/process.ts";
+import { command } from "./support/stack/arguments.ts";
+import { recover, unfinishedMark } from "./support/stack/recovery.ts";
+import { replaceFile, withoutSalts } from "./support/stack/salt.ts";
+import { refuseLargeConfig } from "./support/stack/settings.ts";
+import { runPulumi } from "./support/stack/stack.ts";
+import {
+  notUpError,
+  ownerOf,
+  readState,
+  refuseUnusable,
+  type Stack,
+} from "./support/stack/state.ts";
+import { bringUp } from "./support/up.ts";
 
 const purpose =
   "Replaces the gossip key while all members keep running. Continues a rotation that was interrupted.";
@@ -29,8 +44,7 @@ await command(commandLine, async (initial) => {
     throw new UserError("encryptGossip is false, so the stack has no key to rotate.");
   }
   const target = await initial.withTools();
-  const { env } = target;
-  await refuseLargeConfig(stack, env);
+  await refuseLargeConfig(stack, target.env);
   await recover(target);
   // A rotation needs a converged cluster, which a failed `up` may not have left. Also, if the project folder was moved,
   // the host's agent cannot write its keyring.
@@ -41,32 +55,106 @@ await command(commandLine, async (initial) => {
     const code = await bringUp(target);
     if (code !== 0) return code;
     // The failed `up` may have been in the middle of a rotation, which is complete now.
-    const updated = { ...target, ...(await readState(stack, env)) };
+    const updated = { ...target, ...(await readState(stack, target.env)) };
     refuseUnusable(updated);
     const [previousKey, currentKey] = [initial, updated].map(
       (state) => readRecordedState(state.resources).declared.storage?.gossipKey,
     );
-    if (previousKey !== undefined && currentKey !== previousKey) return 0;
+    if (previousKey !== undefined && currentKey !== previousKey) {
+      print("\nThis has completed an earlier change of the key. Run it again for another key.");
+      await adviseOtherStacks(target);
+      return 0;
+    }
   }
-  const setArgs = ["config", "set", "--stack", stack];
-  if (settings.isSet("gossipKey")) {
-    const key = newKey();
-    await withoutSalts(() => runPulumi([...setArgs, "--secret", "gossipKey"], env, { input: key }));
-    print(`${stackFileOf(stack)} has a new gossipKey.`);
-  } else {
-    // The file may predate the last rotation, and reusing that rotation's number would not request a new key.
-    const { keyRotation: recorded } = readRecordedState(resources).declared;
-    const next = Math.max(Number(settings.value("keyRotation") ?? 0), recorded) + 1;
-    await runPulumi([...setArgs, "keyRotation", String(next)], env);
-    print(`${stackFileOf(stack)} has keyRotation: ${next}, which requests a new key.`);
-  }
-  const code = await bringUp(target);
-  if (code === 0 && settings.isSet("advertise")) {
-    const printKey = ownCommand("shell", `--stack ${stack} seed "serf keys -list"`);
-    print(
-      "\nEvery member of the cluster has the new key. Set it as gossipKey in each other stack of the cluster, whose next `up` is " +
-        `refused until then. ${printKey} prints it.`,
-    );
-  }
+  const key = newKey();
+  await refuseUnlessPossible(target, key);
+  const code = await deployKey(target, key);
+  if (code === 0) await adviseOtherStacks(target);
   return code;
 });
+
+async function runningAgents(target: Stack): Promise<FoundContainer[]> {
+  return runningAgentContainers(await listContainers(target.engine, ownerOf(target).labels));
+}
+
+async function refuseUnlessPossible(target: Stack, key: string): Promise<void> {
+  if (readRecordedState(target.resources).hasServices) return;
+  const { agents, refusal } = await checkKeyChange(key, await runningAgents(target)).catch(
+    (error: unknown) => {
+      throw new UserError(notRotated(`no agent answers (${(error as Error).message})`));
+    },
+  );
+  if (refusal !== undefined) throw new UserError(notRotated(refusal));
+  if (agents.length > 0 || !target.settings.isSet("advertise")) return;
+  throw new UserError(
+    notRotated(`no member runs that could pass it on; run ${upCommand(target.stack)} first`),
+  );
+}
+
+/**
+ * Requests a new key in the stack's file, and runs `up`. If that fails before the rotation has begun, the request is withdrawn.
+ *
+ * @param key not used if the stack generates its keys.
+ */
+async function deployKey(target: Stack, key: string): Promise<number> {
+  const { stack, settings, resources, env } = target;
+  const file = stackFileOf(stack);
+  const read = async () => (existsSync(file) ? await readFile(file) : undefined);
+  const previous = await read();
+  const setArgs = ["config", "set", "--stack", stack];
+  const rotationIn = (state: Pick<Stack, "resources">) =>
+    readRecordedState(state.resources).declared.keyRotation;
+  let hasBegun: () => Promise<boolean>;
+  if (settings.isSet("gossipKey")) {
+    await withoutSalts(() => runPulumi([...setArgs, "--secret", "gossipKey"], env, { input: key }));
+    print(`${file} has a new gossipKey.`);
+    hasBegun = () => mayHaveKey(target, key);
+  } else {
+    // The file may predate the last rotation, and reusing that rotation's number would not request a new key.
+    const next =
+      Math.max(Number(settings.value("keyRotation") ?? 0), rotationIn({ resources })) + 1;
+    await runPulumi([...setArgs, "keyRotation", String(next)], env);
+    print(`${file} has keyRotation: ${next}, which requests a new key.`);
+    hasBegun = async () => {
+      const state = await readState(stack, env);
+      return state.stateError !== undefined || rotationIn(state) !== rotationIn({ resources });
+    };
+  }
+  const requested = await read();
+  const withdraw = async () => {
+    const isUnedited = String(await read()) === String(requested);
+    if (!isUnedited || (await hasBegun().catch(() => true))) {
+      print(`${file} keeps the new key's setting, and ${upCommand(stack)} completes the rotation.`);
+      return;
+    }
+    await (previous === undefined ? rm(file) : replaceFile(file, previous));
+    print(`The gossip key was not rotated, and ${file} is as it was before.`);
+  };
+  let code = 1;
+  try {
+    return (code = await bringUp(target));
+  } finally {
+    if (code !== 0) await withdraw();
+  }
+}
+
+/** A rotation first writes the key into the stack's keyring, or for Swarm services into those of the tasks. */
+async function mayHaveKey(target: Stack, key: string): Promise<boolean> {
+  const path = readRecordedState(target.resources).hasServices ? taskKeyringPath : keyringPath;
+  const keyring = await firstAnswer(await runningAgents(target), ({ engine, name }) =>
+    readAgentFile(engine, name, path),
+  );
+  return keyring?.includes(key) ?? true;
+}
+
+async function adviseOtherStacks(target: Stack): Promise<void> {
+  const { stack, settings } = target;
+  if (!settings.isSet("advertise")) return;
+  const [agent] = await runningAgents(target);
+  const copy = ownCommand("pulumi", `config cp --stack ${stack} --dest OTHER gossipKey`);
+  print(
+    "\nThe live members above have the new key. Set it as gossipKey in each other stack of the cluster, whose next `up` is " +
+      `refused until then. ${listKeysCommand(agent!)} prints it.` +
+      (settings.isSet("gossipKey") ? ` For a stack of this project, run ${copy}.` : ""),
+  );
+}

@@ -87,7 +87,10 @@ export async function membersWithoutHandlers(engine: Engine, stack: string): Pro
 }
 
 /** By container name. */
-async function runningAgents(engine: Engine, stack: string): Promise<Map<string, FoundContainer>> {
+export async function runningAgents(
+  engine: Engine,
+  stack: string,
+): Promise<Map<string, FoundContainer>> {
   const found = await listContainers(engine, labelsOf(currentProject(), stack)).catch(
     (error: unknown) => {
       throw new UserError(noAnswerMessage(engine, error));

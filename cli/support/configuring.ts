@@ -12,11 +12,15 @@ export async function createToConfigure(
   args: readonly string[],
   env: NodeJS.ProcessEnv,
 ): Promise<void> {
-  const { stack } = parse(args);
-  if (args[0] !== "config" || stack === undefined || !existsSync(stackFileOf(stack))) return;
-  await runPulumi(["stack", "tag", "ls", "--stack", stack], env).catch(async (error: unknown) => {
-    if (isNoStack(error)) await createStack(stack, env);
-  });
+  if (args[0] !== "config") return;
+  // `config cp` has two.
+  const { stack: source, dest } = parse(args);
+  for (const stack of [source, dest]) {
+    if (typeof stack !== "string" || !existsSync(stackFileOf(stack))) continue;
+    await runPulumi(["stack", "tag", "ls", "--stack", stack], env).catch(async (error: unknown) => {
+      if (isNoStack(error)) await createStack(stack, env);
+    });
+  }
 }
 
 /**
@@ -62,6 +66,7 @@ export function isOverwritten(error: string, args: readonly string[]): boolean {
 export function parse(args: readonly string[]) {
   const options = {
     stack: { type: "string", short: "s" },
+    dest: { type: "string", short: "d" },
     // The options of `config set` that take a value, which could be mistaken for a key.
     "config-file": { type: "string" },
     cwd: { type: "string", short: "C" },

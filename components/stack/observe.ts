@@ -61,7 +61,6 @@ export async function observeContainers(
     host: hostView(names, settings.rpcPort),
     guests: settings.guests,
     declared: agents.expected,
-    gossipKey: settings.gossipKey,
     // A container with another spec is replaced anyway.
     expectedFor: (found) => {
       const { name, labels } = found;

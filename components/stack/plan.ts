@@ -149,7 +149,7 @@ async function reconcileAndObserve(
     volumeConflicts(wanted.settings.groups, wanted.agents.joiners, wanted.names.prefix, inventory),
   );
   const observed = await topology.observe(wanted, inventory);
-  checkSharedCluster(wanted, observed);
+  await checkSharedCluster(wanted, observed);
   return { table, ...observed };
 }
 

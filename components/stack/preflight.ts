@@ -18,6 +18,7 @@ import { printable } from "../../lib/host/printable.ts";
 import { matchesUrn } from "../../lib/host/pulumiCommand.ts";
 import { dockerProviderType } from "../../lib/naming/resourceTypes.ts";
 import type { ImageBuilder } from "../../lib/serf/image.ts";
+import { newKey } from "../../lib/serf/keyring.ts";
 import type { Cluster } from "./cluster.ts";
 import { readResources } from "./identity.ts";
 import type { Layer } from "./layer.ts";
@@ -70,8 +71,16 @@ export async function checkEngines(
 }
 
 /** Refuses what would split a cluster that the stack shares with others. */
-export function checkSharedCluster({ settings }: DesiredStack, observed: ObservedCluster): void {
-  if (!isRefreshOrDestroy()) refuse(sharedClusterErrors(settings, observed));
+export async function checkSharedCluster(
+  { settings, recorded }: DesiredStack,
+  observed: ObservedCluster,
+): Promise<void> {
+  if (isRefreshOrDestroy()) return;
+  const generator = recorded.resources.find(({ name }) => name === "secrets-gossip-key");
+  const [rotation = settings.keyRotation] = (generator?.outputs["triggers"] ?? []) as unknown[];
+  // Any new key gets the same answer as the one that this `up` would generate.
+  const key = settings.gossipKey ?? (rotation === settings.keyRotation ? undefined : newKey());
+  refuse(await sharedClusterErrors(settings, observed, key));
 }
 
 export function refuse(errors: readonly string[]): void {

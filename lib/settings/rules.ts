@@ -1,6 +1,6 @@
 import { defaultHost, parseEngineHost } from "../docker/host.ts";
 import { prefixFor } from "../docker/subnet.ts";
-import { assignment, byUsage, configCommand, setAdvice } from "../host/advice.ts";
+import { assignment, byUsage, configCommand, setAdvice, unsetAdvice } from "../host/advice.ts";
 import {
   dockerNamingPath,
   hasRandomPart,
@@ -45,7 +45,7 @@ export function contradictions(
     gossipKey !== undefined &&
       settings.keyRotation !== 0 &&
       `keyRotation is ${settings.keyRotation}, but gossipKey is set, and keyRotation replaces only ` +
-        "generated keys; set another gossipKey, or remove it",
+        `generated keys; ${unsetAdvice("keyRotation")}`,
     ...["tags", "groups", "events"]
       .filter(isSecret)
       .map(

@@ -87,7 +87,7 @@ async function restore(before: ConfigFiles): Promise<void> {
 }
 
 /** Writes a file atomically, since another program may be reading it. A symbolic link stays a link. */
-export async function replaceFile(file: string, text: string): Promise<void> {
+export async function replaceFile(file: string, text: string | Buffer): Promise<void> {
   const target = await realpath(file).catch(() => file);
   const mode = statSync(target, { throwIfNoEntry: false })?.mode;
   const temporaryFile = `${target}.${process.pid}`;

@@ -14,6 +14,7 @@ import {
 import {
   isSealed,
   keyringFile,
+  noKey,
   parseKeyring,
   type SealedPart,
   sealFile,
@@ -29,9 +30,10 @@ import {
 import { reloadAgent } from "../containers/lifecycle.ts";
 import { runningAgentContainers, type FoundContainer } from "../../docker/found.ts";
 import { listContainers } from "../../docker/inventory.ts";
-import { namedAgent } from "./own.ts";
+import { checkKeyChange } from "./keyChange.ts";
+import { namedAgent, suffixesOf } from "./own.ts";
 import { awaitTagRemoval } from "./removedTags.ts";
-import { rotateTo } from "./rotation.ts";
+import { notRotated, rotateTo } from "./rotation.ts";
 
 export interface ConfigurationsInput extends WriterArgs {
   /** Which set of configurations to write. `members` is written first, and includes the keys. */
@@ -123,13 +125,26 @@ export async function updateConfigurations(
       await rotateTo(engine, gossipKey, {
         keys: parseKeyring(keyring),
         write: (keys) => writeConfigVolume(engine, writer, [[keyringName, keyringFile(keys)]]),
-        agents: running.map(({ name }) => name),
+        agents: await agentsToRotate(gossipKey, running, groupConfigs[0]?.peers),
         ownAgents: running.map(namedAgent),
       });
     }
     await writeConfigVolume(engine, writer, [sealEntry(await readConfigVolume(engine, writer))]);
     return changed.length;
   });
+}
+
+/** The cluster may have changed since the preflight, which also does not know every key. */
+async function agentsToRotate(
+  key: string,
+  running: readonly FoundContainer[],
+  peers: readonly string[] | undefined,
+): Promise<readonly string[]> {
+  const isShared = key !== noKey && suffixesOf(running.map(namedAgent)).length > 0;
+  if (!isShared) return running.map(({ name }) => name);
+  const { agents, refusal } = await checkKeyChange(key, running, peers);
+  if (refusal !== undefined) throw new Error(notRotated(refusal));
+  return agents;
 }
 
 async function runningAgents(engine: Engine, labels: Labels): Promise<FoundContainer[]> {

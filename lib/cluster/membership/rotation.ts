@@ -6,11 +6,11 @@ import { printNote } from "../../host/printable.ts";
 import { firstAnswer } from "../../host/run.ts";
 import { ownKeyringPath } from "../../serf/config.ts";
 import { noKey, parseKeyring } from "../../serf/keyring.ts";
+import type { Member } from "../../serf/members.ts";
 import type { KeyCommand } from "../../serf/messages.ts";
 import { openInContainer, readAgentFile } from "../../serf/open.ts";
 import type { SerfRpc } from "../../serf/rpc.ts";
-import { type NamedAgent, otherMembers, ownMembers, suffixesOf } from "./own.ts";
-import { lockedOutError, staleKeyError } from "./sharedKey.ts";
+import { type NamedAgent, ownMembers } from "./own.ts";
 
 interface Keyring {
   /** The keys in the file that agents read when they start; empty before the first deployment. */
@@ -29,11 +29,12 @@ interface Keyring {
  * Makes a key the only gossip key of a cluster, without any member leaving: all members install the new key, then
  * use it, then remove the others. Each step begins when every member has completed the previous one. An agent that
  * starts in the meantime finds all the keys it needs in the file. The next call continues an interrupted rotation.
+ * In a cluster across machines, `checkKeyChange` must allow it first.
  *
  * @throws Error when a member does not answer; then every member keeps all keys.
  */
 export async function rotateTo(engine: Engine, key: string, keyring: Keyring): Promise<void> {
-  const { write, agents, ownAgents = [] } = keyring;
+  const { write, agents } = keyring;
   if (key === noKey) {
     await write([]);
     return;
@@ -41,9 +42,6 @@ export async function rotateTo(engine: Engine, key: string, keyring: Keyring): P
   const inUse = await keysInUse(engine, key, keyring);
   const oldKeys = [...new Set([...inUse, ...keyring.keys])].filter((oldKey) => oldKey !== key);
   if (oldKeys.length === 0 && isDeepStrictEqual(keyring.keys, [key])) return;
-  if (suffixesOf(ownAgents).length > 0 && isDeepStrictEqual(keyring.keys, [key])) {
-    throw new Error(staleKeyError(agents[0]!));
-  }
   // If the agents have only this key, the file was changed and no rotation is needed.
   const isOnlyFileChanged = isDeepStrictEqual(inUse, [key]) && !keyring.keys.includes(key);
   if (oldKeys.length === 0 || agents.length === 0 || isOnlyFileChanged) {
@@ -87,27 +85,40 @@ async function keysInUse(
   );
 }
 
-/**
- * How many members must take part. A stopped member gets the key when it starts, but an agent that is running and
- * cut off would come back with a key that is no longer in use.
- */
+/** How many members must take part. */
 async function reachableMembers(
   rpc: SerfRpc,
   { agents, ownAgents = [] }: Keyring,
 ): Promise<number> {
   const members = await rpc.members();
-  const othersError = lockedOutError(otherMembers(members, ownAgents), agents[0]!);
-  if (othersError !== undefined) throw new Error(othersError);
+  const error = cutOffError(members, agents, ownAgents);
+  if (error !== undefined) throw new Error(notRotated(error));
+  return members.filter(({ status }) => status === "alive").length;
+}
+
+/**
+ * A stopped member gets the key when it starts, but an agent that is running and cut off would come back with a key that
+ * is no longer in use.
+ *
+ * @returns the rest of a sentence.
+ */
+export function cutOffError(
+  members: readonly Member[],
+  agents: readonly string[],
+  ownAgents: readonly NamedAgent[],
+): string | undefined {
   const unreachable = ownMembers(members, ownAgents)
     .filter(({ name, status }) => status === "failed" && agents.includes(name))
     .map(({ name }) => name);
-  if (unreachable.length > 0) {
-    throw new Error(
-      `The gossip key was not rotated, because ${unreachable.join(", ")} is running but the cluster cannot reach it. ` +
-        `Repair its network, or run \`docker restart ${unreachable.join(" ")}\`, and then run \`up\` again.`,
-    );
-  }
-  return members.filter(({ status }) => status === "alive").length;
+  if (unreachable.length === 0) return undefined;
+  return (
+    `${unreachable.join(", ")} is running but the cluster cannot reach it. A new gossip key would lock it out, so repair its ` +
+    `network, or run \`docker restart ${unreachable.join(" ")}\`, and then try again`
+  );
+}
+
+export function notRotated(reason: string): string {
+  return `The gossip key was not rotated, because ${reason}.`;
 }
 
 const stepDescriptions: Readonly<Record<KeyCommand, string>> = {

@@ -1,7 +1,7 @@
 /** Inspects a running cluster, read-only, for drift that the Docker engine's inventory does not show. */
 import { readFile } from "node:fs/promises";
-import { basename, dirname } from "node:path";
-import { configFolder, keyringPath, ownKeyringPath } from "../../serf/config.ts";
+import { basename } from "node:path";
+import { keyringPath } from "../../serf/config.ts";
 import { parseKeyring, sealedGeneration } from "../../serf/keyring.ts";
 import { agentFiles, runsInAnotherFolder, readRunningAgent } from "../../serf/process.ts";
 import type { Member } from "../../serf/members.ts";
@@ -15,6 +15,7 @@ import {
   type Inventory,
 } from "../../docker/found.ts";
 import { firstAnswer, forEachParallel } from "../../host/run.ts";
+import { type AgentView, leadingView, readAgentView } from "../membership/agentView.ts";
 import { byName, findUnexpectedMembers, withGracefulLeaves } from "../membership/compare.ts";
 import {
   hostProcessIn,
@@ -25,7 +26,6 @@ import {
   suffixesOf,
 } from "../membership/own.ts";
 import { type HostView, membersSeenBy } from "../membership/views.ts";
-import { openWithFiles } from "../../serf/open.ts";
 import { agentDrift, type ObservedCluster } from "./observedCluster.ts";
 
 /** What is known about the cluster before it is inspected. */
@@ -38,8 +38,6 @@ interface KnownCluster {
   readonly guests?: readonly string[] | undefined;
   /** The declared members, whose names count where no agent exists. Default: none. */
   readonly declared?: readonly NamedAgent[] | undefined;
-  /** The configured key. Default: it is generated, or unknown. */
-  readonly gossipKey?: string | undefined;
 }
 
 /** Milliseconds until an agent must answer. */
@@ -57,7 +55,7 @@ const maxConcurrentRequests = 16;
 /** @throws EngineError if the Docker engine does not respond. An unresponsive agent is reported as drift instead. */
 export async function observeCluster(
   inventory: Inventory,
-  { host, expectedFor, guests = [], declared = [], gossipKey }: KnownCluster,
+  { host, expectedFor, guests = [], declared = [] }: KnownCluster,
 ): Promise<ObservedCluster> {
   const { containers } = inventory;
   const agents = runningAgentContainers(containers);
@@ -70,7 +68,7 @@ export async function observeCluster(
     drifted.get(name)?.some(({ what }) => what === "networks") ?? false;
   const connected = agents.filter((agent) => !isCutOff(agent));
   const view =
-    firstView && isCutOff(firstView) ? await firstResponse(connected, readAgentView) : firstView;
+    firstView && isCutOff(firstView) ? await firstResponse(connected, readViewQuickly) : firstView;
   const named = [...declared, ...agentsAmong(containers).map(namedAgent), ...hostProcessIn(host)];
   const isShared = suffixesOf(named).length > 0;
   const members = view && ownMembers(await confirmedMembers(view, agents, named), named, guests);
@@ -80,17 +78,18 @@ export async function observeCluster(
   // Only members that the others do not see have to be asked themselves.
   const lost = agents.filter((agent) => !isAlive(agent));
   const keys = new Map<string, readonly string[] | undefined>();
+  const views = view ? [view] : [];
   await forEachParallel(lost, maxConcurrentRequests, async (agent) => {
     const agentView = await readAgentView(agent, timeout).catch(() => undefined);
     keys.set(agent.name, agentView?.keys);
+    if (agentView) views.push(agentView);
   });
   for (const { name } of agents.filter(isAlive)) keys.set(name, view!.keys);
   // If all agents use another key, it is one cluster whose key has to rotate. If some agents are cut off, those
   // with another key can never rejoin.
+  const leader = isShared ? leadingView(views, named) : undefined;
   const common =
-    lost.length === 0
-      ? undefined
-      : commonKeys(files, [...keys.values()], isShared ? gossipKey : undefined);
+    lost.length === 0 ? undefined : (leader?.keys ?? commonKeys(files, [...keys.values()]));
   const addDrift = (name: string, drift: Edit) =>
     drifted.set(name, [...(drifted.get(name) ?? []), drift]);
   for (const [name, agentKeys] of keys) {
@@ -140,18 +139,9 @@ function firstResponse<T>(
   return firstAnswer(containers.slice(0, maxAgentsQueried), query).catch(() => undefined);
 }
 
-interface AgentView {
-  readonly name: string;
-  readonly engine: FoundContainer["engine"];
-  readonly members: readonly Member[];
-  readonly keys: readonly string[];
-  /** The configuration files on the agent's Docker engine, by name. */
-  readonly files: ReadonlyMap<string, string>;
-}
-
 /** The view of any agent, and how many milliseconds the other agents get to answer. */
 async function readFirstView(agents: readonly FoundContainer[]) {
-  const view = await firstResponse(agents, readAgentView);
+  const view = await firstResponse(agents, readViewQuickly);
   if (view !== undefined) return { view, timeout: answerTimeout };
   const slowViews = agents
     .slice(0, maxAgentsQueried)
@@ -160,27 +150,8 @@ async function readFirstView(agents: readonly FoundContainer[]) {
   return { view: slowView, timeout: slowView ? overloadedTimeout : answerTimeout };
 }
 
-/** An agent's view, keys and configuration files. */
-async function readAgentView(
-  { name, engine }: FoundContainer,
-  timeout = answerTimeout,
-): Promise<AgentView> {
-  const paths = [configFolder, ownKeyringPath];
-  const { rpc, files } = await openWithFiles(engine, name, paths, { timeout });
-  try {
-    const keyring = files.get(ownKeyringPath);
-    if (keyring === undefined) throw new Error(`${name} has no ${ownKeyringPath}`);
-    const configs = [...files].filter(([path]) => dirname(path) === configFolder);
-    return {
-      name,
-      engine,
-      members: await rpc.members(),
-      keys: parseKeyring(keyring),
-      files: new Map(configs.map(([path, content]) => [basename(path), content])),
-    };
-  } finally {
-    void rpc.close();
-  }
+function readViewQuickly(agent: FoundContainer): Promise<AgentView> {
+  return readAgentView(agent, answerTimeout);
 }
 
 /** The members as an agent sees them. A second agent confirms whether members that appear failed have in fact left. */
@@ -192,7 +163,7 @@ async function confirmedMembers(
   const unexpected = findUnexpectedMembers(ownMembers(members, named), agents);
   if (!unexpected.some(({ status }) => status === "failed")) return members;
   const others = agents.filter((agent) => agent.name !== name);
-  const secondView = await firstResponse(others, readAgentView);
+  const secondView = await firstResponse(others, readViewQuickly);
   return withGracefulLeaves(members, secondView?.members ?? []);
 }
 
@@ -208,17 +179,11 @@ function containersWithExtraAgent(
   return own.filter(isShared).map(({ name }) => name);
 }
 
-/**
- * The keys of a cluster that has split: those in the written keyring if it is intact, else the most common one.
- *
- * @param adopted the configured key of a shared cluster, which comes first if another stack has already rotated to it.
- */
+/** The keys of a cluster that has split: those in the written keyring if it is intact, else the most common one. */
 function commonKeys(
   files: ObservedCluster["files"],
   found: readonly (readonly string[] | undefined)[],
-  adopted: string | undefined,
 ): readonly string[] {
-  if (adopted !== undefined && found.some((keys) => keys?.join() === adopted)) return [adopted];
   if (files !== undefined && sealedGeneration(files) !== undefined) {
     return parseKeyring(files.get(basename(keyringPath)));
   }

@@ -1,18 +1,14 @@
 /** Preflight checks for a stack whose members are, or have been, part of a cluster across machines. */
 import { networkInterfaces } from "node:os";
-import { basename } from "node:path";
 import { type FoundContainer, runningAgentContainers } from "../../docker/found.ts";
 import { assignment, destroyCommand } from "../../host/advice.ts";
-import { onOneLine } from "../../host/printable.ts";
 import { gossipPortLabel } from "../../naming/labels.ts";
 import type { Names } from "../../naming/names.ts";
-import { keyringPath } from "../../serf/config.ts";
-import { keyringFile } from "../../serf/keyring.ts";
 import { runningAgents } from "../../serf/stackAgent.ts";
 import { formatRange } from "../../settings/advertise.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
-import { summarizeNames } from "../membership/rollout.ts";
-import { lockedOutError, staleKeyError } from "../membership/sharedKey.ts";
+import { namesIn } from "../membership/failedMembers.ts";
+import { checkKeyChange } from "../membership/keyChange.ts";
 import { agentDrift, type ObservedCluster } from "../observe/observedCluster.ts";
 import { type AdvertisedPort, advertisedPorts } from "../plan/advertised.ts";
 import { type Agents, allContainers } from "../plan/agents.ts";
@@ -94,20 +90,24 @@ function takenPortError(
   );
 }
 
-/** Errors for changes that would split or damage the cluster in which the members run. */
-export function sharedClusterErrors(
+/**
+ * Errors for changes that would split or damage the cluster in which the members run.
+ *
+ * @param key the gossip key to deploy. If it is not known yet, the rotation makes the same checks.
+ */
+export async function sharedClusterErrors(
   settings: ClusterSettings,
   observed: ObservedCluster,
-): string[] {
-  const { advertise, encryptGossip } = settings;
-  const { inventory, members, others, keys = [] } = observed;
-  const [agent] = runningAgentContainers(inventory.containers);
-  if (members === undefined || others === undefined || agent === undefined) return [];
+  key = settings.gossipKey,
+): Promise<string[]> {
+  const { advertise, encryptGossip, peers } = settings;
+  const { inventory, drifted, members, others, keys = [] } = observed;
+  const running = runningAgentContainers(inventory.containers);
+  if (members === undefined || others === undefined || running.length === 0) return [];
   const startAgain = `run ${destroyCommand()} first, which keeps the data in volumes`;
   if (advertise === undefined && others.length > 0) {
-    const names = summarizeNames(others.map(({ name }) => onOneLine(name)));
     return [
-      `advertise is not set, but the members are in a cluster with ${names}, which could no longer reach them; set it again, ` +
+      `advertise is not set, but the members are in a cluster with ${namesIn(others)}, which could no longer reach them; set it again, ` +
         `or ${startAgain}`,
     ];
   }
@@ -117,25 +117,9 @@ export function sharedClusterErrors(
         `change that in a running cluster; ${startAgain}`,
     ];
   }
-  const error = keyError(settings, observed, agent.name);
-  return error === undefined ? [] : [error];
-}
-
-/** A generated key is not known yet; the rotation makes the same checks for it. */
-function keyError(
-  { gossipKey }: ClusterSettings,
-  { drifted, files, keys = [], others = [] }: ObservedCluster,
-  container: string,
-): string | undefined {
-  if (gossipKey === undefined) return undefined;
-  const isInUse = keys.join() === gossipKey;
-  const hasChanged = files?.get(basename(keyringPath)) !== keyringFile([gossipKey]);
-  if (hasChanged) return isInUse ? undefined : lockedOutError(others, container);
-  if (!isInUse) return staleKeyError(container);
-  const [name] =
-    [...(drifted ?? [])].find(([, edits]) => edits.includes(agentDrift.otherKey)) ?? [];
-  return (
-    name &&
-    `${staleKeyError(name)}; if that is a previous key, run \`docker rm --force ${name}\` instead`
-  );
+  if (key === undefined) return [];
+  const isKeptApart = [...(drifted?.values() ?? [])].flat().includes(agentDrift.otherKey);
+  if (keys.join() === key && !isKeptApart) return [];
+  const { refusal } = await checkKeyChange(key, running, peers);
+  return refusal === undefined ? [] : [refusal];
 }

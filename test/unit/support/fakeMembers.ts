@@ -37,10 +37,11 @@ export function memberIn({ name, state, addresses }: FakeContainer): Member {
   return { name, address, status: state === "running" ? "alive" : "failed", tags: {} };
 }
 
-function wireForm({ name, address, status, tags }: Member) {
+function wireForm({ name, address, port, status, tags }: Member) {
   return {
     Name: name,
     Addr: Uint8Array.from(address.split("."), Number),
+    ...(port !== undefined && { Port: port }),
     Status: status,
     Tags: tags,
   };

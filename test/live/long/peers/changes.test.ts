@@ -104,7 +104,7 @@ describeUnless(whyHostsUnavailable(), "changes of a cluster across machines", ()
     await expect.poll(async () => census(await a.members())[`${b.address} failed`], soon).toBe(3);
     await a.setKey(newKey());
     expect(await a.project.refuse("start")).toMatch(
-      /gossipKey has changed, but the cluster cannot reach serf-dev-host/,
+      /the cluster cannot reach serf-dev-host.*would lock out/,
     );
     await a.setKey(key);
     await b.host.heal();

@@ -1,14 +1,21 @@
 // `npm run rotate-key` reports what its `up` does, so it must really ask that `up` for another key.
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { invoke } from "../../../support/invoke.ts";
 import "../../../../cli/rotateKey.ts";
 import { unfinishedMark } from "../../../../cli/support/stack/recovery.ts";
 import { runPulumi } from "../../../../cli/support/stack/stack.ts";
+import { readState } from "../../../../cli/support/stack/state.ts";
 import { bringUp } from "../../../../cli/support/up.ts";
+import { stackFileOf } from "../../../../lib/host/projectFiles.ts";
 import { gossipKeyError } from "../../../../lib/serf/keyring.ts";
 import { clusterSecretsType } from "../../../../lib/naming/resourceTypes.ts";
+import { labels } from "../../support/cluster.ts";
 import { resources } from "../../support/deployed.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
+import { memberIn, runAgent } from "../../support/fakeMembers.ts";
+import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 vi.mock(import("../../../../cli/support/stack/recovery.ts"));
 vi.mock(import("../../../../cli/support/stack/stack.ts"));
@@ -17,12 +24,27 @@ vi.mock(import("../../../../cli/support/stack/salt.ts"), async (original) => ({
   ...(await original()),
   withoutSalts: <T>(work: () => Promise<T>) => work(),
 }));
+vi.mock(import("../../../../cli/support/stack/state.ts"), async (original) => ({
+  ...(await original()),
+  readState: vi.fn(),
+}));
+vi.mock(import("../../../../lib/host/projectFiles.ts"), async (original) => ({
+  ...(await original()),
+  stackFileOf: vi.fn(),
+}));
 
 let printed: string[];
+let engine: FakeEngine;
+let file: string;
 
 beforeEach(() => {
   vi.resetAllMocks();
-  printed = [];
+  [printed, engine, file] = [[], new FakeEngine(), join(temporaryFolder(), "Pulumi.test.yaml")];
+  vi.mocked(stackFileOf).mockReturnValue(file);
+  vi.mocked(runPulumi).mockImplementation(() => {
+    writeFileSync(file, "requested");
+    return Promise.resolve("");
+  });
   vi.spyOn(console, "log").mockImplementation((line: string) => printed.push(line));
   vi.mocked(unfinishedMark).mockReturnValue("/nonexistent");
   vi.mocked(bringUp).mockResolvedValue(0);
@@ -30,15 +52,15 @@ beforeEach(() => {
 
 afterEach(() => vi.restoreAllMocks());
 
-/** @param keyRotation that of the last `up`. */
-function rotateKey(config: object, keyRotation = 0): Promise<number> {
+function stateAfter(keyRotation: number) {
   const urn = `urn:pulumi:test::serf::${clusterSecretsType}::secrets`;
   const secrets = { urn, type: clusterSecretsType, inputs: { keyRotation } };
-  return invoke("rotate-key", [], {
-    engines: [new FakeEngine()],
-    config,
-    resources: [...resources, secrets],
-  });
+  return { exists: true, resources: [...resources, secrets] };
+}
+
+/** @param keyRotation that of the last `up`. */
+function rotateKey(config: object, keyRotation = 0): Promise<number> {
+  return invoke("rotate-key", [], { engines: [engine], config, ...stateAfter(keyRotation) });
 }
 
 const set = ["config", "set", "--stack", "test"];
@@ -54,18 +76,56 @@ test.each([
 });
 
 test("a configured key is replaced by a secret that is neither an argument nor printed", async () => {
-  await rotateKey({ gossipKey: "old", advertise: "192.0.2.10" });
+  await rotateKey({ gossipKey: "old" });
   const [args, , options] = vi.mocked(runPulumi).mock.calls[0]!;
   expect(args).toEqual([...set, "--secret", "gossipKey"]);
   expect(gossipKeyError(options!.input!, true)).toBeUndefined();
-  expect(printed.join()).toContain("Every member of the cluster has the new key.");
   expect(printed.join()).not.toContain(options!.input);
 });
 
-test("a rotation whose `up` fails is no success", async () => {
+test.each([["# As the user wrote it.\n"], [undefined]])(
+  "an `up` that fails before it generates the key leaves the file as it was: %j",
+  async (text) => {
+    if (text !== undefined) writeFileSync(file, text);
+    vi.mocked(bringUp).mockResolvedValue(255);
+    vi.mocked(readState).mockResolvedValue(stateAfter(0));
+    expect(await rotateKey({})).toBe(255);
+    expect(existsSync(file) ? readFileSync(file, "utf8") : undefined).toBe(text);
+  },
+);
+
+test.each([
+  ["the key was generated", {}, stateAfter(1)],
+  ["the state cannot be read", {}, { ...stateAfter(0), stateError: {} as never }],
+  ["no member tells whether it has the key", { gossipKey: "old" }, stateAfter(0)],
+])("the request stays after a failed `up` if %s", async (_, config, state) => {
   vi.mocked(bringUp).mockResolvedValue(255);
-  expect(await rotateKey({ gossipKey: "old", advertise: "192.0.2.10" })).toBe(255);
-  expect(printed.join()).not.toContain("Every member");
+  vi.mocked(readState).mockResolvedValue(state);
+  expect(await rotateKey(config)).toBe(255);
+  expect(readFileSync(file, "utf8")).toBe("requested");
+  expect(printed.at(-1)).toContain("completes the rotation");
+});
+
+test("an edit of the file during the `up` is kept", async () => {
+  vi.mocked(readState).mockResolvedValue(stateAfter(0));
+  vi.mocked(bringUp).mockImplementation(() => {
+    writeFileSync(file, "edited");
+    return Promise.resolve(255);
+  });
+  await rotateKey({});
+  expect(readFileSync(file, "utf8")).toBe("edited");
+});
+
+test("no key is requested while a running member is cut off", async () => {
+  const [seed, joiner] = ["seed", "joiner"].map((role) =>
+    engine.addContainer(role, {
+      labels: { ...labels, "serf.role": role },
+      addresses: { net: "10.9.0.2" },
+    }),
+  );
+  runAgent(seed!, () => [memberIn(seed!), { ...memberIn(joiner!), status: "failed" }]);
+  await expect(rotateKey({})).rejects.toThrow("joiner is running but the cluster cannot reach it");
+  expect(runPulumi).not.toHaveBeenCalled();
 });
 
 test("no further key is requested while a failed `up` cannot be completed", async () => {

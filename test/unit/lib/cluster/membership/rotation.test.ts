@@ -199,19 +199,9 @@ describe("in a cluster that several stacks share", () => {
     members = members.map((member) => ({ ...member, name: `${member.name}.s1` }));
   });
 
-  test("a stack does not rotate back to its own key", async () => {
-    await expect(rotate(["new"], { ownAgents })).rejects.toThrow(
-      "gossipKey is not the key that seed has now",
-    );
-    expect(steps).toEqual([]);
-  });
-
-  test.each([
-    ["seed.s2", "cannot reach seed.s2, which would be locked out"],
-    ["joiner-1.s1", "because joiner-1 is running but the cluster cannot reach it"],
-  ])("nothing changes while %s has failed", async (name, error) => {
-    addMember(name, "failed");
-    await expect(rotate(["old"], { ownAgents })).rejects.toThrow(error);
+  test("nothing changes while an own member is cut off", async () => {
+    addMember("joiner-1.s1", "failed");
+    await expect(rotate(["old"], { ownAgents })).rejects.toThrow("because joiner-1 is running");
     expect(steps).toEqual([]);
   });
 

@@ -1,0 +1,136 @@
+// keyChange/walk.test.ts combines these cases at random, and test/live/long/peers/keys.test.ts has them on real agents.
+import { beforeEach, expect, test } from "vitest";
+import { newKey } from "../../../../../lib/serf/keyring.ts";
+import type { Cluster } from "../../../support/machines/cluster.ts";
+import { allKeys, type Stack, threeStacks } from "../../../support/machines/stacks.ts";
+
+let cluster: Cluster;
+let [a, b, c] = [] as unknown as [Stack, Stack, Stack];
+
+beforeEach(async () => {
+  ({
+    cluster,
+    stacks: [a, b, c],
+  } = await threeStacks());
+});
+
+const done = { result: "done" };
+const hasRotated = /another stack or agent has rotated .* `npm run shell -- --stack b --agent /;
+
+/** Expects a refusal that changes no key, and shows none. */
+async function refusalOf(stack: Stack, command: "up" | "rotate-key"): Promise<string> {
+  const before = allKeys([a, b, c]);
+  const { result, message } = await (command === "up" ? stack.up() : stack.run(command));
+  expect(result, message).toBe("refused");
+  expect(allKeys([a, b, c])).toEqual(before);
+  expect(message).not.toMatch(/[\w+/]{43}=/);
+  return message;
+}
+
+async function rotateWithoutB(): Promise<void> {
+  b.machine.isCut = true;
+  expect(await a.run("forget", b.machine.address)).toMatchObject(done);
+  expect(await a.run("rotate-key")).toMatchObject(done);
+  b.machine.isCut = false;
+}
+
+test("a rotation that would lock a machine out is refused on both sides, and `up` still works", async () => {
+  b.machine.isCut = true;
+  expect(await refusalOf(a, "rotate-key")).toMatch(
+    /cannot reach serf-b-joiner-1.* with `npm run forget -- --stack a 192\.0\.2\.2`; until then/,
+  );
+  expect(await refusalOf(b, "rotate-key")).toContain("--stack b 192.0.2.1 192.0.2.3`");
+  expect([await a.up(), await b.up()]).toMatchObject([done, done]);
+});
+
+test("a single failed member is named, since its machine is not gone", async () => {
+  const [, joiner] = b.machine.agents;
+  joiner!.stop("kill");
+  a.key = newKey();
+  expect(await refusalOf(a, "up")).toContain(`forget -- --stack a ${joiner!.memberName}\``);
+});
+
+test("the new key is withdrawn if a machine fails after the checks", async () => {
+  a.afterPreflight = () => (b.machine.isCut = true);
+  expect(await refusalOf(a, "rotate-key")).toContain("cannot reach serf-b-joiner-1");
+});
+
+test.each(["install-key", "use-key", "remove-key"])(
+  "a rotation that is interrupted at %s keeps its key, and the same command completes it",
+  async (step) => {
+    cluster.onKeyRequest = (command) => {
+      if (command === step) throw new Error("interrupted");
+    };
+    expect((await a.run("rotate-key")).message).toContain("completes the rotation");
+    const { key } = a;
+    cluster.onKeyRequest = () => undefined;
+    expect((await a.run("rotate-key")).message).toContain("in each other stack");
+    expect(cluster.agents.map(({ keys }) => keys)).toEqual(Array(9).fill([key]));
+  },
+);
+
+test("a stack must take the cluster's key before anything else, and that needs no other member", async () => {
+  await a.run("rotate-key");
+  const skipped = a.key;
+  await a.run("rotate-key");
+  expect(await refusalOf(b, "rotate-key")).toMatch(hasRotated);
+  expect(await refusalOf(b, "up")).toMatch(hasRotated);
+  b.key = skipped;
+  expect(await refusalOf(b, "up")).toMatch(hasRotated);
+  c.machine.lose();
+  b.key = a.key;
+  expect(await b.up()).toMatchObject(done);
+});
+
+test("an interrupted rotation is not resumed after the cluster has moved on", async () => {
+  cluster.onKeyRequest = (command) => {
+    if (command === "use-key") throw new Error("interrupted");
+  };
+  await b.run("rotate-key");
+  cluster.onKeyRequest = () => undefined;
+  a.key = b.key;
+  await a.up();
+  expect(await a.run("rotate-key")).toMatchObject(done);
+  expect(await refusalOf(b, "up")).toMatch(hasRotated);
+});
+
+test("a seed that has missed a rotation does not speak for its stack", async () => {
+  const [seed] = b.machine.agents;
+  seed!.stop("leave");
+  await a.run("rotate-key");
+  seed!.start("restarted");
+  expect(await refusalOf(b, "rotate-key")).toMatch(hasRotated);
+  expect(await refusalOf(b, "up")).toMatch(hasRotated);
+  b.key = a.key;
+  await b.up();
+  expect(cluster.isWhole).toBe(true);
+});
+
+test("the key of a workload that has not started is not taken for a rotation", async () => {
+  b.machine.agents.at(-1)!.start("isolated");
+  expect(await b.up()).toMatchObject(done);
+});
+
+test("a machine that was cut off only needs its peers' key, even while another machine is down", async () => {
+  await rotateWithoutB();
+  c.machine.lose();
+  expect(await refusalOf(b, "rotate-key")).toMatch(/another gossip key keeps serf-a-joiner-1/);
+  b.key = newKey();
+  expect(await refusalOf(b, "up")).toMatch(/another gossip key keeps serf-a-joiner-1/);
+  b.key = a.key;
+  expect(await b.up()).toMatchObject(done);
+  expect(cluster.isWhole).toBe(true);
+});
+
+test("a peer proves the key to a machine that has never met it", async () => {
+  await rotateWithoutB();
+  c.machine.lose();
+  for (const { known } of b.machine.agents) for (const met of a.machine.agents) known.delete(met);
+  b.key = a.key;
+  expect(await b.up()).toMatchObject(done);
+});
+
+test("a stack without a running member cannot rotate the cluster's key", async () => {
+  for (const agent of a.machine.agents) agent.stop("leave");
+  expect(await refusalOf(a, "rotate-key")).toContain("run `npm start -- --stack a` first");
+});
