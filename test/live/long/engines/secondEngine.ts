@@ -62,7 +62,6 @@ export class SecondEngine {
     const site = await Site.open(network);
     try {
       const engine = new SecondEngine(site, await site.host(hostName, number));
-      await provideServer();
       await makeCertificates(tls, address);
       await makeSshKeys(ssh, address);
       await engine.#startEngine();
@@ -107,13 +106,22 @@ export class SecondEngine {
   }
 
   async #startServer(): Promise<void> {
-    await this.#host.run("mkdir", ["/run/sshd"]);
-    await startService(this.#host, {
-      command: [server, "-D", "-e", "-f", join(ssh, "sshd_config")],
-      log: serverLog,
-      answers: () => dockerBy(this.ssh, ["version"], 15_000),
-    });
+    const answers = () => dockerBy(this.ssh, ["version"], 15_000);
+    await startSshServer(this.#host, ssh, serverLog, answers);
   }
+}
+
+/** @param folder has the files of `makeSshKeys`. */
+export async function startSshServer(
+  host: SimulatedHost,
+  folder: string,
+  log: string,
+  answers: () => Promise<unknown>,
+): Promise<void> {
+  await provideServer();
+  await host.run("mkdir", ["/run/sshd"]);
+  const command = [server, "-D", "-e", "-f", join(folder, "sshd_config")];
+  await startService(host, { command, log, answers });
 }
 
 /**
