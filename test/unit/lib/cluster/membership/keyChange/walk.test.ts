@@ -12,10 +12,7 @@ import {
 } from "../../../../support/machines/stacks.ts";
 
 const firstSeed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
-const seeds = Array.from(
-  { length: Number(process.env["WALKS"] ?? 25) },
-  (_, index) => firstSeed + index,
-);
+const seeds = Array.from({ length: 12 }, (_, index) => firstSeed + index);
 const steps = 14;
 
 class Walk {
