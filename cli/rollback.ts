@@ -2,13 +2,13 @@
 import {
   changedImages,
   currentImagesOfJobs,
-  groupsWithData,
   imagesOfJobs,
+  jobsOf,
   previousImages,
   rollbackVariable,
 } from "../lib/apps/rollback.ts";
 import { reconfiguredGroups, type Version } from "../lib/apps/versions.ts";
-import { upCommand } from "../lib/host/advice.ts";
+import { rollbackCommand, upCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { print } from "../lib/host/printable.ts";
 import { stackFileOf } from "../lib/host/projectFiles.ts";
@@ -30,7 +30,7 @@ import { bringUp } from "./support/up.ts";
 const commandLine = {
   command: "npm run rollback",
   purpose:
-    "Gives the named apps their previous images; by default all apps that have no volumes of their own. Jobs with the same " +
+    "Gives the named apps their previous images; by default all apps that have no data in volumes or host folders. Jobs with the same " +
     "image or build go along. All other settings stay as configured. A second rollback undoes the first.",
   positionals: ["[APP...]"],
   options: {
@@ -107,7 +107,7 @@ await command(commandLine, async ({ isNamed, positionals: named, options, ...inv
 /** The images to restore, and the apps with data that would otherwise have been rolled back as well. */
 function chooseImages(
   { stack, settings }: Stack,
-  { versions, containers }: History,
+  { versions, withData, unsettled }: History,
   named: readonly string[],
   to: string | undefined,
 ): { readonly restored: Version; readonly spared: readonly string[] } {
@@ -117,14 +117,20 @@ function chooseImages(
   if (unknown !== undefined) {
     throw new UserError(`APP must be a released app (${all.join(", ")}), but is "${unknown}".`);
   }
+  const unnamed = unsettled.filter((group) => !named.includes(group));
+  if (unnamed.length > 0) {
+    throw new UserError(
+      `Nothing was changed. A rollback would also start ${unnamed.join(", ")}, whose data a failed release may have changed. Run ` +
+        `${upCommand()} to go on with the configured image, or ${rollbackCommand(unnamed)} to go back.`,
+    );
+  }
   const aim = to === undefined ? undefined : keptVersion(versions, to);
   const imagesOf = (groups: readonly string[]) =>
     aim === undefined ? previousImages(versions, groups) : changedImages(current, aim, groups);
-  const withData = named.length > 0 ? [] : groupsWithData(settings.groups, containers);
-  const restored = imagesOf(
-    named.length > 0 ? named : all.filter((group) => !withData.includes(group)),
-  );
-  const spared = Object.keys(imagesOf(all)).filter((group) => withData.includes(group));
+  const hasData = (group: string) =>
+    [group, ...jobsOf(settings.groups, group)].some((name) => withData.has(name));
+  const restored = imagesOf(named.length > 0 ? named : all.filter((group) => !hasData(group)));
+  const spared = named.length > 0 ? [] : Object.keys(imagesOf(all)).filter(hasData);
   if (Object.keys(restored).length > 0) return { restored, spared };
   if (spared.length > 0) throw new UserError(`Nothing was changed. ${sparedNote(spared)}`);
   const apps = named.length > 0 ? named.join(", ") : "its apps";
@@ -146,7 +152,7 @@ function keptVersion(versions: readonly Version[], number: string): Version {
 
 function sparedNote(groups: readonly string[]): string {
   return (
-    `An app with volumes keeps its image, since the previous version may not read its data: ${groups.join(", ")}. ` +
-    "Name such an app to roll it back."
+    "An app keeps its image if it or one of its jobs has data, which the previous version may not be able to read: " +
+    `${groups.join(", ")}. If it can, run ${rollbackCommand(groups)}.`
   );
 }

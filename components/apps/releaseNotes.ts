@@ -32,10 +32,16 @@ function noteUnreleased({ appState, recordedApps }: AppContext, { instances }: G
 
 function noteIrreversible(context: AppContext, groupApp: GroupApp): void {
   const instance = groupApp.instances[0]!;
-  const folders = context.recordedApps.apps.get(instance.name)?.volumes.keys() ?? [];
-  const shared = Object.values(groupApp.app.sharedVolumes);
-  const hasData = [...folders].some((path) => !shared.includes(path));
-  if (hasData && unchangedContainer(context, groupApp, instance) === undefined) {
+  const { data = [], volumes } = context.recordedApps.apps.get(instance.name) ?? {};
+  const { sharedVolumes, stopFirst } = groupApp.app;
+  const shared = Object.values(sharedVolumes);
+  const stopsFirst =
+    stopFirst || [...(volumes?.keys() ?? [])].some((path) => !shared.includes(path));
+  if (
+    stopsFirst &&
+    data.length > 0 &&
+    unchangedContainer(context, groupApp, instance) === undefined
+  ) {
     void pulumi.log.info(irreversibleNote(groupApp.group));
   }
 }

@@ -26,6 +26,8 @@ const defaultStopTimeout = 10;
 
 /** The inspected state of an instance's container. */
 export interface InstanceState extends Restarts {
+  /** The ID of its image. */
+  readonly image: string;
   /** Also while it is paused, and while Docker waits to restart it. */
   readonly isRunning: boolean;
   readonly isPaused: boolean;
@@ -58,10 +60,11 @@ export async function instanceState(
   container: string,
   shared: readonly string[] = [],
 ): Promise<InstanceState> {
-  const { Created, State, RestartCount, Config, HostConfig, NetworkSettings, Mounts } =
+  const { Image, Created, State, RestartCount, Config, HostConfig, NetworkSettings, Mounts } =
     await inspect(engine, container);
   const [endpoint] = Object.values(NetworkSettings.Networks ?? {});
   return {
+    image: Image,
     isRunning: State.Running,
     isPaused: State.Status === "paused",
     isRestarting: State.Status === "restarting",

@@ -7,8 +7,8 @@
  * healthy, and the old containers stop once the new ones have served. Two containers that claim the same resource, such
  * as a volume, never run at the same time.
  *
- * An app with data is the exception. Its new version may have upgraded or initialized the data, so once it is healthy it
- * is never rolled back.
+ * An app that takes over data is the exception. Its new version may have upgraded or initialized the data, so it is never
+ * rolled back once it is healthy, or once another image has started on the data.
  */
 import {
   lateExitNote,
@@ -113,10 +113,15 @@ class Release {
   async #rollBack(): Promise<Outcome> {
     const [progress, site] = [this.#progress, this.#site];
     const fallback = progress.fallback();
-    const rejected = progress.all.filter((id) => !fallback.includes(id));
+    // These are left running: nothing can take their place, and they may be in the middle of an upgrade.
+    const irreversible = progress.declared.filter((id) => progress.isIrreversible(id));
+    const rejected = progress.all.filter((id) => ![...fallback, ...irreversible].includes(id));
+    const groupsOf = (ids: readonly string[]) => [
+      ...new Set(ids.map((id) => progress.groupOf(id))),
+    ];
     const kept = progress.keptGroups();
-    const displaced = new Set([...progress.displaced].map((id) => progress.groupOf(id)));
-    const stopped = [...displaced].filter((group) => !kept.includes(group));
+    const unfinished = groupsOf(irreversible).filter((group) => !kept.includes(group));
+    const stopped = groupsOf(fallback.filter((id) => progress.displaced.has(id)));
     try {
       // First, so that the balancers never point to containers that Docker would not restart.
       if (this.#hasSwitched) await site.switchBack(Promise.resolve(true));
@@ -134,10 +139,10 @@ class Release {
       await runAll(fallback, (id) => site.start(id));
       await Promise.all(routing);
       const unhealthy = await site.findUnhealthy(fallback);
-      const isPrevious = (id: string) => !kept.includes(progress.groupOf(id));
-      return { kept, stopped, unhealthy, hasPrevious: fallback.some(isPrevious) };
+      const isPrevious = (id: string) => ![...kept, ...unfinished].includes(progress.groupOf(id));
+      return { kept, unfinished, stopped, unhealthy, hasPrevious: fallback.some(isPrevious) };
     } catch (error) {
-      return { kept, stopped, error: error as Error };
+      return { kept, unfinished, stopped, error: error as Error };
     }
   }
 }

@@ -1,5 +1,5 @@
 /** What a failed release says about the site. It claims only what it has checked. */
-import { ownCommand } from "../host/advice.ts";
+import { ownCommand, rollbackCommand } from "../host/advice.ts";
 import type { Refusal } from "./releaseSite.ts";
 
 interface RolledBack {
@@ -16,15 +16,17 @@ interface NotRolledBack {
 export type Outcome = (RolledBack | NotRolledBack) & {
   /** The groups that stay at their new version, because they have data. */
   readonly kept: readonly string[];
-  /** The other groups whose previous containers were stopped. */
+  /** The groups that have another image on their data, although not all instances are healthy with it. */
+  readonly unfinished: readonly string[];
+  /** The groups whose previous containers were stopped, and start again. */
   readonly stopped: readonly string[];
 };
 
-/** What a preview says of an app with volumes whose instances are replaced. */
+/** What a preview says of an app whose new instances take over the data of the old ones. */
 export function irreversibleNote(group: string): string {
   return (
-    `${group} has volumes: its new version gets requests as soon as it is healthy, before the release is complete, and stays ` +
-    "if another app fails. If it fails itself, the previous version starts again, but changes to the data are not undone."
+    `${group} has data: its new version gets requests as soon as it is healthy, before the release is complete, and stays ` +
+    "if another app fails. If it fails itself, the previous version starts again only if the image is the same."
   );
 }
 
@@ -58,6 +60,12 @@ export function rollbackError(cause: unknown, isInterrupted: boolean, outcome: O
       (group) =>
         `${group} stays at its new version, which has passed its health check and may have changed its data.`,
     ),
+    ...outcome.unfinished.map(
+      (group) =>
+        `${group} may be down, and is not rolled back, since its new image may have changed its data. An instance that has not ` +
+        "exited keeps running, in case it needs more time. If the previous image can read that data, set it again, or run " +
+        `${rollbackCommand([group])}.`,
+    ),
   ];
   if ("error" in outcome) {
     const { error, stopped } = outcome;
@@ -79,7 +87,7 @@ export function rollbackError(cause: unknown, isInterrupted: boolean, outcome: O
   if (outcome.unhealthy.length > 0) {
     lines.push("The release was rolled back, but these are down:", ...outcome.unhealthy, advice);
   } else if (outcome.hasPrevious) {
-    const others = outcome.kept.length > 0 ? " of the other apps" : "";
+    const others = outcome.kept.length + outcome.unfinished.length > 0 ? " of the other apps" : "";
     lines.push(
       `The release was rolled back. The previous version${others} is still serving. ${advice}`,
     );

@@ -1,4 +1,5 @@
 /** How far a release has come, and what follows from that for each container. Changes nothing outside. */
+import { isAtOrBelow } from "../settings/strings.ts";
 import type { AppContainer, ReleasedApp } from "./releaseSite.ts";
 
 export class Progress {
@@ -17,6 +18,8 @@ export class Progress {
   readonly displaced = new Set<string>();
   /** The apps that stay at their new version, whatever happens to the release. */
   readonly kept = new Set<ReleasedApp>();
+  /** The previous containers that must not start again, since another image may have changed their data. */
+  readonly #superseded = new Set<string>();
   /** As the containers were when the release began. */
   readonly #found: ReadonlyMap<string, AppContainer>;
   readonly #released: readonly AppContainer[];
@@ -71,15 +74,37 @@ export class Progress {
   conflictsOf(id: string): string[] {
     const candidate = this.#found.get(id);
     if (candidate === undefined || !this.isCandidate(id)) return [];
-    const conflicts = ({ volumes, claims }: AppContainer) =>
-      overlap(volumes, candidate.volumes) || overlap(claims, candidate.claims);
-    return idsOf(this.outgoing.filter(conflicts));
+    return idsOf(this.outgoing.filter((other) => areInConflict(other, candidate)));
   }
 
-  /** Whether an app's candidates use the volumes of its previous version, and so may upgrade the data. */
+  /** Whether an app's candidates take over the data of its previous version, and so may upgrade it. */
   takesOverData(app: ReleasedApp): boolean {
-    return this.#candidatesOf(app).some(({ volumes }) =>
-      this.outgoing.some((other) => other.isReleased && overlap(other.volumes, volumes)),
+    const isPrevious = ({ group, isReleased }: AppContainer) => isReleased && group === app.group;
+    return idsOf(app.instances).some(
+      (id) => this.#predecessorsOf(id).some(isPrevious) || this.isIrreversible(id),
+    );
+  }
+
+  /**
+   * Gives up the released containers whose data a candidate is about to get with another image.
+   *
+   * @returns whether there were any.
+   */
+  supersedePredecessors(id: string): boolean {
+    const { size } = this.#superseded;
+    for (const { container, image, isReleased } of this.#predecessorsOf(id)) {
+      if (isReleased && image !== this.#found.get(id)!.image) this.#superseded.add(container);
+    }
+    return this.#superseded.size > size;
+  }
+
+  /** Whether a candidate has nothing to fall back to, since this release or an earlier one has changed the image on its data. */
+  isIrreversible(id: string): boolean {
+    const predecessors = this.#predecessorsOf(id);
+    return (
+      predecessors.some(
+        (other) => other.isOfReleasedApp && other.image !== this.#found.get(id)!.image,
+      ) && predecessors.every((other) => !other.isReleased || this.#superseded.has(other.container))
     );
   }
 
@@ -98,8 +123,11 @@ export class Progress {
 
   /** The containers that run after a rollback. */
   fallback(): string[] {
-    const kept = [...this.kept].flatMap(({ instances }) => idsOf(instances));
-    const replaced = kept.flatMap((id) => this.conflictsOf(id));
+    const kept = [
+      ...[...this.kept].flatMap(({ instances }) => idsOf(instances)),
+      ...[...this.healthy].filter((id) => this.isIrreversible(id)),
+    ];
+    const replaced = [...kept.flatMap((id) => this.conflictsOf(id)), ...this.#superseded];
     const released = idsOf(this.#released).filter((id) => !replaced.includes(id));
     return [...new Set([...released, ...kept])];
   }
@@ -117,6 +145,21 @@ export class Progress {
     const previous = this.fallbackOf(app.group).filter((id) => !healthy.includes(id));
     const hasLeft = (id: string) => this.isHealthy(app) || this.displaced.has(id);
     return [[...previous.filter((id) => !hasLeft(id)), ...healthy], previous.filter(hasLeft)];
+  }
+
+  /**
+   * The containers, running or not, from which an unreleased one takes over data. Those that may run beside it are not
+   * among them: the settings then say that both versions can use the data.
+   */
+  #predecessorsOf(id: string): AppContainer[] {
+    const candidate = this.#found.get(id);
+    if (candidate === undefined || candidate.isReleased || candidate.data.length === 0) return [];
+    return [...this.#found.values()].filter(
+      (other) =>
+        !this.#appOf.has(other.container) &&
+        areInConflict(other, candidate) &&
+        shareData(other, candidate),
+    );
   }
 
   #candidatesOf({ instances }: ReleasedApp): AppContainer[] {
@@ -137,6 +180,15 @@ export async function runAll<T>(
 
 export function idsOf(containers: readonly Pick<AppContainer, "container">[]): string[] {
   return containers.map(({ container }) => container);
+}
+
+function areInConflict(a: AppContainer, b: AppContainer): boolean {
+  return overlap(a.volumes, b.volumes) || overlap(a.claims, b.claims);
+}
+
+/** Host folders that contain each other are the same data. */
+function shareData({ data }: AppContainer, other: AppContainer): boolean {
+  return data.some((a) => other.data.some((b) => isAtOrBelow(a, b) || isAtOrBelow(b, a)));
 }
 
 function overlap(names: readonly string[], others: readonly string[]): boolean {

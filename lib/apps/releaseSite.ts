@@ -4,14 +4,18 @@ export interface AppContainer {
   /** Its ID on the engine. */
   readonly container: string;
   readonly group: string;
+  /** The ID of its image. */
+  readonly image: string;
   readonly isRunning: boolean;
   /** Whether a release has accepted the container. Docker then restarts it after an exit or a host reboot. */
   readonly isReleased: boolean;
+  /** Whether a release has ever accepted a container of its group. */
+  readonly isOfReleasedApp: boolean;
   /** The volumes that only one running container may have. */
   readonly volumes: readonly string[];
   /** Other resources that only one running container may have. */
   readonly claims: readonly string[];
-  /** Everything that it may write and that outlives it: its volumes, shared volumes and folders of the host. */
+  /** The names of the volumes and host folders that hold its data; see `dataAmong`. */
   readonly data: readonly string[];
 }
 

@@ -98,6 +98,10 @@ class Startup {
     const instances = idsOf(app.instances);
     const candidates = instances.filter((id) => startable.includes(id) && this.#hasToReplace(id));
     if (candidates.length === 0) return;
+    // Those that a failed release has left unhealthy go first.
+    candidates.sort(
+      (a, b) => Number(progress.isIrreversible(b)) - Number(progress.isIrreversible(a)),
+    );
     await this.#prepare(app);
     const replaced: string[] = [];
     for (const batch of inBatches(candidates, app.atOnce ?? 1)) {
@@ -120,6 +124,8 @@ class Startup {
       if (progress.isCandidate(id)) {
         await this.#prepare(app);
         this.#signal.throwIfAborted();
+        // First, so that neither Docker nor the next release starts them if this process is killed.
+        if (progress.supersedePredecessors(id)) await this.#site.setReleased(progress.fallback());
         await this.#site.start(id);
       }
       const refusal = await this.#site.checkCandidates(id, this.#signal);
@@ -131,6 +137,7 @@ class Startup {
       progress.healthy.add(id);
       this.#hasAdvanced = true;
       await this.#route(app);
+      if (progress.isIrreversible(id)) await this.#site.setReleased(progress.fallback());
       await this.#keepIfDue(app);
     });
   }
@@ -160,16 +167,15 @@ class Startup {
 
   /**
    * A database can look healthy while it initializes or upgrades its data, above all if it has no health check. An app
-   * that is down meanwhile does not wait for an upgrade, since its previous version can start again at once.
+   * that is down meanwhile does not wait for an upgrade, if its previous version can start again at once.
    */
   #mayAwaitAnotherApp(id: string): boolean {
     const progress = this.#progress;
     const others = progress.apps.filter(
       (app) => app !== progress.appOf(id) && progress.isHealthy(app),
     );
-    return others.some(
-      (app) => progress.isNew(app) || (progress.kept.has(app) && !this.#isDown(id)),
-    );
+    const mayWait = !this.#isDown(id) || progress.isIrreversible(id);
+    return others.some((app) => progress.isNew(app) || (progress.kept.has(app) && mayWait));
   }
 
   /**

@@ -1,10 +1,10 @@
 /** Decides which images a rollback restores. The command decides, and passes the result to the Pulumi program. */
 import { isDeepStrictEqual } from "node:util";
 import type { FoundContainer } from "../docker/found.ts";
-import { isTemporary } from "../docker/mounts.ts";
-import { appLabel, appRole, groupLabel, jobRole, roleLabel } from "../naming/labels.ts";
+import { appLabel, groupLabel, jobRole, memberLabel, roleLabel } from "../naming/labels.ts";
 import type { App } from "../settings/apps/app.ts";
 import type { AppGroup } from "../settings/apps/groups.ts";
+import type { ReleaseMarks } from "./releaseMarks.ts";
 import type { Version } from "./versions.ts";
 
 /** Has the images for an `up` that is a rollback, as JSON. */
@@ -41,32 +41,42 @@ export function previousImages(
   return changes.find((images) => Object.keys(images).length > 0) ?? {};
 }
 
-/** The groups whose instances have volumes of their own. A newer version may have upgraded that data. */
-export function groupsWithData(
-  groups: readonly AppGroup[],
-  containers: readonly Pick<FoundContainer, "labels" | "volumes">[],
-): string[] {
-  const withData = containers.filter(({ labels, volumes = {} }) => {
-    const app = groups.find(({ name }) => name === labels[groupLabel])?.app;
-    const shared = Object.values(app?.sharedVolumes ?? {});
-    const isOwn = (path: string) => !shared.includes(path) && !isTemporary(path);
-    return labels[roleLabel] === appRole && Object.keys(volumes).some(isOwn);
-  });
-  return [...new Set(withData.map(({ labels }) => labels[groupLabel]!))];
+/**
+ * For each app with data, the newest container that may have written it: a released one, or one of an instance that a
+ * failed release has left without any.
+ *
+ * @param containers the newest first, as Docker lists them.
+ */
+export function lastWriters(
+  containers: readonly FoundContainer[],
+  marks: ReleaseMarks,
+): Map<string, FoundContainer> {
+  const instances = containers.filter(({ id }) => marks.has(id));
+  const byMember = Map.groupBy(instances, ({ labels }) => labels[memberLabel]);
+  const mayHaveWritten = ({ id, labels }: FoundContainer) => {
+    const ofMember = byMember.get(labels[memberLabel])!;
+    if (ofMember.some((other) => marks.get(other.id))) return marks.get(id);
+    return ofMember.some(({ state }) => state !== "created");
+  };
+  const writers = instances.filter((found) => found.data?.length && mayHaveWritten(found));
+  return new Map(writers.toReversed().map((writer) => [writer.labels[groupLabel]!, writer]));
 }
 
 /** The images for the jobs that have the same `image` or `build` as an app that is rolled back. */
 export function imagesOfJobs(groups: readonly AppGroup[], restored: Version): Version {
-  const sourceOf = (app: App | undefined) => [app?.image, app?.build];
-  const jobs = groups.filter(({ app }) => app?.schedule !== undefined);
-  const entries = jobs.flatMap((job) => {
-    const twin = groups.find(
-      ({ name, app }) =>
-        Object.hasOwn(restored, name) && isDeepStrictEqual(sourceOf(app), sourceOf(job.app)),
-    );
-    return twin === undefined ? [] : [[job.name, restored[twin.name]!] as const];
-  });
+  const entries = Object.entries(restored).flatMap(([group, image]) =>
+    jobsOf(groups, group).map((job) => [job, image] as const),
+  );
   return Object.fromEntries(entries);
+}
+
+/** The jobs that have the same `image` or `build` as an app. */
+export function jobsOf(groups: readonly AppGroup[], group: string): string[] {
+  const sourceOf = (app: App | undefined) => [app?.image, app?.build];
+  const source = sourceOf(groups.find(({ name }) => name === group)?.app);
+  return groups
+    .filter(({ app }) => app?.schedule !== undefined && isDeepStrictEqual(sourceOf(app), source))
+    .map(({ name }) => name);
 }
 
 /** The images that jobs share with running apps, as after an earlier rollback. The jobs keep them, as the apps do. */

@@ -77,7 +77,7 @@ export class DockerSite implements Site {
   }
 
   async containers(): Promise<AppContainer[]> {
-    const { containers, input } = this.#args;
+    const { containers, input, passedChecks } = this.#args;
     const marks = (this.#initialMarks = await readMarks(containers));
     const others = groupsLeftAlone(input);
     const shared = input.apps.flatMap(({ sharedVolumes = [] }) => sharedVolumes);
@@ -96,9 +96,9 @@ export class DockerSite implements Site {
     }
     return instances.map((instance) => {
       const { id: container, group, isReleased, details } = instance;
-      const { isRunning, volumes, data } = details;
+      const isOfReleasedApp = isReleased || Object.hasOwn(passedChecks ?? {}, group);
       const claims = this.#claimsOf(instance);
-      return { container, group, isRunning, isReleased, volumes, claims, data };
+      return { ...details, container, group, isReleased, isOfReleasedApp, claims };
     });
   }
 
@@ -121,7 +121,6 @@ export class DockerSite implements Site {
 
   async start(id: string): Promise<void> {
     const { group, isReleased, details, engine } = this.#found.get(id)!;
-
     const hasVolumes = details.volumes.length > 0 || this.#apps.get(group)?.sharedVolumes;
     if (hasVolumes && !isReleased && !this.#passed.has(id)) {
       // One container at a time, since groups may share a volume.

@@ -137,7 +137,8 @@ interface AppInstance extends Pick<InstanceContainer, "container" | "engine"> {
   readonly isPulled?: boolean | undefined;
 }
 
-async function versionOf(
+/** The images of these containers, one of each group. */
+export async function versionOf(
   instances: readonly AppInstance[],
   earlier: readonly Version[],
 ): Promise<Version> {

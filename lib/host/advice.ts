@@ -70,3 +70,9 @@ export function destroyCommand(): string {
   const stack = process.env[commandStackVariable];
   return byUsage(ownCommand("stop", stack && `--stack ${stack}`), "`pulumi destroy`");
 }
+
+/** Names the stack as {@link destroyCommand} does. */
+export function rollbackCommand(apps: readonly string[]): string {
+  const stack = process.env[commandStackVariable];
+  return ownCommand("rollback", [...(stack ? ["--stack", stack] : []), ...apps].join(" "));
+}

@@ -1,4 +1,5 @@
 /** Describes the effect of a preview on the apps, in sentences. */
+import { recordedData } from "../cluster/containers/volumes.ts";
 import { entryOf } from "../cluster/data/dataGuard.ts";
 import { irreversibleNote } from "../apps/releaseOutcome.ts";
 import {
@@ -37,8 +38,8 @@ interface InstanceChange {
   readonly group: string;
   /** How the version changes, as the end of a sentence; empty if it stays. */
   readonly version: string;
-  /** Whether a container with volumes is replaced. Default: no. */
-  readonly hasData?: boolean;
+  /** Whether the old container has data, and stops first. Default: no. */
+  readonly takesOverData?: boolean;
   /** Whether the container is the proxy of one of its group's aliases. */
   readonly isAlias: boolean;
 }
@@ -108,10 +109,10 @@ export function appReviewNotes(steps: readonly PreviewStep[]): string[] {
           (action === "create" || action === "replace"),
       );
       const releaseClause = runsRelease ? ", after its command `release`" : "";
-      const hasData = groupChanges.some((app) => app.hasData && app.count > 0);
+      const takesOverData = groupChanges.some((app) => app.takesOverData && app.count > 0);
       return [
         `The app of ${group}: ${parts.join(", ")}${version}${releaseClause}.`,
-        ...(hasData ? [irreversibleNote(group)] : []),
+        ...(takesOverData ? [irreversibleNote(group)] : []),
       ];
     },
   );
@@ -227,12 +228,13 @@ function instancesIn(step: PreviewStep): InstanceChange[] {
   if (action !== "replace")
     return [{ ...change, action, count: action === "delete" ? countBefore : countAfter }];
   // A shared volume lets the old and the new container run side by side.
-  const hasData = mountsIn(step.oldState).some(({ name }) => !entryOf(name, change).isShared);
-  const isRenewed = labels.has(stopFirstLabel) || hasData;
+  const hasOwnVolume = mountsIn(step.oldState).some(({ name }) => !entryOf(name, change).isShared);
+  const isRenewed = labels.has(stopFirstLabel) || hasOwnVolume;
+  const takesOverData = isRenewed && recordedData(step.oldState?.inputs ?? {}).length > 0;
   return [
     {
       ...change,
-      hasData,
+      takesOverData,
       action: isRenewed ? "renew" : action,
       count: Math.min(countBefore, countAfter),
     },

@@ -1,8 +1,10 @@
 /** The versions of a stack's apps that a rollback can restore. */
 import { recordedApps } from "../../../lib/apps/recorded.ts";
 import { awaitRunningRelease } from "../../../lib/apps/releaseLock.ts";
+import { readMarks } from "../../../lib/apps/releaseMarks.ts";
 import { latestRecord } from "../../../lib/apps/releaseRecord.ts";
-import type { AppImage, Version } from "../../../lib/apps/versions.ts";
+import { changedImages, lastWriters } from "../../../lib/apps/rollback.ts";
+import { type AppImage, type Version, versionOf } from "../../../lib/apps/versions.ts";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
 import { listOnEach } from "../../../lib/docker/engine.ts";
 import type { FoundContainer } from "../../../lib/docker/found.ts";
@@ -10,7 +12,7 @@ import { findImage } from "../../../lib/docker/images/pull.ts";
 import { listOwnContainers } from "../../../lib/docker/inventory.ts";
 import { upCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
-import { groupLabel } from "../../../lib/naming/labels.ts";
+import { groupLabel, memberLabel } from "../../../lib/naming/labels.ts";
 import type { CommandStack } from "../stack/arguments.ts";
 import { ownerOf, type Stack } from "../stack/state.ts";
 
@@ -19,6 +21,10 @@ export interface History {
   readonly versions: readonly Version[];
   /** All containers of the stack. */
   readonly containers: readonly FoundContainer[];
+  /** The apps and jobs that have data. */
+  readonly withData: ReadonlySet<string>;
+  /** The apps on whose data a failed release has started another image, or may have. */
+  readonly unsettled: readonly string[];
 }
 
 /** Also returns the stack with its tools, which are needed to reach the engine. */
@@ -39,13 +45,52 @@ export async function readHistory(
   const containers = await listOnEach(target.engines, (engine) =>
     listOwnContainers(engine, labels),
   );
-  const { versions } = await latestRecord(recordedApps(resources).releaseRecord, containers);
+  const { releaseRecord, apps } = recordedApps(resources);
+  const { versions } = await latestRecord(releaseRecord, containers);
   if (versions.length === 0) {
     throw new UserError(
       `Stack ${stack} has no previous version: no release has changed an image of its apps yet.`,
     );
   }
-  return { target, history: { versions, containers } };
+  // A container may have been removed, and after a failed release the state's is not the one that runs.
+  const withData = new Set([
+    ...containers.flatMap(({ labels, data }) =>
+      memberLabel in labels && data?.length ? labels[groupLabel]! : [],
+    ),
+    ...[...apps.values()].flatMap(({ labels, data }) =>
+      data.length > 0 ? labels.get(groupLabel)! : [],
+    ),
+  ]);
+  const current = versions[0]!;
+  const writers = lastWriters(containers, await readMarks(containers));
+  const attempted = await attemptedImages(versions, writers);
+  const unsettled = Object.keys(current).filter(
+    (group) => Object.hasOwn(attempted, group) || (withData.has(group) && !writers.has(group)),
+  );
+  const unrecorded = Object.keys(attempted).length > 0 ? [{ ...current, ...attempted }] : [];
+  return {
+    target,
+    history: { versions: [...unrecorded, ...versions], containers, withData, unsettled },
+  };
+}
+
+/** The images that a failed release has left on the data of apps. It records only versions that were healthy. */
+async function attemptedImages(
+  versions: readonly Version[],
+  writers: ReadonlyMap<string, FoundContainer>,
+): Promise<Version> {
+  const instances = [...writers].map(([group, { id, engine }]) => ({
+    group,
+    container: id,
+    engine,
+  }));
+  const images = changedImages(versions[0]!, await versionOf(instances, versions), [
+    ...writers.keys(),
+  ]);
+  // The instances that the release has not reached may have other settings.
+  return Object.fromEntries(
+    Object.entries(images).map(([group, image]) => [group, { ...image, spec: undefined }]),
+  );
 }
 
 /** An image that was built on the Docker engine cannot be pulled again from a registry. */

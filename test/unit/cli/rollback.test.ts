@@ -6,9 +6,10 @@ import "../../../cli/rollback.ts";
 import { bringUp } from "../../../cli/support/up.ts";
 import { rollbackVariable } from "../../../lib/apps/rollback.ts";
 import type { Version } from "../../../lib/apps/versions.ts";
+import { labelList } from "../../../lib/naming/labels.ts";
 import { enterEmptyFolder } from "../lib/apps/compose/converted.ts";
 import { labels } from "../support/cluster.ts";
-import { FakeEngine } from "../support/fakeEngine.ts";
+import { type FakeContainer, FakeEngine } from "../support/fakeEngine.ts";
 import { stateOf, types } from "../support/mocks.ts";
 
 vi.mock(import("../../../cli/support/up.ts"), () => ({ bringUp: vi.fn() }));
@@ -19,9 +20,23 @@ const current = { web: image("web:2"), db: image("db:2") };
 const groups = {
   web: { count: 1, app: { image: "web:2" } },
   db: { count: 1, app: { image: "db:2", volumes: { data: "/data" } } },
+  report: { count: 1, app: { image: "web:2", schedule: "@daily" } },
 };
 
 let engine: FakeEngine;
+let db: FakeContainer;
+
+/** Adds a released container, unless its restart policy is another. */
+function add(id: string, group: string, fields: Partial<FakeContainer> = {}, role = "app") {
+  const own = { "serf.role": role, "serf.group": group, "serf.member": `${group}-1` };
+  const image = `${group}:2`;
+  return engine.addContainer(id, {
+    labels: { ...labels, ...own },
+    image,
+    restartPolicy: "always",
+    ...fields,
+  });
+}
 let printed: string[];
 
 beforeEach(() => {
@@ -29,17 +44,21 @@ beforeEach(() => {
   vi.spyOn(console, "log").mockImplementation((line: string) => printed.push(line));
   vi.mocked(bringUp).mockReset().mockResolvedValue(0);
   engine = new FakeEngine();
-  for (const name of ["web:1", "db:1"]) engine.addImage(`sha256:${name}`, { names: [name] });
-  const app = (group: string) => ({ ...labels, "serf.role": "app", "serf.group": group });
-  engine.addContainer("web", { labels: app("web") });
-  engine.addContainer("db", { labels: app("db"), volumes: { "/data": "serf-test-db-1-data" } });
+  for (const name of ["web:1", "web:2", "db:1", "db:2", "db:3"])
+    engine.addImage(`sha256:${name}`, { names: [name] });
+  add("web", "web", { hostFolders: { "/media": "/srv/media:ro" }, volumes: { "/tmp": "scratch" } });
+  db = add("db", "db", { volumes: { "/data": "serf-test-db-1-data" } });
 });
 
 afterEach(() => vi.restoreAllMocks());
 
-function rollBack(args: string[], previous: Version = { web: image("web:1"), db: image("db:1") }) {
+function rollBack(
+  args: string[],
+  previous: Version = { web: image("web:1"), db: image("db:1") },
+  recorded: Parameters<typeof stateOf>[0] = [],
+) {
   const stdout = JSON.stringify({ checks: {}, versions: [current, previous] });
-  const resources = stateOf([[types.command, "release", { stdout }]]);
+  const resources = stateOf([[types.command, "release", { stdout }], ...recorded]);
   return invoke("rollback", args, { engines: [engine], config: { groups }, resources });
 }
 
@@ -47,17 +66,63 @@ function rollBack(args: string[], previous: Version = { web: image("web:1"), db:
 const deployed = (): unknown =>
   JSON.parse(vi.mocked(bringUp).mock.lastCall![0].env[rollbackVariable]!);
 
-test("an app with data keeps its image, which may have upgraded the data, unless it is named", async () => {
-  expect(await rollBack([])).toBe(0);
-  expect(deployed()).toEqual({ ...current, web: image("web:1") });
-  expect(printed.join()).toContain("may not read its data: db.");
+test.each<[string, Partial<FakeContainer>]>([
+  ["a volume", {}],
+  ["a shared volume", { volumes: { "/data": "serf-test-db-0-data" } }],
+  ["a host folder", { volumes: {}, hostFolders: { "/data": "/srv/db" } }],
+])(
+  "an app with %s keeps its image, which may have upgraded the data, unless it is named",
+  async (_, mounts) => {
+    Object.assign(db, mounts);
+    expect(await rollBack([])).toBe(0);
+    expect(deployed()).toEqual({ ...current, web: image("web:1"), report: image("web:1") });
+    expect(printed.join()).toMatch(/to read: db\. If it can, run `npm run rollback -- .*db`/);
+    await rollBack(["db"]);
+    expect(deployed()).toEqual({ ...current, db: image("db:1") });
+  },
+);
+
+test("an app keeps its image if a job that would go along has data", async () => {
+  add("report", "report", { hostFolders: { "/out": "/srv/reports" } }, "job");
+  await expect(rollBack([])).rejects.toThrow("to read: web, db.");
+});
+
+test("after a failed release has started another image on its data, an app goes back only if it is named", async () => {
+  Object.assign(db, { state: "exited", restartPolicy: "no" });
+  const failed = add("failed", "db", {
+    image: "db:3",
+    volumes: db.volumes,
+    state: "exited",
+    restartPolicy: "no",
+  });
+  engine.containers = [failed, ...engine.containers.filter((other) => other !== failed)];
+  for (const args of [[], ["web"], ["--to=1"]])
+    await expect(rollBack(args)).rejects.toThrow("A rollback would also start db");
   await rollBack(["db"]);
-  expect(deployed()).toEqual({ ...current, db: image("db:1") });
+  expect(deployed()).toEqual(current);
+});
+
+test("a candidate that has not got the data does not count", async () => {
+  const waiting = add("waiting", "db", { image: "db:3", volumes: db.volumes, state: "created" });
+  engine.containers = [waiting, ...engine.containers.filter((other) => other !== waiting)];
+  await rollBack([]);
+  expect(deployed()).toMatchObject({ db: current.db });
+});
+
+test("an app whose containers have been removed still has its data", async () => {
+  engine.containers = engine.containers.filter((other) => other !== db);
+  const outputs = {
+    labels: labelList(db.labels),
+    volumes: [{ containerPath: "/data", volumeName: "serf-test-db-1-data" }],
+  };
+  await expect(rollBack([], undefined, [[types.container, "db-1-app", outputs]])).rejects.toThrow(
+    "would also start db",
+  );
 });
 
 test.each<[string[], Version, string]>([
-  [[], { ...current, db: image("db:1") }, "Nothing was changed. An app with volumes"],
-  [["--to=1"], { ...current, db: image("db:1") }, "Nothing was changed. An app with volumes"],
+  [[], { ...current, db: image("db:1") }, "Nothing was changed. An app keeps its image"],
+  [["--to=1"], { ...current, db: image("db:1") }, "Nothing was changed. An app keeps its image"],
   [["web"], { ...current, db: image("db:1") }, "has no previous version"],
   [["shop"], current, 'APP must be a released app (db, web), but is "shop"'],
   [["--to=2"], current, '--to must be a kept version (1), but is "2"'],

@@ -66,7 +66,7 @@ test("a preview shows a tag that points to a different image, and says that an a
   const [changes, review] = [await preview(), await preview("--summary")];
   expect(changes).toMatch(/blog-1-app replace/);
   for (const output of [changes, review]) {
-    expect(output).toMatch(/db has volumes: .*before the release is complete, and stays/);
+    expect(output).toMatch(/db has data: .*before the release is complete, and stays/);
   }
 });
 

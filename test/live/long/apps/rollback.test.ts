@@ -63,7 +63,7 @@ test("the kept versions are listed, and unknown apps and versions are refused", 
 
 test("a rollback of all apps takes the job along, and leaves the database alone", async () => {
   const db = await site.running("db");
-  expect(await rollBack()).toContain("An app with volumes keeps its image");
+  expect(await rollBack()).toMatch(/An app keeps its image if .*: db\./);
   expect(await versions()).toBe("web1 api1 db2 web1");
   expect(await site.running("db")).toEqual(db);
 });

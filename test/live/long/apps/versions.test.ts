@@ -121,11 +121,11 @@ test("`npm run rollback` says what it does, and restores the previous version wi
   // Not released: a rollback must not build it.
   write(3);
   // The last release has changed only a file, which a rollback would not undo.
-  expect(await project.refuse("rollback", "--stack", stack)).toMatch(
+  expect(await project.refuse("rollback", "web", "--stack", stack)).toMatch(
     /The settings of web have changed.*add --older/,
   );
   expect(await ask("/")).toBe("hello 2");
-  const back = project.succeed("rollback", "--older", "--stack", stack);
+  const back = project.succeed("rollback", "web", "--older", "--stack", stack);
   expect(await whileAsked(back)).toEqual([]);
   expect(await back).toMatch(/^APP +NOW +PREVIOUS\nweb +serf-\S+ +serf-\S+$/m);
   expect(await back).toContain("The configuration still names the newer version");
@@ -133,7 +133,7 @@ test("`npm run rollback` says what it does, and restores the previous version wi
   // Settings are kept, and browsers may still have the page of the version that was rolled back.
   expect(await ask("/site.conf")).toBe("second");
   expect(await ask("/assets/app-2.js")).toBe("2");
-  await project.succeed("rollback", "--stack", stack);
+  await project.succeed("rollback", "web", "--stack", stack);
   expect(await ask("/")).toBe("hello 2");
   expect(await whileAsked(start())).toEqual([]);
   expect(await ask("/")).toBe("hello 3");

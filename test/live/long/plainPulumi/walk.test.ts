@@ -35,6 +35,8 @@ const { pulumi } = site;
 let declared: Versions = { web: "0", db: "0" };
 /** Whether a release was killed with all its processes, and none has finished since. The database may then be down. */
 let isReleaseAbandoned = false;
+/** Whether the database has got another image since the last `up` that succeeded. A failure then does not restore it. */
+let isUpgrading = false;
 
 let worker = "0";
 
@@ -67,7 +69,10 @@ function changeSomething(step: number): void {
     const change = random();
     if (change < 0.15) declared = { ...declared, [group]: `bad-${step}` };
     else if (change < 0.55) declared = { ...declared, [group]: String(step) };
-    else if (change < 0.7) site.writeImage(group, String(step));
+    else if (change < 0.7) {
+      site.writeImage(group, String(step));
+      isUpgrading ||= group === "db";
+    }
   }
   const change = random();
   if (change < 0.1) worker = `bad-${step}`;
@@ -88,9 +93,11 @@ async function fullUp(up: () => Promise<Result>): Promise<void> {
     expect(output).toMatch(
       /the instance (\S+ does not answer|worker-1 exited)[^]*is still serving/,
     );
-    expect(Object.values(await site.answers())).not.toContain("down");
+    const { web, db } = await site.answers();
+    expect(output.includes("db may be down") ? [web] : [web, db]).not.toContain("down");
     return;
   }
+  isUpgrading = false;
   expect(await site.answers()).toEqual(declared);
   const after = await runningContainers();
   expect(after.map(({ length }) => length)).toEqual([2, 1]);
@@ -163,7 +170,7 @@ const operations: Readonly<Record<string, () => Promise<unknown>>> = {
 async function expectInvariants(): Promise<void> {
   expect(await site.hadTwoWriters()).toBe(false);
   expect((await site.answers()).web).not.toContain("down");
-  if (!isReleaseAbandoned) {
+  if (!isReleaseAbandoned && !isUpgrading) {
     expect(await site.liveBadContainers()).toEqual([]);
     await expect.poll(async () => (await site.answers()).db, { timeout: 10_000 }).not.toBe("down");
     expect(await inDatabase("cat /data/rows /data/db.conf")).toBe(
@@ -171,7 +178,7 @@ async function expectInvariants(): Promise<void> {
     );
   } else if ((await site.answers()).db === "down" || (await site.running("web")).length > 2) {
     expect(await project.exit(1, "status", "--stack", stack)).toMatch(
-      /has not finished|db is down/,
+      /has not finished|db is down|db has not been released/,
     );
   }
 }

@@ -133,7 +133,7 @@ describeUnless(skipReason, "a site's own repository", () => {
     writeFileSync(path("app/index.php"), page(2));
     expect((await servedDuring(url, 200, () => serf("start"), 100)).failures).toEqual({});
     expect(await get()).toBe("Notes 2: first");
-    expect((await servedDuring(url, 200, () => serf("rollback"), 100)).failures).toEqual({});
+    expect((await servedDuring(url, 200, () => serf("rollback php"), 100)).failures).toEqual({});
     expect(await get()).toBe("Notes 1: first");
   });
 

@@ -9,6 +9,11 @@ test.each([
   [{ hasPrevious: false, unhealthy: [] }, false],
   [{ error: new Error("The engine is gone.") }, false],
 ])("after the rollback %j, the previous version is said to serve: %s", (outcome, isServing) => {
-  const { message } = rollbackError(cause, false, { ...outcome, kept: [], stopped: [] });
+  const { message } = rollbackError(cause, false, {
+    ...outcome,
+    kept: [],
+    unfinished: [],
+    stopped: [],
+  });
   expect(message.includes("is still serving")).toBe(isServing);
 });

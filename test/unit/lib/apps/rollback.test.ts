@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { groupsWithData, imagesOfJobs, previousImages } from "../../../../lib/apps/rollback.ts";
+import { imagesOfJobs, previousImages } from "../../../../lib/apps/rollback.ts";
 import { readGroups } from "../../../../lib/settings/readGroups.ts";
 import { SettingsReader } from "../../../../lib/settings/values/reader.ts";
 
@@ -30,14 +30,4 @@ test("an app goes back to its own last image, even if another app has changed si
 test("only the jobs with the source of a restored app go along", () => {
   expect(imagesOfJobs(groups, { web: image("w1") })).toEqual({ report: image("w1") });
   expect(imagesOfJobs(groups, { db: image("d1") })).toEqual({ dump: image("d1") });
-});
-
-test("an app has data if it has a volume that is neither shared nor temporary", () => {
-  const container = (group: string, ...paths: string[]) => ({
-    labels: { "serf.role": "app", "serf.group": group },
-    volumes: Object.fromEntries(paths.map((path) => [path, "volume"])),
-  });
-  expect(
-    groupsWithData(groups, [container("web", "/uploads", "/tmp"), container("db", "/var/lib/db")]),
-  ).toEqual(["db"]);
 });

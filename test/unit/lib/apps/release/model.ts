@@ -9,7 +9,7 @@ import type {
 /** How a version behaves when it is started. */
 type Behaviour = "good" | "ends" | "hangs" | "needs the database" | "ends later";
 
-interface Container extends AppContainer {
+interface Container extends Omit<AppContainer, "isOfReleasedApp"> {
   readonly place: string;
   readonly version: number;
   readonly behaviour: Behaviour;
@@ -30,6 +30,10 @@ export interface App {
   readonly count: number;
   readonly behaviour: Behaviour;
   readonly hasVolumes: boolean;
+  /** Default: all versions have the same. */
+  readonly image?: string;
+  /** Where it has that data instead, with `stopFirst`. Default: in volumes of its own. */
+  readonly hostFolder?: string | undefined;
 }
 
 export type Apps = Readonly<Record<string, App>>;
@@ -65,6 +69,7 @@ export class Model {
   readonly violations: unknown[] = [];
   onChange: () => void = () => undefined;
   #made = 0;
+  readonly #releasedGroups = new Set<string>();
 
   /** The versions that serve an app. */
   answers(app: string): Set<number> {
@@ -72,9 +77,7 @@ export class Model {
       (container) =>
         container.isRunning &&
         container.place.startsWith(`${app}-`) &&
-        this.directed.includes(
-          container.volumes.length > 0 ? container.place : container.container,
-        ),
+        this.directed.includes(container.data.length > 0 ? container.place : container.container),
     );
     return new Set(running.map(({ version }) => version));
   }
@@ -97,7 +100,7 @@ export class Model {
           last?.isRunning &&
           last.version === app.version &&
           last.behaviour === app.behaviour &&
-          last.volumes.length > 0 === app.hasVolumes;
+          last.data.length > 0 === app.hasVolumes;
         return isSame ? last : this.#make(place, app);
       }),
     }));
@@ -107,7 +110,10 @@ export class Model {
     return all;
   }
 
-  #make(place: string, { version, behaviour, hasVolumes }: App): Container {
+  #make(
+    place: string,
+    { version, behaviour, hasVolumes, image = "same", hostFolder }: App,
+  ): Container {
     const container = `c${(this.#made += 1)}`;
     const created: Container = {
       container,
@@ -115,9 +121,10 @@ export class Model {
       version,
       behaviour,
       group: place.split("-")[0]!,
-      volumes: hasVolumes ? [place] : [],
-      claims: [],
-      data: hasVolumes ? [place] : [],
+      image,
+      volumes: hasVolumes && !hostFolder ? [place] : [],
+      claims: hostFolder ? [place] : [],
+      data: hasVolumes ? [hostFolder ?? place] : [],
       isRunning: false,
       isReleased: false,
       hasAnswered: false,
@@ -188,7 +195,12 @@ export class Model {
     const directedBefore = this.directed;
     return {
       containers: () =>
-        Promise.resolve([...this.containers.values()].map((container) => ({ ...container }))),
+        Promise.resolve(
+          [...this.containers.values()].map((container) => ({
+            ...container,
+            isOfReleasedApp: this.#releasedGroups.has(container.group),
+          })),
+        ),
       prepare: (group) =>
         act(() => {
           expect(prepared.has(group), `${group} was prepared`).toBe(false);
@@ -215,6 +227,7 @@ export class Model {
         act(() => {
           for (const container of this.containers.values()) {
             container.isReleased = released.includes(container.container);
+            if (container.isReleased) this.#releasedGroups.add(container.group);
             expect(container.hasAnswered || !container.isReleased, "released without a check").toBe(
               true,
             );
@@ -261,7 +274,7 @@ export class Model {
           expect(dead, "the balancer switches to instances that have exited").toEqual([]);
           this.directed = apps.flatMap(({ instances }) =>
             instances.map((instance) =>
-              instance.volumes.length > 0 ? instance.place : instance.container,
+              instance.data.length > 0 ? instance.place : instance.container,
             ),
           );
         }),

@@ -10,7 +10,14 @@ test("an old container stops only after traffic has switched to the new one and 
       did.push([what, containers].flat().join(" "));
       return Promise.resolve(undefined);
     };
-  const web = { group: "web", volumes: [], claims: [], data: [] };
+  const web = {
+    group: "web",
+    image: "1",
+    isOfReleasedApp: true,
+    volumes: [],
+    claims: [],
+    data: [],
+  };
   await release(
     [{ group: "web", instances: [{ container: "new" }] }],
     {
