@@ -146,7 +146,7 @@ export function programsOf(groups: readonly ProgramGroup[]): GroupProgram[] {
  */
 export function programConflicts(
   kind: ProgramKind,
-  { environment, secretEnvironment, port, check }: Program,
+  { environment, secretEnvironment, port, check, checkCommand }: Program,
   needsPort = check && `check is ${check}`,
 ): string[] {
   const duplicate = Object.keys(secretEnvironment).find((name) => name in environment);
@@ -154,6 +154,8 @@ export function programConflicts(
     duplicate &&
       `.secretEnvironment has ${duplicate}, and so has environment; remove it from one of them`,
     needsPort && port === undefined && `.${needsPort}, but port is not set; set the ${kind}'s port`,
+    /^(CMD|CMD-SHELL|NONE)$/.test(checkCommand[0] ?? "") &&
+      `.checkCommand begins with ${checkCommand[0]!}, as in Compose, but must be the command itself: a list, one string for the shell, or none`,
   ].filter((error) => typeof error === "string");
 }
 

@@ -182,3 +182,11 @@ test("a volume may not hold the stack's files, nor lie among them", () => {
   expect(errorsAt("/var/lib/serfs", "/etc/etcd", "/usr/local/etc", "/run/db")).toEqual([]);
   expect(errorsAt("/data", "/data/")).toEqual([expect.stringContaining("has /data twice")]);
 });
+
+test.each(["app", "workload"])("a checkCommand in Compose's form is refused for %s", (kind) => {
+  for (const word of ["CMD", "CMD-SHELL", "NONE"]) {
+    expect(errorsOf({ [kind]: { image, checkCommand: [word, "true"] } })).toEqual([
+      `groups.web.${kind}.checkCommand begins with ${word}, as in Compose, but must be the command itself: a list, one string for the shell, or none`,
+    ]);
+  }
+});
