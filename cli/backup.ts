@@ -6,16 +6,19 @@ import { rejoinMembers } from "../lib/cluster/data/backup/rejoin.ts";
 import { volumesToBackUp } from "../lib/cluster/data/backup/selection.ts";
 import { withReleaseLock } from "../lib/apps/releaseLock.ts";
 import type { Engine } from "../lib/docker/engine.ts";
+import { dataAmong } from "../lib/docker/mounts.ts";
+import { ownCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { sizeOf } from "../lib/host/localFiles.ts";
 import { print, printNote } from "../lib/host/printable.ts";
 import { namesOf, project } from "../lib/naming/names.ts";
+import { hostFoldersOf, sharedVolumesOf } from "../lib/settings/apps/mounts.ts";
 import { attributesImage } from "./support/attributesImage.ts";
 import { stackData } from "./support/data.ts";
 import { interruptible } from "./support/interruptible.ts";
 import { command, resolveUserPath } from "./support/stack/arguments.ts";
 import { requireEngine, requireOwnCluster } from "./support/stack/engineOfStack.ts";
-import { ownerOf } from "./support/stack/state.ts";
+import { ownerOf, type Stack } from "./support/stack/state.ts";
 
 const commandLine = {
   command: "npm run backup",
@@ -33,6 +36,8 @@ await command(commandLine, async ({ positionals: [group = "", typed = ""], ...ta
   await requireEngine(target.engine);
   await requireOwnCluster(target, "Nothing was written");
   const { labels } = ownerOf(target);
+  // First, since they also explain why a group has nothing to back up.
+  for (const note of omissionsOf(target, group)) printNote(note);
   // A release would start containers that are not paused.
   return await withReleaseLock(labels, async () => {
     const { taken: volumes, leftOut } = volumesToBackUp(
@@ -55,3 +60,23 @@ await command(commandLine, async ({ positionals: [group = "", typed = ""], ...ta
     return hasResumed ? 0 : 1;
   });
 });
+
+/** Names the data that an app can write, but that is not in volumes of its group. */
+function omissionsOf({ stack, settings }: Stack, group: string): string[] {
+  const app = settings.groups.find(({ name }) => name === group)?.app;
+  if (app === undefined) return [];
+  const hostFolders = dataAmong(
+    hostFoldersOf(app).map((folder) => ({ ...folder, name: folder.source })),
+  );
+  return [
+    ...hostFolders.map(
+      ({ path, name }) =>
+        `A backup of ${group} lacks ${path}, which is the host folder ${name}. Copy that with the host's own tools.`,
+    ),
+    ...sharedVolumesOf(app).flatMap(({ path, owner }) =>
+      owner === undefined
+        ? []
+        : `A backup of ${group} lacks ${path}, which is a volume of ${owner}. ${ownCommand("backup", `--stack ${stack} ${owner} FILE`)} saves that.`,
+    ),
+  ];
+}

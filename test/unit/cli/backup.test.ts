@@ -50,6 +50,22 @@ test("a backup has the user's volumes too, and neither takes nor pauses a group 
   expect(engine.printed.at(-1)).toContain(`Wrote ${volume}, serf-test-db-2-own to db.tar.gz`);
 });
 
+test("the data that an app writes outside its group's volumes is named", async () => {
+  const hostFolders = { "/dumps": "/srv/dumps", "/etc/localtime": "/etc/localtime:ro" };
+  const groups = {
+    web: { count: 1, app: { image: "web", sharedVolumes: { uploads: "/srv" } } },
+    db: {
+      count: 1,
+      app: { image: "db", hostFolders, sharedVolumes: { own: "/own", "web/uploads": "/uploads" } },
+    },
+  };
+  await invoke("backup", ["db", "db.tar.gz"], { engines: [engine], config: { groups } });
+  expect(engine.printed.filter((line) => line.includes("lacks"))).toEqual([
+    expect.stringContaining("/dumps, which is the host folder /srv/dumps"),
+    expect.stringMatching(/\/uploads, which is a volume of web.*--stack test web FILE/),
+  ]);
+});
+
 test("no release can run during the copy", async () => {
   let wasHeld = false;
   engine.duringCopy = () => (wasHeld = lock.isHeld);
