@@ -7,7 +7,11 @@ import { balancerEngine, type BalancerPlan, planBalancer } from "../../lib/apps/
 import type { AppContext, ImageContext } from "../../lib/apps/plan/context.ts";
 import { planExtension } from "../../lib/apps/plan/extension.ts";
 import { planApps } from "../../lib/apps/plan/groupApps.ts";
-import { changedInstanceData, previewedLosses } from "../../lib/apps/plan/instanceData.ts";
+import {
+  changedInstanceData,
+  previewedLosses,
+  splitDataWarnings,
+} from "../../lib/apps/plan/instanceData.ts";
 import { appObjects } from "../../lib/apps/plan/swarmObjects.ts";
 import type { DesiredApps } from "../../lib/apps/preflight.ts";
 import { recordedApps, type RecordedApps } from "../../lib/apps/recorded.ts";
@@ -113,7 +117,7 @@ class AppsLayer implements Layer<AppsPlan> {
         wantedPorts(this.#balancer.settings, this.#balancer.apps),
       );
     }
-    checkData(changedInstanceData(plan));
+    checkData(changedInstanceData(plan), splitDataWarnings(plan));
     if (pulumi.runtime.isDryRun()) refuseLosses(await previewedLosses(plan));
     return plan;
   }

@@ -468,8 +468,8 @@ export interface SerfAppArgs {
    */
   readonly sharedVolumes?: Readonly<Record<string, string>>;
   /**
-   * Previous entries of volumes or sharedVolumes whose data the app may start without. The volumes remain on the
-   * Docker engine: a map from names to absolute paths in the container. Default: none.
+   * Previous entries of volumes or sharedVolumes, or paths of host folders, whose data the app may start without. The
+   * data is not deleted: a map from names to absolute paths in the container. Default: none.
    */
   readonly detachedVolumes?: Readonly<Record<string, string>>;
   /**

@@ -6,17 +6,25 @@ import {
   leftBehindWarnings,
 } from "../../lib/cluster/data/dataGuard.ts";
 import { imageVolumePaths, uncoveredWarnings } from "../../lib/cluster/data/imageFolders.ts";
+import { laterRefusals } from "../../lib/cluster/data/laterRefusals.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { runError } from "./inputError.ts";
 import { warn } from "./preflight.ts";
 import { isRefreshOrDestroy, isUnitTest } from "./runMode.ts";
 
-/** Refuses what follows from the settings alone, before any resource is declared. */
-export function checkData(instances: readonly InstanceData[]): void {
+/**
+ * Refuses what follows from the settings alone, before any resource is declared.
+ *
+ * @param warnings the caller's own, which are printed if nothing is refused.
+ */
+export function checkData(
+  instances: readonly InstanceData[],
+  warnings: readonly string[] = [],
+): void {
   if (isRefreshOrDestroy()) return;
   const losses = new Set(instances.flatMap((instance) => dataLosses(instance)));
   if (losses.size > 0) throw new pulumi.RunError([...losses].join("\n"));
-  warn([...new Set(instances.flatMap((instance) => leftBehindWarnings(instance)))]);
+  warn([...new Set(instances.flatMap((instance) => leftBehindWarnings(instance))), ...warnings]);
 }
 
 /**
@@ -30,8 +38,12 @@ export async function checkImageFolders(
 ): Promise<void> {
   if (members[0] === undefined || isUnitTest() || isRefreshOrDestroy()) return;
   const folders = (await imageVolumePaths(engine, image)) ?? [];
-  refuseLosses(members.flatMap((member) => dataLosses(member, { folders, mounts: [] })));
-  warn(uncoveredWarnings(members[0], folders));
+  const imageData = { folders, mounts: [] };
+  refuseLosses(members.flatMap((member) => dataLosses(member, imageData)));
+  warn([
+    ...uncoveredWarnings(members[0], folders),
+    ...members.flatMap((member) => laterRefusals(member, imageData)),
+  ]);
 }
 
 /** Refuses losses that depend on an image. */

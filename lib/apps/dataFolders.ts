@@ -19,6 +19,7 @@ import {
   leftBehindWarnings,
 } from "../cluster/data/dataGuard.ts";
 import { imageVolumeName } from "../cluster/data/groupVolumes.ts";
+import { laterRefusals } from "../cluster/data/laterRefusals.ts";
 import type { RecordedInstance } from "./recorded.ts";
 
 interface DataFolders {
@@ -80,6 +81,7 @@ export async function dataFolders(
     warnings: [
       ...unlisted.map((mount) => unlistedWarning(mount, instance)),
       ...leftBehindWarnings(instance, mounts),
+      ...(folders ? laterRefusals(instance, { folders, mounts }) : []),
     ],
   };
 }

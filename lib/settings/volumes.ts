@@ -30,10 +30,13 @@ export const volumeSettings = {
     volumeName,
   ),
   detachedVolumes: volumeMap(
-    "Previous entries of volumes or sharedVolumes whose data the app may start without. The volumes remain on the Docker engine",
+    "Previous entries of volumes or sharedVolumes, or paths of host folders, whose data the app may start without. The data is not deleted",
     "no effect by itself",
     // A volume that an image declares is named after its folder.
-    { allowed: "made of letters, digits, dashes, underscores and /", parse: matching(/^[\w/-]+$/) },
+    {
+      allowed: "made of letters, digits, dashes, underscores and /, or an absolute path",
+      parse: matching(/^([\w/-]+|\/[^:]*)$/),
+    },
   ),
 };
 

@@ -29,8 +29,8 @@ interface Site extends Deployment {
 
 function configOf(apps: Apps) {
   const groups = Object.entries(apps).map(
-    ([name, { kind = "app", ...app }]) =>
-      [name, { count: 1, [kind]: { image: "db:1", ...app } }] as const,
+    ([name, { kind = "app", count = 1, ...app }]) =>
+      [name, { count, [kind]: { image: "db:1", ...app } }] as const,
   );
   return { hostAgent: "false", joiners: "0", groups: JSON.stringify(Object.fromEntries(groups)) };
 }
@@ -80,7 +80,8 @@ async function running(apps: Apps): Promise<Site> {
   for (const instance of instances) {
     const fields = { labels: labelsIn(instance), volumes: mountsOf(instance) };
     for (const name of Object.values(fields.volumes)) engine.addVolume(name, labels);
-    engine.addContainer(`${instance.name}-id`, fields);
+    const { hostFolders = {} } = apps[fields.labels["serf.group"]!]!;
+    engine.addContainer(`${instance.name}-id`, { ...fields, hostFolders: hostFolders as never });
   }
   const ofApps = [...volumes, ...instances].map(({ type, name, inputs }): RecordedResource => ({
     urn: `urn:pulumi:test::serf::${appType}$${type}::${name}`,
@@ -170,6 +171,26 @@ describe.each(Object.entries(modes))("%s", (_, mode) => {
     );
   });
 
+  test("refuses to take a writable host folder from an app without confirmation", async () => {
+    const hostFolders = { "/files": "/srv/db-1-a.b", "/media": "/mnt:ro" };
+    const site = mode(await running({ db: { hostFolders } }));
+    const swapped = { volumes: { files: "/files" } };
+    for (const app of [
+      {},
+      { hostFolders: { "/files": "/other" } },
+      swapped,
+      { kind: "workload" },
+    ]) {
+      const message = await refusal(site, { db: app });
+      expect(message).toMatch(
+        /in \/files, .*host folder .*`detachedVolumes: \{ \/srv\/db-1-a\.b: \/files \}`/,
+      );
+      expect(message).not.toContain("/media");
+    }
+    await accepted(site, { db: { hostFolders: { "/files": "/srv/db-1-a.b/" } } });
+    await accepted(site, { db: { ...swapped, detachedVolumes: { "/srv/db-1-a.b": "/files" } } });
+  });
+
   test("refuses a renamed group whose image declares the folder", async () => {
     const site = mode(await running({ db, "db-2": {} }));
     const message = await refusal(site, { db, store: {} });
@@ -186,6 +207,49 @@ test("another group's shared volume is not taken from an app without confirmatio
   expect(await refusal(site, { web, worker: {} })).toContain(
     "`detachedVolumes: { web/user_files: /shared }`",
   );
+});
+
+test.each(kinds)(
+  "%s is warned while it runs if a start after a stop would be refused",
+  async (kind) => {
+    const app = { kind, volumes: { db: "/data" } };
+    const site = await running({ db: app });
+    site.engines[0].addVolume("serf-test-db-1-x", { ...labels, "serf.path": "/x" });
+    const confirmed = { ...app, detachedVolumes: { x: "/x" } };
+    expect((await accepted(site, { db: confirmed })).warnings).not.toContain("refused");
+    expect((await accepted(site, { db: app })).warnings).toMatch(
+      /will be refused after .*`detachedVolumes: \{ x: \/x \}`.*docker volume rm serf-test-db-1-x/,
+    );
+  },
+);
+
+describe("a count that rises", () => {
+  const warning = "groups.db.count rises to 2, and each instance has its own /data";
+
+  test.each<[string, Apps[string]]>([
+    ["the settings", db],
+    ["the image", {}],
+  ])("is warned of for a volume of %s, by an up and a preview", async (_, app) => {
+    for (const mode of [modes["an up"], modes["a preview"]]) {
+      const site = mode(await running({ db: app }));
+      expect((await accepted(site, { db: { ...app, count: 2 } })).warnings).toContain(warning);
+    }
+  });
+
+  test("is warned of in a new stack, but not again when that runs or restarts", async () => {
+    const apps = { db: { ...db, count: 2 } };
+    expect((await accepted({ engines: [keepingEngine()] }, apps)).warnings).toContain(warning);
+    for (const mode of [modes["an up"], stopped])
+      expect((await accepted(mode(await running(apps)), apps)).warnings).not.toContain("rises");
+  });
+
+  test.each<Apps[string]>([
+    { ...db, kind: "workload" },
+    { sharedVolumes: { db: "/data" }, volumes: { cache: "/tmp" } },
+  ])("is not warned of with %j", async (app) => {
+    const site = await running({ db: app });
+    expect((await accepted(site, { db: { ...app, count: 2 } })).warnings).not.toContain("rises");
+  });
 });
 
 test("a refresh and a destroy start nothing, and so are not refused", async () => {

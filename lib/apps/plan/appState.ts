@@ -1,6 +1,7 @@
 import type { LastContainer } from "../../cluster/data/stackData.ts";
 import { Generations, labelledGeneration } from "../../cluster/observe/generations.ts";
 import type { ObservedCluster } from "../../cluster/observe/observedCluster.ts";
+import { isHostFolder, isSameFolder } from "../../docker/mounts.ts";
 import {
   engineLabel,
   generationLabel,
@@ -83,21 +84,28 @@ export class AppState {
 
   /** The engine and mounts of the container that last served a member's app; undefined if none or unknown. */
   releasedContainer(member: string): LastContainer | undefined {
+    const recorded = this.recorded.apps.get(member);
+    if (recorded === undefined) return undefined;
+    const hostFolders = recorded.data.filter(isHostFolder);
     const mountsOf = (volumes: Iterable<readonly [string, string]>) =>
       [...volumes].map(([path, name]) => ({ path, name }));
     if (!this.awaitsRelease(member)) {
-      const recorded = this.recorded.apps.get(member);
-      return (
-        recorded && { engine: recorded.labels.get(engineLabel), mounts: mountsOf(recorded.volumes) }
-      );
+      const mounts = [...mountsOf(recorded.volumes), ...hostFolders];
+      return { engine: recorded.labels.get(engineLabel), mounts };
     }
     // The state has a candidate instead of the released container. Docker lists the newest container first.
     const containers = this.#found.inventory?.containers ?? [];
     const found =
       containers.findLast(({ labels, isRunning }) => isRunning && labels[memberLabel] === member) ??
       containers.find(({ id }) => id === this.recorded.releasedContainers.get(member));
-    return (
-      found && { engine: found.engine.name, mounts: mountsOf(Object.entries(found.volumes ?? {})) }
+    if (found === undefined) return undefined;
+    // An engine may report another path than the settings had. The host folders that the candidate lacks were given up.
+    const kept = hostFolders.filter(({ name }) =>
+      found.data?.some((mount) => isSameFolder(mount.name, name)),
     );
+    return {
+      engine: found.engine.name,
+      mounts: [...mountsOf(Object.entries(found.volumes ?? {})), ...kept],
+    };
   }
 }

@@ -4,11 +4,11 @@ import { imageVolumePaths } from "../../cluster/data/imageFolders.ts";
 import { instanceData } from "../../cluster/data/instanceData.ts";
 import type { PlacedMember } from "../../cluster/plan/members.ts";
 import { engineNamed } from "../../docker/engine.ts";
-import type { Mount } from "../../docker/mounts.ts";
+import { dataAmong, isHostFolder, type Mount } from "../../docker/mounts.ts";
 import { appLabel, groupLabel } from "../../naming/labels.ts";
 import { joinerId } from "../../naming/names.ts";
 import { hostFoldersOf, sharedVolumesOf } from "../../settings/apps/mounts.ts";
-import { type InstanceData, likelyLosses } from "../../cluster/data/dataGuard.ts";
+import { entryOf, type InstanceData, likelyLosses } from "../../cluster/data/dataGuard.ts";
 import {
   type GroupVolume,
   imageVolumeName,
@@ -121,6 +121,37 @@ export function changedInstanceData(context: AppContext): InstanceData[] {
       .filter((instance) => withSameSettings(context, app, instance) === undefined)
       .map((instance) => appInstanceData(context, app, instance)),
   );
+}
+
+/**
+ * Warns of an app that gets more instances, although each has volumes of its own. A workload gets no such warning: its
+ * members are peers that expect to keep their own data.
+ */
+export function splitDataWarnings(context: AppContext): string[] {
+  return context.apps.flatMap((groupApp) => {
+    const instances = groupApp.instances.map((instance) =>
+      appInstanceData(context, groupApp, instance),
+    );
+    const first = instances[0]!;
+    // After a destroy, the instances only return to their volumes.
+    const isAdded = ({ previous, stored }: InstanceData) =>
+      previous === undefined &&
+      (first.previous !== undefined || stored.every(({ name }) => entryOf(name, first).isShared));
+    if (!instances.slice(1).some(isAdded)) return [];
+    // Only the last container shows the volumes for the folders of the image.
+    const ofImage = (first.previous ?? []).filter(
+      ({ path, isDeclared }) => !isDeclared && !first.declared.some((mount) => mount.path === path),
+    );
+    const shared = Object.values(groupApp.app.sharedVolumes);
+    const own = dataAmong([...first.declared, ...ofImage]).filter(
+      (mount) => !isHostFolder(mount) && !shared.includes(mount.path),
+    );
+    if (own.length === 0) return [];
+    return (
+      `groups.${first.group}.count rises to ${instances.length}, and each instance has its own ${own.map(({ path }) => path).join(", ")}: ` +
+      "none sees what another writes there. If they need the same files, such as uploads, use sharedVolumes instead of volumes."
+    );
+  });
 }
 
 /**

@@ -5,7 +5,13 @@
  * folders in which the image keeps data, and are refused as soon as the image is known. An instance is here an app's
  * instance, or a member with a workload.
  */
-import { isAnonymous, isSameFolder, isTemporary, type Mount } from "../../docker/mounts.ts";
+import {
+  isAnonymous,
+  isHostFolder,
+  isSameFolder,
+  isTemporary,
+  type Mount,
+} from "../../docker/mounts.ts";
 import type { Program } from "../../settings/program.ts";
 import { type GroupVolume, imageVolumeName } from "./groupVolumes.ts";
 
@@ -36,9 +42,9 @@ export interface InstanceData {
   readonly kind: "app" | "workload";
   readonly group: string;
   readonly detached: Program["detachedVolumes"];
-  /** The mounts that the settings name now. The name of a host folder is its path on the host. */
+  /** The mounts that the settings name now. */
   readonly declared: readonly Mount[];
-  /** The mounts of the instance's last container; undefined if there is none, as after a destroy. */
+  /** The volumes and writable host folders of the instance's last container; undefined if there is none, as after a destroy. */
   readonly previous: readonly PreviousMount[] | undefined;
   readonly stored: readonly StoredVolume[];
   /** Default: none. */
@@ -58,38 +64,41 @@ export interface ImageData {
 }
 
 /**
- * Returns a message for each volume that an instance would start without, with how to keep or give up the data.
+ * Returns a message for each volume or host folder that an instance would start without, with how to keep or give up the data.
  *
  * @param image default: not known yet.
  */
 export function dataLosses(instance: InstanceData, image?: ImageData): string[] {
   const { declared, leftEngine } = instance;
+  // Without a container, only its volumes show where an instance has run.
+  const stranded = (instance.previous ? [] : instance.stored).flatMap(({ name, otherEngine }) => {
+    const mount = declared.find((candidate) => candidate.name === name);
+    const isLost = mount && otherEngine !== undefined && !mayBeLost(mount, instance);
+    return isLost ? describeLoss(mount, instance, otherEngine) : [];
+  });
+  const lost = lostMounts(instance, image);
+  return [...lost.map((mount) => describeLoss(mount, instance, leftEngine)), ...stranded];
+}
+
+/** The previous mounts that an instance would start without, although `detachedVolumes` does not list them. */
+export function lostMounts(instance: InstanceData, image: ImageData | undefined): Mount[] {
+  const { declared, leftEngine } = instance;
   const isLost = ({ path, name, isDeclared }: PreviousMount) => {
     if (leftEngine !== undefined) return true;
     if (image?.mounts.some((mount) => mount.path === path && mount.name === name)) return false;
     const successor = declared.find((mount) => mount.path === path);
-    if (successor !== undefined) return successor.name !== name;
+    if (successor !== undefined) return !isSameFolder(successor.name, name);
     // A volume may move to another folder, unless the image still keeps its data in this one.
     const hasMoved = declared.some((mount) => mount.name === name);
     return hasMoved ? (image?.folders.includes(path) ?? false) : isDeclared;
   };
   const previous = instance.previous ?? mountsAsStored(instance);
-  const lost = [
+  return [
     ...previous.filter(isLost),
     ...unusedVolumes(instance, image),
     // A group that is removed while another gets an empty volume at the same folder has probably been renamed.
     ...replacedOrphans(instance, image?.mounts ?? []).filter(({ isMounted }) => isMounted),
-  ];
-  const describe = (mounts: readonly Mount[], engine: string | undefined) =>
-    mounts
-      .filter((mount) => !mayBeLost(mount, instance))
-      .map((mount) => describeLoss(mount, instance, engine));
-  // Without a container, only its volumes show where an instance has run.
-  const stranded = (instance.previous ? [] : instance.stored).flatMap(({ name, otherEngine }) => {
-    const mount = declared.find((candidate) => candidate.name === name);
-    return mount && otherEngine !== undefined ? describe([mount], otherEngine) : [];
-  });
-  return [...describe(lost, leftEngine), ...stranded];
+  ].filter((mount) => !mayBeLost(mount, instance));
 }
 
 /**
@@ -102,7 +111,7 @@ export function likelyLosses(instance: InstanceData): string[] {
       isOfUser === true || instance.declared.some((mount) => mount.name === name),
   );
   const declared = instance.declared.filter(
-    ({ name }) => !name.startsWith("/") && !entryOf(name, instance).key.includes("/"),
+    ({ name }) => !entryOf(name, instance).key.includes("/"),
   );
   return unusedVolumes({ ...instance, stored, declared }, { folders: [], mounts: [] }).map(
     (mount) =>
@@ -198,11 +207,13 @@ const unknownFolder = "/FOLDER";
 
 /**
  * The entry of the settings that a volume is named after: `PREFIX-GROUP-INDEX-KEY`, with the index 0 if it is shared.
+ * The key of a host folder is its path on the host.
  */
 export function entryOf(
   volume: string,
   instance: Pick<InstanceData, "group" | "volumesOfOthers" | "orphaned">,
 ): { readonly key: string; readonly isShared: boolean } {
+  if (isHostFolder({ name: volume })) return { key: volume, isShared: true };
   const { volumesOfOthers = new Map<string, string>(), orphaned } = instance;
   const [borrowedKey] = [...volumesOfOthers].find(([, name]) => name === volume) ?? [];
   if (borrowedKey !== undefined) return { key: borrowedKey, isShared: true };
@@ -237,6 +248,16 @@ function describeLoss(
     );
   }
   const entry = `{ ${key}: ${path} }`;
+  if (isHostFolder({ name })) {
+    const keep =
+      leftEngine === undefined
+        ? (restore ?? `set \`hostFolders: { ${path}: ${name} }\``)
+        : `leave the group on the engine ${leftEngine}`;
+    return (
+      `${loss} in the host folder ${name}. To keep the data, ${keep}. If you have moved it, or to start without it, add ` +
+      `\`detachedVolumes: ${entry}\`.`
+    );
+  }
   const setEntry = `set \`${isShared ? "sharedVolumes" : "volumes"}: ${entry}\``;
   const keep =
     leftEngine === undefined

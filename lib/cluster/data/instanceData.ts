@@ -1,5 +1,5 @@
 /** Collects what the state and the engines know about the data of one container, for `dataGuard.ts` to check. */
-import type { Mount } from "../../docker/mounts.ts";
+import { isHostFolder, type Mount } from "../../docker/mounts.ts";
 import { pathLabel, stackLabel } from "../../naming/labels.ts";
 import type { Names } from "../../naming/names.ts";
 import { ownMounts } from "../containers/volumes.ts";
@@ -52,7 +52,8 @@ export function instanceData(context: DataContext, instance: Instance): Instance
   // A workload gets no volume by itself for a folder of its image.
   const withOrigin = (mount: Mount) => ({
     ...mount,
-    isDeclared: kind === "workload" || data.recorded(mount.name) !== undefined,
+    isDeclared:
+      kind === "workload" || isHostFolder(mount) || data.recorded(mount.name) !== undefined,
   });
   const inUse = settings.groups.filter(
     ({ count, app, workload }) => count > 0 && (app ?? workload),

@@ -1,6 +1,6 @@
 /** What the state and the engines know about the volumes of apps and workloads, and about who has mounted them. */
-import type { Inventory } from "../../docker/found.ts";
-import type { Mount } from "../../docker/mounts.ts";
+import type { FoundContainer, Inventory } from "../../docker/found.ts";
+import { isHostFolder, type Mount } from "../../docker/mounts.ts";
 import { engineLabel, labelsIn, memberLabel, workloadLabel } from "../../naming/labels.ts";
 import {
   appType,
@@ -10,7 +10,7 @@ import {
   type RecordedResource,
   volumeType,
 } from "../../naming/resourceTypes.ts";
-import { recordedVolumes } from "../containers/volumes.ts";
+import { recordedData, recordedVolumes } from "../containers/volumes.ts";
 import {
   dataMountsOf,
   type GroupVolume,
@@ -35,6 +35,8 @@ export interface LastContainer {
   readonly mounts: readonly Mount[];
 }
 
+type DataContainer = MountingContainer & Pick<FoundContainer, "name" | "data">;
+
 export class StackData {
   /** The volumes with the groups' data. Without an engine, those that the state's containers mount. */
   readonly groupVolumes: readonly GroupVolume<KnownVolume>[];
@@ -44,7 +46,7 @@ export class StackData {
    */
   readonly stored: readonly KnownVolume[];
   readonly #volumes: ReadonlyMap<string, RecordedVolume>;
-  readonly #containers: readonly (MountingContainer & { readonly name: string })[];
+  readonly #containers: readonly DataContainer[];
   readonly #inventory: Inventory | undefined;
 
   /** @param inventory undefined if the engines were not inspected. */
@@ -69,6 +71,7 @@ export class StackData {
         name: String(outputs["name"]),
         labels: labelsOf(outputs),
         volumes: Object.fromEntries(recordedVolumes(outputs)),
+        data: recordedData(outputs),
       }));
     this.stored = inventory ? storedVolumes(inventory) : [];
     const mounted = new Set(this.#containers.flatMap(dataMountsOf).map(({ name }) => name));
@@ -132,8 +135,12 @@ export class StackData {
   }
 }
 
-function lastContainer(container: MountingContainer): LastContainer {
-  return { engine: container.labels[engineLabel], mounts: dataMountsOf(container) };
+function lastContainer(container: DataContainer): LastContainer {
+  const { labels, data = [] } = container;
+  return {
+    engine: labels[engineLabel],
+    mounts: [...dataMountsOf(container), ...data.filter(isHostFolder)],
+  };
 }
 
 function storedVolumes({ volumes, otherStates, foreign }: Inventory): KnownVolume[] {

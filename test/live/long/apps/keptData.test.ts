@@ -1,5 +1,6 @@
-import { readdirSync } from "node:fs";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Status } from "../../../../cli/support/status/screen.ts";
 import { verifyArchive } from "../../../../lib/cluster/data/backup/archive.ts";
 import { docker } from "../../../support/docker.ts";
@@ -7,7 +8,7 @@ import { busyboxImage } from "../../support/baseImages.ts";
 import { containersOf, fieldOf, remainsOf } from "../../support/inspect.ts";
 import { Project } from "../../support/project.ts";
 import { checkOutReleased } from "../../support/released.ts";
-import { projectWith } from "../../support/stack.ts";
+import { projectWith, temporaryFolder } from "../../support/stack.ts";
 import { idle, scriptedGroup, ScriptedStack } from "./scripted.ts";
 
 // A group's data is what its containers mount, whatever the names and labels of the volumes. It outlives the stack and
@@ -182,6 +183,78 @@ test("each group's data can be restored, but not over the user's volume", async 
     "second",
   ]);
   await project.expectNoChange(stack);
+});
+
+describe("data in a shared volume or a host folder", () => {
+  const folder = temporaryFolder();
+  /** Notes its version in its data, as a migration would. */
+  const migrating = (name: string, app: object) =>
+    scriptedGroup(`echo $VERSION >> /db/rows; [ $VERSION != broken ] || exit 1; ${idle}`, {
+      build: `./${name}`,
+      minUptime: 2,
+      stopFirst: true,
+      ...app,
+    });
+  const apps = {
+    ...groups,
+    db: db({ volumes: { data: "/data" } }, 2),
+    wiki: migrating("wiki", { sharedVolumes: { db: "/db" } }),
+    notes: migrating("notes", { hostFolders: { "/db": folder } }),
+    sidecar: scriptedGroup(idle, {
+      minUptime: 0,
+      sharedVolumes: { "wiki/db": "/wiki" },
+      hostFolders: { "/notes": `${folder}:ro` },
+    }),
+  };
+  const refuse = (name: string, ...args: string[]) =>
+    project.refuse(name, ...args, "--stack", stack);
+  /** The versions that have started on the data of `wiki` and of `notes`, without repetitions. */
+  const writers = async () =>
+    [await rows("sidecar", "/wiki"), readFileSync(join(folder, "rows"), "utf8").trim()].map(
+      (text) =>
+        text
+          .split("\n")
+          .filter((line, index, lines) => line !== lines[index - 1])
+          .join(" "),
+    );
+
+  test("is not warned of, unlike volumes that a higher count splits", async () => {
+    for (const name of ["wiki", "notes"]) site.writeImage(name, "ENV VERSION=1");
+    const detached = { volumes: { data: "/data" }, detachedVolumes: { logs: "/logs" } };
+    site.declare({ ...apps, db: db(detached, 2) });
+    const output = await site.start();
+    expect(new Set(output.match(/\w+\.count rises|will be refused/g))).toEqual(
+      new Set(["db.count rises"]),
+    );
+  });
+
+  test("gets no previous image back when a release fails", async () => {
+    const [previous] = await site.running("notes");
+    site.writeImage("wiki", "ENV VERSION=2");
+    site.writeImage("notes", "ENV VERSION=broken");
+    site.declare(apps);
+    const output = await site.refuse();
+    expect(output).toMatch(/wiki stays at its new version[^]*notes may be down/);
+    expect(output).toMatch(/db\.app will be refused after .*`detachedVolumes: \{ logs: \/logs \}`/);
+    expect(await writers()).toEqual(["1 2", "1 broken"]);
+    expect(await fieldOf(previous!, "HostConfig.RestartPolicy.Name")).toBe("no");
+    expect(await site.running("notes")).toEqual([]);
+  });
+
+  test("gets it back only by a rollback that names its app", async () => {
+    expect(await refuse("rollback")).toContain("A rollback would also start notes");
+    await run("rollback", "notes");
+    expect(await refuse("rollback")).toMatch(
+      /Nothing was changed\. An app keeps its image .*: wiki\./,
+    );
+    expect(await writers()).toEqual(["1 2", "1 broken 1"]);
+  });
+
+  test("is named by a backup that lacks it, and is not taken from its app", async () => {
+    expect(await refuse("backup", "notes", "none.tar.gz")).toContain(`the host folder ${folder}`);
+    site.declare({ ...apps, notes: migrating("notes", {}) });
+    expect(await site.refuse()).toContain(`detachedVolumes: { ${folder}: /db }`);
+  });
 });
 
 test("`stop --volumes` removes the data, except the user's volume, and says so", async () => {
