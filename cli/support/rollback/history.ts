@@ -17,13 +17,13 @@ import type { CommandStack } from "../stack/arguments.ts";
 import { ownerOf, type Stack } from "../stack/state.ts";
 
 export interface History {
-  /** The newest first; there is at least one. */
+  /** The newest first, which a failed release may have left; there is at least one. */
   readonly versions: readonly Version[];
   /** All containers of the stack. */
   readonly containers: readonly FoundContainer[];
   /** The apps and jobs that have data. */
   readonly withData: ReadonlySet<string>;
-  /** The apps on whose data a failed release has started another image, or may have. */
+  /** The apps on whose data a failed release has started another image. Without any container, that is not known. */
   readonly unsettled: readonly string[];
 }
 
@@ -62,10 +62,12 @@ export async function readHistory(
     ),
   ]);
   const current = versions[0]!;
-  const writers = lastWriters(containers, await readMarks(containers));
-  const attempted = await attemptedImages(versions, writers);
+  const marks = await readMarks(containers);
+  const attempted = await attemptedImages(versions, lastWriters(containers, marks));
+  const hasContainer = (group: string) =>
+    containers.some(({ id, labels }) => marks.has(id) && labels[groupLabel] === group);
   const unsettled = Object.keys(current).filter(
-    (group) => Object.hasOwn(attempted, group) || (withData.has(group) && !writers.has(group)),
+    (group) => Object.hasOwn(attempted, group) || (withData.has(group) && !hasContainer(group)),
   );
   const unrecorded = Object.keys(attempted).length > 0 ? [{ ...current, ...attempted }] : [];
   return {
