@@ -55,7 +55,7 @@ export function reasonToStay(conversion: Conversion, source: string): string | u
   const file = isData
     ? undefined
     : contentOf(source)?.find((file) => needsOwner(join(source, file)));
-  return file && `only root could use a copy of its ${file} (to get one, run chmod a+rX)`;
+  return file && `only root could use a copy of its ${file}`;
 }
 
 /** The sources of the bind mounts that are a path, contain it or lie in it. Those of the whole project do not count. */

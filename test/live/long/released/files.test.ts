@@ -20,10 +20,18 @@ const state = `.serf/state/.pulumi/stacks/serf/${stack}.json`;
 const script = "#!/bin/sh\necho Zq7horse\n";
 const encoded = Buffer.from(script).toString("base64");
 
-function declare(version: string): void {
+const program = { build: "examples/web", port: 8000, stopTimeout: 1 };
+
+/** Workloads got `files` after 0.3.0. A handler among them is also the input of a check. */
+const api = {
+  count: 1,
+  workload: { ...program, files: { "/etc/serf/handlers/own": "./script" } },
+  handlers: { own: "user:own" },
+};
+
+function declare(version: string, otherGroups: object = {}): void {
   project.write("script", script);
   chmodSync(project.path("script"), 0o755);
-  const program = { build: "examples/web", port: 8000, stopTimeout: 1 };
   const app = {
     ...program,
     files: { "/script": "./script" },
@@ -32,11 +40,7 @@ function declare(version: string): void {
     release: ["true"],
     environment: { VERSION: version },
   };
-  const workload = { ...program, files: { "/etc/serf/handlers/own": "./script" } };
-  const groups = {
-    web: { count: 1, app },
-    api: { count: 1, workload, handlers: { own: "user:own" } },
-  };
+  const groups = { web: { count: 1, app }, ...otherGroups };
   project.configure(stack, { joiners: 0, hostAgent: false, groups });
 }
 
@@ -68,10 +72,10 @@ test("the upgrade encrypts the files, and the app's containers stay", async () =
   expect(await ofApp()).toEqual(before);
 });
 
-test("in the next version of the app, its user can run the file", async () => {
+test("the app's next version may run the file, and a workload's files are encrypted too", async () => {
   const runScript = async () => await docker(["exec", (await ofApp())[0]!, "/script"]);
   await expect(runScript()).rejects.toThrow();
-  declare("2");
+  declare("2", { api });
   await startWithPlan();
   expect(await runScript()).toBe("Zq7horse\n");
 });
