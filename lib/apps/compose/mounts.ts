@@ -179,9 +179,10 @@ function hostFolder(
       "volumes",
       `${target} has no SELinux label and no propagation. Check that the app can use it.`,
     );
+  requireDecision("volumes", `${target} is ${source} of the Docker host, since ${reason}.`);
   requireDecision(
     "volumes",
-    `${target} is ${source} of the Docker host, since ${reason}. It has to exist there. To allow it, relax the policy no-host-folders.`,
+    "hostFolders have to exist on the Docker host. To allow them, relax the policy no-host-folders.",
   );
   return `${source}${isReadOnly ? ":ro" : ""}`;
 }

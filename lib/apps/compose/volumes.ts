@@ -190,10 +190,12 @@ function reportFolder(conversion: Conversion, use: Use): void {
   const { source = "" } = use.mount;
   const isInContext = ({ build }: Service) =>
     build !== undefined && isWithin(source, build.context);
+  const keep = "To keep it on the host, list its absolute path in hostFolders instead.";
   reporterOf(use)(
     "volumes",
-    "a folder that becomes a volume no longer reaches the app, and no longer gets its files. To keep it on the host, list its " +
-      "absolute path in hostFolders instead. If the app only reads it, add :ro and import again.",
+    databaseFolder.test(use.mount.target)
+      ? `the database's folder is no longer updated. ${keep}`
+      : `if a folder becomes a volume, the app neither sees what you put there nor writes there. ${keep} If the app only reads it, add :ro and import again.`,
   );
   if (conversion.services.some(isInContext) && contentOf(source)?.length !== 0)
     use.service.note(
