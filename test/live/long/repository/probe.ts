@@ -1,7 +1,12 @@
 /** A program that reports how it was started, what it has mounted, and whom it can reach. */
 
-/** The image of the service `db`, which the test builds before Compose runs, as if it were pulled. */
-export const storeImage = "serf-e2e-oracle-store:1";
+export const registry = "127.0.0.1:5000";
+
+/** The images that the test builds from the Dockerfile `store`. Their tags move after the import. */
+export const storeImages = { pulled: `${registry}/store:latest`, local: "team/store" };
+
+/** The first three bytes of the addresses in Compose's network. */
+export const subnet = "10.216.7";
 
 /** `BUSYBOX` stands for the base image. */
 export const dockerfiles = {
@@ -14,7 +19,8 @@ CMD ["serve"]
 `,
   store: `FROM BUSYBOX
 COPY probe.sh /app/
-RUN mkdir /store && echo 0 > /app/version
+ARG EDITION
+RUN mkdir /store && echo $EDITION > /app/version
 VOLUME /store
 EXPOSE 8000
 ENTRYPOINT ["/bin/sh", "/app/probe.sh"]
@@ -24,15 +30,22 @@ CMD ["serve"]
 
 /**
  * - `once NAME` takes a moment, and then tells `db` that it has run in this version.
+ * - `ready` succeeds once it serves.
  * - `write TEXT FOLDER...` adds a file to each folder.
  * - `report PATH... -- NAME...` prints one fact a line, as `fact=value`.
  * - Anything else serves HTTP.
  */
 export const probe = String.raw`version=$(cat /app/version)
+port=$([ "$ROLE" = tunnelled ] && echo 8001 || echo 8000)
 hex() { od -An -v -tx1 | tr -d ' \n'; }
 ask_db() { until timeout 3 wget -q -O - "http://db:8000/cgi-bin/$1"; do sleep 1; done; }
+ask_predecessor() {
+  own=$(ip -4 -o address show eth0 | awk -F '[ /]+' '{ print $4 }')
+  timeout 3 wget -q -O - "http://$(ask_db "steps?@$own" | sed -n 's/^@//p' | grep -vxF $own | tail -n 1):8000/role"
+}
 case $1 in
 once) sleep 2; ask_db "steps?$2-$version" ;;
+ready) wget -q -O - http://127.0.0.1:$port/role ;;
 write) text=$2; shift 2; for folder; do echo "$text" > "$folder/$text"; done 2> /dev/null; true ;;
 report)
   cat /tmp/started
@@ -59,14 +72,18 @@ report)
     echo "privileges=$(grep NoNewPrivs /proc/self/status)"
     echo "core=$(ulimit -c) $(ulimit -H -c)"
     echo "links=$(ln -sf a /tmp/link 2> /dev/null && echo allowed)"
+    echo "subnet=$(ip -4 address | grep -c ' ${subnet}\.')"
+    echo "IPv6=$(grep -c ^fd /proc/net/if_inet6)"
+    [ "$ROLE" = beat ] && echo "predecessor=$(ask_predecessor 2> /dev/null | grep -x beat)"
     echo "first process=$([ $$ = 1 ] && echo self)"
     echo "time zone=$(cat /etc/localtime 2> /dev/null | md5sum)"
     tr '\n\0' '\1\n' < /proc/$$/environ | grep -v '^\(HOSTNAME\|PWD\|SHLVL\|SECRET_[A-Z0-9_]*_PASSWORD\)=' | sed 's/^/variable /'
     [ "$ROLE" = db ] || echo "steps=$(ask_db steps | grep -- "-$version$" | awk '!seen[$0]++' | tr '\n' ' ')"
+    echo "neighbour=$(timeout 3 wget -q -O - http://127.0.0.1:8000/role 2> /dev/null)"
   } > /tmp/starting
   mv /tmp/starting /tmp/started
   trap exit TERM
-  httpd -f -p 8000 -h /tmp/www &
+  httpd -f -p $port -h /tmp/www &
   wait ;;
 esac
 `;

@@ -34,6 +34,7 @@ describeUnless(skipReason, "a site's own repository", () => {
   const folder = temporaryFolder();
   const packages = temporaryFolder();
   const path = (file: string) => join(folder, file);
+  let pinnedImage: string | undefined;
   const read = (file: string) => readFileSync(path(file), "utf8");
 
   /** Runs a line as in a terminal, and returns all of its output. */
@@ -68,6 +69,7 @@ describeUnless(skipReason, "a site's own repository", () => {
   afterAll(async () => {
     await serf("stop --yes --volumes").catch(() => undefined);
     await removeRemains(stack);
+    if (pinnedImage !== undefined) await sh(`docker image rm ${pinnedImage}`);
   });
 
   test("init writes a project once", async () => {
@@ -98,6 +100,9 @@ describeUnless(skipReason, "a site's own repository", () => {
     );
     expect(output).toContain("debug: is left out, since only a profile enables it");
     expect(output + read(stackFile)).not.toContain("horse");
+    // Compose has never run here, so the other commands have nothing to retire or to copy.
+    [, pinnedImage] = /docker tag \w+ (\S+)/.exec(output)!;
+    await sh(/docker tag .*/.exec(output)![0]);
     await expect(serf("import compose.yaml")).rejects.toThrow("has settings already");
     expect(
       await serf(`pulumi config get --stack ${stack} --path secrets.postgres_password`),

@@ -1,6 +1,6 @@
 /** Generates a Compose project around the probe. Each has every building block, on a service that the seed chooses. */
 import { randomNumbers } from "../../../support/random.ts";
-import { dockerfiles, probe, storeImage } from "./probe.ts";
+import { dockerfiles, probe, storeImages, subnet } from "./probe.ts";
 
 type Keys = Readonly<Record<string, unknown>>;
 
@@ -23,7 +23,7 @@ interface Block {
   readonly excuse?: Excuse;
 }
 
-export const passwords = ["Zq7/horse", "Vx9 staple'\"$$", "Km3battery"] as const;
+export const passwords = ["Zq7/horse", "Vx9 staple'\"$$", "Km3battery", "Hk4unlisted"] as const;
 
 function folder(name: string, target: string, file: string, text: string, mode = "rw"): Block {
   const keys = { volumes: [`./${name}:${target}:${mode}`] };
@@ -45,6 +45,7 @@ const blocks: readonly Block[] = [
     keys: { environment: { "<<": "merge" } },
     excuse: { fact: "variable <<", line: /environment: <</, isSerious: true },
   },
+  { keys: { environment: { MOTTO: "${MOTTO}" } }, files: { ".env": `MOTTO=${passwords[3]}\n` } },
   { keys: { env_file: ["site.env"] }, files: { "site.env": "TITLE='a # b'\nTOKEN_TTL=30\n" } },
   { keys: { environment: { URL: `db://app:${passwords[0]}@db`, STRIPE_KEY_LIVE: passwords[1] } } },
   {
@@ -98,8 +99,10 @@ const blocks: readonly Block[] = [
   },
 ];
 
-/** The owner of the empty folder `inbox`. */
+/** The owner of the empty folder `inbox`, and the only reader of {@link privateFiles}. */
 export const user = 1000;
+
+export const privateFiles = ["token.conf", "keys/key.pem"];
 
 export interface Scenario {
   /** The project's files, including `compose.yaml`. */
@@ -131,14 +134,24 @@ export function generate(seed: number, image: string): Scenario {
   ]);
   for (const block of blocks) pick([...chosen.values()]).push(block);
   const asUser = {
-    keys: { user: `${user}:${user}`, volumes: ["./inbox:/app/inbox"] },
-    paths: ["/app/inbox"],
+    keys: {
+      user: `${user}:${user}`,
+      volumes: ["./inbox:/app/inbox", "./token.conf:/etc/token.conf:ro", "./keys:/etc/keys:ro"],
+    },
+    paths: ["/app/inbox", "/etc/token.conf", "/etc/keys"],
   };
+  // One service writes a folder, and another reads a part of it.
+  const outer = { keys: { volumes: ["./outer:/outer"] }, paths: ["/outer/inner"] };
+  const inner = { keys: { volumes: ["./outer/inner:/inner:ro"] }, paths: ["/inner"] };
+  const sidecar = { keys: { volumes: ["shared:/backup:ro"] }, paths: ["/backup"] };
   // Both the database and another service have this volume.
   const shared = { keys: { volumes: ["shared:/var/lib/mysql"] }, paths: ["/var/lib/mysql"] };
-  chosen.get("web")!.push(shared, { keys: { links: ["db:mysql"] } });
-  chosen.set("mailer", [asUser]);
+  chosen.get("web")!.push(shared, outer, { keys: { links: ["db:mysql"] } });
+  chosen.set("mailer", [asUser, inner, sidecar]);
+  // Without a volume, so that its containers overlap.
+  chosen.set("beat", []);
   chosen.set("db", [shared, { keys: {}, paths: ["/store"] }]);
+  chosen.set("tunnelled", [{ keys: { network_mode: "service:db" }, paths: ["/store"] }]);
 
   const after = (name: string) => ({ [name]: { condition: "service_completed_successfully" } });
   const hasChain = random() < 0.5;
@@ -147,7 +160,9 @@ export function generate(seed: number, image: string): Scenario {
     web: { ...app, build: ".", image, ports: ["127.0.0.1:${SITE_PORT}:8000"] },
     [worker]: { ...app, ...pick([{ image }, { build: "." }]) },
     mailer: { ...app, image },
-    db: { image: storeImage, restart: "always" },
+    beat: { ...app, image },
+    db: { image: storeImages.pulled, restart: "always" },
+    tunnelled: { image: storeImages.local, restart: "unless-stopped" },
   };
   const running = [...chosen].map(([name, own]) => {
     const role = { environment: { ROLE: name } };
@@ -159,6 +174,12 @@ export function generate(seed: number, image: string): Scenario {
       migrate: { image, command: ["once", "migrate"], depends_on: ["db"] },
       ...(hasChain && { fill: { image, command: ["once", "fill"], depends_on: after("migrate") } }),
     },
+    networks: {
+      default: {
+        enable_ipv6: true,
+        ipam: { config: [{ subnet: `${subnet}.0/24` }, { subnet: "fd5e:7::/64" }] },
+      },
+    },
     volumes: { named: {}, shared: {} },
     secrets: { key: { file: "key.txt" } },
     configs: { motd: { file: "motd.txt" } },
@@ -167,7 +188,9 @@ export function generate(seed: number, image: string): Scenario {
     files: {
       "compose.yaml": JSON.stringify(compose, undefined, 2),
       Dockerfile: dockerfiles.site,
-      ".dockerignore": "uploads\ndata\ninbox\n",
+      ".dockerignore": "uploads\ndata\ninbox\nouter\n.env\n",
+      "outer/inner/photo.jpg": "a photo",
+      ...Object.fromEntries(privateFiles.map((file) => [file, "private"])),
       "probe.sh": probe,
       version: "VERSION",
       ...Object.fromEntries(blocks.flatMap(({ files = {} }) => Object.entries(files))),
@@ -176,10 +199,19 @@ export function generate(seed: number, image: string): Scenario {
       service,
       group: service === worker ? workerGroup : service,
       paths: own.flatMap(({ paths = [] }) => paths),
-      excuses: own.flatMap(({ excuse }) => excuse ?? []),
+      excuses: [...own.flatMap(({ excuse }) => excuse ?? []), ...networkExcuses(service)],
     })),
     names: ["db", "web", worker],
   };
+}
+
+function networkExcuses(service: string): Excuse[] {
+  const tunnel = /network_mode: .* leaves the VPN/;
+  const lines =
+    service === "tunnelled"
+      ? { subnet: tunnel, IPv6: tunnel, neighbour: tunnel }
+      : { subnet: /networks: ipam/, IPv6: /networks: enable_ipv6/ };
+  return Object.entries(lines).map(([fact, line]) => ({ fact, line, isSerious: true }));
 }
 
 function merge(first: Keys, second: Keys): Keys {

@@ -40,7 +40,7 @@ export const files = {
     env_file: site.env
     environment: { PGPASSWORD: "\${DB_PASSWORD}" }
     expose: [9000]
-    volumes: ["./app:/app", "user_uploads:/srv/uploads"]
+    volumes: ["./app:/app:ro", "user_uploads:/srv/uploads"]
     depends_on: { db: { condition: service_healthy } }
   db:
     image: ${image}
