@@ -57,6 +57,11 @@ func (a *agent) start(output *os.File, variables ...string) (err error) {
 		return err
 	}
 	a.known = prepareSnapshot(a.snapshotPath(), a.joinsAtStart)
+	if a.isAdvertised() && !a.config.ReplayOnJoin {
+		if err := a.prepareEventClock(); err != nil {
+			return err
+		}
+	}
 	if !a.joinsAtStart && isEncrypted() {
 		if a.isolationKey, err = isolate(); err != nil {
 			return err
@@ -106,6 +111,15 @@ func (a *agent) stayInCluster() {
 		go followRotations()
 		go keepJoiningPeers(a.file)
 		go greetOthers()
+		go recoverLeavingMembers()
+		// Not a.config, which a reload may be replacing.
+		config, _ := readGroupConfig(a.file)
+		if !config.ReplayOnJoin {
+			go a.followEventClock()
+		}
+		if config.isOfSeed() {
+			go spreadEventClock()
+		}
 	}
 }
 

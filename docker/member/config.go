@@ -37,6 +37,8 @@ func readGroupConfig(file string) (groupConfig, error) {
 	return config, nil
 }
 
+func (c groupConfig) isOfSeed() bool { return c.Tags["role"] == "seed" }
+
 func (c groupConfig) hasHandler(name string) bool {
 	return slices.ContainsFunc(c.EventHandlers, func(entry string) bool { return strings.Contains(entry, "/handle "+name+" ") })
 }

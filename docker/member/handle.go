@@ -36,6 +36,10 @@ func handle(arguments []string) int {
 		return usage("handle NAME SECONDS")
 	}
 	name := arguments[0]
+	if !admitEvent() {
+		logf("INFO", "handler %s skips %s, which is from before this member met its sender", name, eventName())
+		return 0
+	}
 	// The agent's own join comes before the workload that the handler may want to reload.
 	for hasWorkload() && !hasWorkloadStarted() {
 		time.Sleep(100 * time.Millisecond)

@@ -23,6 +23,8 @@ func joinCluster(file string, known []string, ownAddress string) {
 		// One at a time, because Serf waits for seconds for each address that does not answer.
 		for _, address := range slices.Concat(config.RetryJoin, others) {
 			if joinAny([]string{address}, config.ReplayOnJoin) == nil {
+				// Before the workload can send an event, which must not look like one from before the join.
+				recordEventClock(call, 0)
 				joinMissing(known, config.ReplayOnJoin)
 				return
 			}
@@ -41,19 +43,30 @@ func joinMissing(known []string, replays bool) {
 	missing := sample(without(known, aliveAddresses()...), 8)
 	var checks sync.WaitGroup
 	for _, address := range missing {
-		checks.Add(1)
-		go func() {
-			defer checks.Done()
+		goIn(&checks, func() {
 			if checkAgent(address) == nil {
 				joinAny([]string{address}, replays)
 			}
-		}()
+		})
 	}
 	checks.Wait()
 }
 
-func aliveAddresses() (addresses []string) {
+// goIn is WaitGroup.Go, which Go 1.24 lacks.
+func goIn(group *sync.WaitGroup, work func()) {
+	group.Add(1)
+	go func() {
+		defer group.Done()
+		work()
+	}()
+}
+
+func aliveAddresses() []string {
 	members, _ := listMembers()
+	return aliveAmong(members)
+}
+
+func aliveAmong(members []member) (addresses []string) {
 	for _, member := range members {
 		if member.Status == "alive" {
 			addresses = append(addresses, member.Addr)

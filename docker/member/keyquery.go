@@ -8,7 +8,6 @@ import (
 	"errors"
 	"net"
 	"os"
-	"strconv"
 	"time"
 )
 
@@ -38,11 +37,7 @@ type keyQuery struct {
 // sendTo returns when this container's agent has changed its keys. It gossips at the address, and can decrypt with agentKey.
 func (q keyQuery) sendTo(address, agentKey string) error {
 	// The agent ignores a query whose Lamport time is too far behind its own.
-	stats, err := call("stats", nil)
-	if err != nil {
-		return err
-	}
-	lamportTime, err := strconv.Atoi(field[string](field[object](stats, "serf"), "query_time"))
+	lamportTime, err := readClock(call, "query_time")
 	if err != nil {
 		return err
 	}
@@ -78,13 +73,8 @@ func (q keyQuery) sendTo(address, agentKey string) error {
 
 func (q keyQuery) packet(lamportTime int, respondTo *net.UDPAddr, agentKey string) ([]byte, error) {
 	key, keyErr := base64.StdEncoding.DecodeString(q.key)
-	secret, secretErr := base64.StdEncoding.DecodeString(agentKey)
-	block, cipherErr := aes.NewCipher(secret)
-	if err := errors.Join(keyErr, secretErr, cipherErr); err != nil {
-		return nil, err
-	}
-	gcm, err := cipher.NewGCM(block)
-	if err != nil {
+	gcm, cipherErr := cipherFor(agentKey)
+	if err := errors.Join(keyErr, cipherErr); err != nil {
 		return nil, err
 	}
 	message := pack([]byte{userMessage, queryMessage}, object{
@@ -99,4 +89,13 @@ func (q keyQuery) packet(lamportTime int, respondTo *net.UDPAddr, agentKey strin
 	nonce := make([]byte, gcm.NonceSize())
 	rand.Read(nonce)
 	return gcm.Seal(append([]byte{encryptionVersion}, nonce...), nonce, message, nil), nil
+}
+
+func cipherFor(key string) (cipher.AEAD, error) {
+	secret, keyErr := base64.StdEncoding.DecodeString(key)
+	block, cipherErr := aes.NewCipher(secret)
+	if err := errors.Join(keyErr, cipherErr); err != nil {
+		return nil, err
+	}
+	return cipher.NewGCM(block)
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -29,22 +30,38 @@ const (
 func keepJoiningPeers(file string) {
 	var departures departureWatch
 	isJoined, lastErrors := map[string]bool{}, map[string]string{}
+	note := func(name string, err error) {
+		if err != nil && causeOf(err) != lastErrors[name] {
+			logf("WARN", "the peer %s cannot be joined: %v", name, err)
+		}
+		lastErrors[name] = causeOf(err)
+	}
 	for ; ; time.Sleep(peerInterval) {
 		config, _ := readGroupConfig(file)
 		if len(config.Peers) > 0 && departures.haveHappened() {
 			clear(isJoined)
 		}
 		for _, peer := range config.Peers {
-			if isJoined[peer] || lastErrors[peer] != "" && checkAgent(peer) != nil {
-				continue
+			addresses, err := resolve(peer)
+			note(peer, err)
+			for _, address := range addresses {
+				if name := nameOf(peer, address); !isJoined[name] && (lastErrors[name] == "" || checkAgent(address) == nil) {
+					err := joinPeer(address)
+					isJoined[name] = err == nil
+					note(name, err)
+				}
 			}
-			err := joinPeer(peer, config.ReplayOnJoin)
-			if err != nil && causeOf(err) != lastErrors[peer] {
-				logf("WARN", "the peer %s cannot be joined: %v", peer, err)
-			}
-			isJoined[peer], lastErrors[peer] = err == nil, causeOf(err)
 		}
 	}
+}
+
+// nameOf tells the addresses of a DNS name apart, since each of them is a peer.
+func nameOf(peer, address string) string {
+	if peer == address {
+		return peer
+	}
+	host, _, _ := net.SplitHostPort(address)
+	return peer + " at " + host
 }
 
 // A departureWatch follows the agent's events about members that fail or leave.
@@ -77,59 +94,60 @@ func causeOf(err error) string {
 	return parts[len(parts)-1]
 }
 
-// reportPeers joins the given peers if necessary, and prints the error for each as JSON: empty if it is a member.
+// reportPeers joins the given peers if necessary, and prints the error for each as JSON, by nameOf: empty if it is a member.
 func reportPeers(peers []string) int {
-	config, err := readGroupConfig("seed.json")
-	if err == nil {
-		_, err = listMembers()
-	}
-	if err != nil {
+	if _, err := listMembers(); err != nil {
 		return failure(err)
 	}
-	results := map[string]chan error{}
-	for _, peer := range peers {
-		result := make(chan error, 1)
-		results[peer] = result
-		go func() { result <- joinPeer(peer, config.ReplayOnJoin) }()
-		time.AfterFunc(peerTimeout, func() { result <- errNoAgent })
-	}
 	report := map[string]string{}
-	for peer, result := range results {
-		report[peer] = ""
-		if err := <-result; err != nil {
-			report[peer] = err.Error()
+	var mutex sync.Mutex
+	note := func(name string, err error) {
+		mutex.Lock()
+		defer mutex.Unlock()
+		if report[name] = ""; err != nil {
+			report[name] = err.Error()
 		}
 	}
+	var attempts sync.WaitGroup
+	for _, peer := range peers {
+		goIn(&attempts, func() {
+			addresses, err := resolve(peer)
+			if err != nil {
+				note(peer, err)
+			}
+			for _, address := range addresses {
+				// Stays if the join takes too long.
+				note(nameOf(peer, address), errNoAgent)
+				goIn(&attempts, func() { note(nameOf(peer, address), joinPeer(address)) })
+			}
+		})
+	}
+	done := make(chan struct{})
+	go func() {
+		attempts.Wait()
+		close(done)
+	}()
+	closesWithin(done, peerTimeout)
+	mutex.Lock()
+	defer mutex.Unlock()
 	if err := json.NewEncoder(os.Stdout).Encode(report); err != nil {
 		return failure(err)
 	}
 	return 0
 }
 
-// joinPeer does nothing if a live member has the peer's address.
-func joinPeer(peer string, replays bool) error {
-	addresses, err := resolve(peer)
-	if err != nil {
-		return err
-	}
+// joinPeer does nothing if a live member has the address.
+func joinPeer(address string) error {
 	members, err := listMembers()
-	if err != nil {
+	if err != nil || slices.Contains(aliveAmong(members), address) {
 		return err
 	}
-	isPeer := func(m member) bool { return m.Status == "alive" && slices.Contains(addresses, m.Addr) }
-	if slices.ContainsFunc(members, isPeer) {
-		return nil
+	if err := checkAgent(address); err != nil {
+		return err
 	}
-	// Only the first join skips past events. A later one would also skip those that are still on their way.
-	replays = replays || len(othersAmong(members, ownSuffix())) > 0
-	for _, address := range addresses {
-		if err = checkAgent(address); err == nil {
-			if err = joinAny([]string{address}, replays); err == nil {
-				break
-			}
-		}
-	}
-	return err
+	prepareContact(address)
+	// The replay is for halves that have been apart; see contact.go.
+	return joinAny([]string{address}, true)
 }
 
 // resolve returns the IPv4 addresses of HOST:PORT, each with the port.

@@ -11,7 +11,6 @@ func (m *testMember) peerErrors(peers ...string) map[string]string {
 	m.t.Helper()
 	var report map[string]string
 	must(m.t, json.Unmarshal([]byte(m.succeed(append([]string{"peers"}, peers...)...)), &report))
-	expectEqual(m.t, "the number of peers in the report", len(report), len(peers))
 	return report
 }
 
@@ -42,7 +41,9 @@ func TestEachPeerIsJoinedOrHasAReason(t *testing.T) {
 	for address, reason := range reasons {
 		expectText(t, report[address], reason)
 	}
-	expectEqual(t, "the error of the running peer", report["peer.test:7946"], "")
+	expectText(t, report["peer.test:7946 at 127.0.0.9"], "connection refused")
+	expectText(t, toJSON(report), `"peer.test:7946 at `+peer.host+`":""`)
+	expectEqual(t, "the number of peers in the report", len(report), len(reasons)+2)
 	expectEqual(t, "the running peer", seed.statusOf(peer.name), "alive")
 	seed.expectUnknown(stranger)
 
@@ -58,7 +59,7 @@ func TestAPeerThatIsGoneDoesNotCountAsJoined(t *testing.T) {
 		t.Run(status, func(t *testing.T) {
 			inSandbox(t)
 			seed, peer := newMember(t, "seed.here", nil).start(), newMember(t, "seed.there", nil).start()
-			expectEqual(t, "the error of the running peer", seed.peerErrors(peer.address())[peer.address()], "")
+			expectEqual(t, "the report", toJSON(seed.peerErrors(peer.address())), toJSON(object{peer.address(): ""}))
 			peer.awaitJoin(seed)
 			end(peer)
 			seed.awaitStatus(peer, status)
@@ -80,6 +81,38 @@ func TestTheSeedKeepsJoiningItsPeers(t *testing.T) {
 	successor := newMember(t, peer.name, peer)
 	successor.host = peer.host
 	seed.awaitStatus(successor.start(), "alive")
+}
+
+func TestEachAddressOfANameIsAPeer(t *testing.T) {
+	inSandbox(t)
+	seed := newMember(t, "seed.here", nil).advertised()
+	first, second := newMember(t, "seed.first", nil).start(), newMember(t, "seed.second", nil).start()
+	seed.config["peers"] = []string{"cluster.test:7946"}
+	hosts := seed.host + " cluster.test\n" + first.host + " cluster.test\n"
+	seed.write("/etc/hosts", hosts, 0o644)
+	seed.start().awaitJoin(first)
+	// A machine is added later.
+	seed.write("/etc/hosts", hosts+second.host+" cluster.test\n", 0o644)
+	seed.awaitJoin(second)
+}
+
+func TestALiveMemberDoesNotStayLeaving(t *testing.T) {
+	inSandbox(t)
+	viewer := newMember(t, "seed.here", nil).advertised().start()
+	other := newMember(t, "laptop", viewer).start()
+	viewer.awaitJoin(other)
+	// What an agent sends that has forced the member to leave, and has not seen it return yet.
+	clock, err := readClock(viewer.request, "member_time")
+	must(t, err)
+	leave := object{"LeftMembers": []string{other.name}, "StatusLTimes": object{other.name: clock}}
+	request, err := syncRequest(leave, viewer.keys)
+	must(t, err)
+	connection, err := net.Dial("tcp", viewer.address())
+	must(t, err)
+	defer connection.Close()
+	connection.Write(request)
+	viewer.awaitStatus(other, "leaving")
+	viewer.awaitStatus(other, "alive")
 }
 
 func TestAnAgentThatIsNoLongerAdvertisedForgetsOtherMachines(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"time"
 )
@@ -21,6 +22,17 @@ type rpcRequest struct {
 	// Nil for a command that takes none.
 	body object
 }
+
+func (r rpcRequest) pack(packed []byte, sequence int) []byte {
+	packed = pack(packed, object{"Command": r.command, "Seq": sequence})
+	if r.body != nil {
+		packed = pack(packed, r.body)
+	}
+	return packed
+}
+
+// A caller is call, or that of a session.
+type caller func(command string, body object) (object, error)
 
 // call runs one command, and returns the body of its response, if the command has one.
 func call(command string, body object) (object, error) {
@@ -82,10 +94,7 @@ func startRequest(request rpcRequest) (*net.TCPConn, error) {
 	opening := []rpcRequest{{"handshake", object{"Version": 1}}, {"auth", object{"AuthKey": token}}}
 	var packed []byte
 	for sequence, request := range append(opening, request) {
-		packed = pack(packed, object{"Command": request.command, "Seq": sequence})
-		if request.body != nil {
-			packed = pack(packed, request.body)
-		}
+		packed = request.pack(packed, sequence)
 	}
 	connection, err := net.Dial("tcp", rpcAddress())
 	if err != nil {
@@ -96,6 +105,36 @@ func startRequest(request rpcRequest) (*net.TCPConn, error) {
 		return nil, err
 	}
 	return connection.(*net.TCPConn), nil
+}
+
+// A session keeps its connection, because the agent logs each new one. It is for polling.
+type session struct{ connection *net.TCPConn }
+
+// call is for commands whose response has a body. After an error, the next call connects again.
+func (s *session) call(command string, body object) (result object, err error) {
+	// A header and the body, at first after the headers for the handshake and the authentication.
+	count := 2
+	if s.connection == nil {
+		if s.connection, err = startRequest(rpcRequest{command, body}); err != nil {
+			return nil, err
+		}
+		count += 2
+	} else {
+		s.connection.Write(rpcRequest{command, body}.pack(nil, 0))
+	}
+	s.connection.SetDeadline(time.Now().Add(rpcTimeout))
+	for responses := make([]byte, 0, 2048); err == nil; responses = slices.Grow(responses, len(responses)) {
+		var size int
+		size, err = s.connection.Read(responses[len(responses):cap(responses)])
+		responses = responses[:len(responses)+size]
+		if values, partErr := unpackAll(responses); partErr == nil && len(values) == count {
+			result, _ = values[count-1].(object)
+			return result, nil
+		}
+	}
+	s.connection.Close()
+	s.connection = nil
+	return nil, err
 }
 
 func readToken() (string, error) {

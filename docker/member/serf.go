@@ -29,7 +29,9 @@ type member struct {
 	Tags   map[string]string
 }
 
-func listMembers() ([]member, error) {
+func listMembers() ([]member, error) { return readMembers(call) }
+
+func readMembers(call caller) ([]member, error) {
 	result, err := call("members", nil)
 	if err != nil {
 		return nil, err
@@ -61,6 +63,15 @@ func describeAgent() (name string, tags map[string]string, err error) {
 		return "", nil, errIncomplete
 	}
 	return field[string](field[object](stats, "agent"), "name"), stringsOf(field[object](stats, "tags")), nil
+}
+
+// readClock returns one of the agent's Lamport clocks: member_time, event_time or query_time.
+func readClock(call caller, name string) (int, error) {
+	stats, err := call("stats", nil)
+	if err != nil {
+		return 0, err
+	}
+	return strconv.Atoi(field[string](field[object](stats, "serf"), name))
 }
 
 func stringsOf(tags object) map[string]string {

@@ -21,6 +21,8 @@ type snapshot struct {
 	// The length of the complete lines. A kill or a full disk can leave half a line at the end.
 	length int
 	clock  int64
+	// The Lamport time of the last user event.
+	lastEvent int
 	// The addresses of the members that were alive.
 	known []string
 }
@@ -33,6 +35,8 @@ func parseSnapshot(content []byte) snapshot {
 		switch kind {
 		case "clock":
 			parsed.clock, _ = strconv.ParseInt(value, 10, 64)
+		case "event-clock":
+			parsed.lastEvent, _ = strconv.Atoi(value)
 		case "alive":
 			// A name may contain spaces.
 			if space := strings.LastIndexByte(value, ' '); space >= 0 {
@@ -63,12 +67,16 @@ func prepareSnapshot(path string, mayJoin bool) []string {
 		parsed.known = withholdKnown(path, content[:parsed.length], parsed.known)
 	}
 	if now := time.Now().UnixMilli(); now > parsed.clock {
-		if file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644); err == nil {
-			fmt.Fprintf(file, "clock: %d\n", now)
-			file.Close()
-		}
+		appendLineToSnapshot(path, fmt.Sprint("clock: ", now))
 	}
 	return parsed.known
+}
+
+func appendLineToSnapshot(path, line string) {
+	if file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644); err == nil {
+		fmt.Fprintln(file, line)
+		file.Close()
+	}
 }
 
 // withholdKnown moves the members from the snapshot into a file of their own, since Serf joins them at once.
