@@ -2,6 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import { sharedClusterErrors } from "../../lib/cluster/preflight/advertised.ts";
+import { firstContactWarnings } from "../../lib/cluster/preflight/firstContact.ts";
 import { replacementError } from "../../lib/cluster/preflight/replacements.ts";
 import {
   describePreflightErrors,
@@ -70,7 +71,7 @@ export async function checkEngines(
   refuse((await Promise.all(removals)).flat());
 }
 
-/** Refuses what would split a cluster that the stack shares with others. */
+/** Refuses what would split a cluster that the stack shares with others, and warns of a first contact. */
 export async function checkSharedCluster(
   { settings, recorded }: DesiredStack,
   observed: ObservedCluster,
@@ -81,6 +82,7 @@ export async function checkSharedCluster(
   // Any new key gets the same answer as the one that this `up` would generate.
   const key = settings.gossipKey ?? (rotation === settings.keyRotation ? undefined : newKey());
   refuse(await sharedClusterErrors(settings, observed, key));
+  warn(firstContactWarnings(settings, observed));
 }
 
 export function refuse(errors: readonly string[]): void {

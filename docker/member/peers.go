@@ -160,7 +160,7 @@ func resolve(peer string) (addresses []string, err error) {
 	defer cancel()
 	found, err := net.DefaultResolver.LookupIP(timeout, "ip4", host)
 	if err != nil {
-		return nil, fmt.Errorf("%s: its name does not resolve", host)
+		return nil, fmt.Errorf("%s: its name does not resolve in the seed's container", host)
 	}
 	for _, address := range found {
 		addresses = append(addresses, net.JoinHostPort(address.String(), port))

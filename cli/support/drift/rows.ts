@@ -14,7 +14,7 @@ import { jobRole, roleLabel } from "../../../lib/naming/labels.ts";
 import type { SwarmObservation } from "../../../lib/cluster/swarm/convergence.ts";
 import type { ObservedCluster } from "../../../lib/cluster/observe/observedCluster.ts";
 import { compareMembers, findUnexpectedMembers } from "../../../lib/cluster/membership/compare.ts";
-import type { PeerStatus } from "../../../lib/cluster/membership/peers.ts";
+import { peerName, type PeerStatus } from "../../../lib/cluster/membership/peers.ts";
 import type { DeclaredState } from "../../../lib/cluster/state/declared.ts";
 import type { TemplateProblem } from "../../../lib/cluster/templates/report.ts";
 import type { KeyList } from "../../../lib/serf/messages.ts";
@@ -175,13 +175,11 @@ export function membershipRows(
 export function peerRows(peers: readonly PeerStatus[] = []): DriftRow[] {
   return peers
     .filter(({ status }) => status !== "joined")
-    .map(({ peer, status, reason }) =>
-      membershipRow(
-        `peer ${peer}`,
-        "joined",
-        reason === undefined ? status : `${status}: ${reason}`,
-      ),
-    );
+    .map((peer) => {
+      const { status, reason } = peer;
+      const found = reason === undefined ? status : `${status}: ${reason}`;
+      return membershipRow(`peer ${peerName(peer)}`, "joined", found);
+    });
 }
 
 export function templateRows(problems: readonly TemplateProblem[] = []): DriftRow[] {

@@ -76,7 +76,7 @@ export function ownMembers(
 /** The members with which an advertising stack shares its cluster, unless they have left; empty for any other stack. */
 export function otherMembers(members: readonly Member[], agents: readonly NamedAgent[]): Member[] {
   return withOwnership(members, agents)
-    .filter(({ isOwn, status }) => isOwn === false && (status === "alive" || status === "failed"))
+    .filter(({ isOwn, status }) => isOwn === false && status !== "left" && status !== "none")
     .map(withPort);
 }
 

@@ -13,6 +13,8 @@ import type { NamedAgent } from "./own.ts";
 export interface PeerStatus {
   /** `host:port`, as in the setting; or the address of a machine whose members acknowledge no query. */
   readonly peer: string;
+  /** One of the addresses of a name, each of which is a peer. Default: `peer` is an address, or a name without any. */
+  readonly address?: string;
   readonly status:
     | "joined"
     | "unreachable"
@@ -91,8 +93,19 @@ async function checkJoins(
       return "";
     },
   );
-  const errors = parseJson(answer) as Readonly<Record<string, string>> | undefined;
-  return peers.map((peer) => ({ peer, ...statusOf(errors?.[peer]) }));
+  const errors = (parseJson(answer) ?? {}) as Readonly<Record<string, string>>;
+  return peers.flatMap((peer) => {
+    const byAddress = Object.entries(errors).flatMap(([name, error]) => {
+      const [listed, address] = name.split(" at ");
+      return listed === peer && address !== undefined ? { peer, address, ...statusOf(error) } : [];
+    });
+    return byAddress.length > 0 ? byAddress : [{ peer, ...statusOf(errors[peer]) }];
+  });
+}
+
+/** As in the seed's log; see `nameOf` in docker/member/peers.go. */
+export function peerName({ peer, address }: PeerStatus): string {
+  return address === undefined ? peer : `${peer} at ${address}`;
 }
 
 /** Source of the messages: net.go and security.go in https://github.com/hashicorp/memberlist */
@@ -111,7 +124,8 @@ export function statusOf(joinError: string | undefined): Omit<PeerStatus, "peer"
 
 /** What is wrong with each peer that is not joined, and what to do. */
 export function peerNotes(peers: readonly PeerStatus[]): string[] {
-  return peers.flatMap(({ peer, status, reason = "" }) => {
+  return peers.flatMap((found) => {
+    const { peer, status, reason = "" } = found;
     if (status === "joined") return [];
     if (status === "own address blocked")
       return `No member of this stack acknowledges its seed's query. ${ownAddressAdvice(peer)}`;
@@ -125,7 +139,7 @@ export function peerNotes(peers: readonly PeerStatus[]): string[] {
         "acknowledges no query. Unless it has just gone down, a firewall passes only TCP; open its ports and this stack's for UDP too",
       unknown: `could not be checked: ${reason}`,
     };
-    return `The peer ${peer} ${problems[status]}.`;
+    return `The peer ${peerName(found)} ${problems[status]}.`;
   });
 }
 

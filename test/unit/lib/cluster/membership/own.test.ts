@@ -69,3 +69,9 @@ test("a stack manages exactly the members with its suffix, whatever the others a
     );
   }
 });
+
+test("another stack's member is listed until it has left", () => {
+  const statuses = ["alive", "leaving", "failed", "left"] as const;
+  const members = statuses.map((status) => member(status, status));
+  expect(otherMembers(members, [seed]).map(({ name }) => name)).toEqual(statuses.slice(0, 3));
+});

@@ -1,7 +1,7 @@
 import { encode } from "@msgpack/msgpack";
 import { beforeEach, expect, test } from "vitest";
 import { peerRows } from "../../../../../../cli/support/drift/rows.ts";
-import { checkPeers } from "../../../../../../lib/cluster/membership/peers.ts";
+import { checkPeers, peerNotes } from "../../../../../../lib/cluster/membership/peers.ts";
 import { memberProgram } from "../../../../../../lib/naming/names.ts";
 import type { Member } from "../../../../../../lib/serf/members.ts";
 import { type FakeContainer, FakeEngine } from "../../../../support/fakeEngine.ts";
@@ -47,6 +47,21 @@ test("only a peer that the seed has joined without an error counts as joined; an
   ]);
   expect(peerRows(found)).toMatchObject([
     { what: `peer ${second}`, declared: "joined", found: "unreachable: connection refused" },
+  ]);
+});
+
+test("each address of a name is a peer, so the stack's own seed does not hide another machine", async () => {
+  const name = "cluster.example:25000";
+  seed.run = () =>
+    JSON.stringify({ [`${name} at 192.0.2.10`]: "", [`${name} at 192.0.2.11`]: "dial: timeout" });
+  const found = await check([name]);
+  expect(found).toEqual([
+    { peer: name, address: "192.0.2.10", status: "joined" },
+    { peer: name, address: "192.0.2.11", status: "unreachable", reason: "timeout" },
+  ]);
+  expect(peerRows(found)).toMatchObject([{ what: `peer ${name} at 192.0.2.11` }]);
+  expect(peerNotes(found)).toEqual([
+    expect.stringContaining(`The peer ${name} at 192.0.2.11 is unreachable`),
   ]);
 });
 

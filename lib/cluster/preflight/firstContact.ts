@@ -1,0 +1,27 @@
+import { parseJson } from "../../host/json.ts";
+import { unknownString } from "../../naming/resourceTypes.ts";
+import { configFile, type ReloadableConfig } from "../../serf/config.ts";
+import { agentOptionsOf } from "../../settings/groups.ts";
+import type { ClusterSettings } from "../../settings/types.ts";
+import { summarizeNames } from "../membership/rollout.ts";
+import type { ObservedCluster } from "../observe/observedCluster.ts";
+
+/** Says what docker/member/contact.go cannot prevent, before the seed gets a peer that it does not have yet. */
+export function firstContactWarnings(
+  settings: ClusterSettings,
+  { files }: Pick<ObservedCluster, "files">,
+): string[] {
+  const deployed = parseJson(files?.get(configFile("seed")) ?? "") as ReloadableConfig | undefined;
+  const added = settings.peers
+    .filter((peer) => !deployed?.peers?.includes(peer))
+    .map((peer) => (peer === unknownString ? "another stack's output" : peer));
+  if (added.length === 0) return [];
+  const handlers =
+    agentOptionsOf(settings, "seed")?.["replay_on_join"] === true
+      ? "this stack's handlers run the other side's recent events, because replay_on_join is set. Plain agents and members of version 0.3.0 may too"
+      : "this stack's handlers skip the other side's past events, but plain agents and members of version 0.3.0 may run them";
+  return [
+    `peers adds ${summarizeNames(added)}. If the two sides have never met, ${handlers}. An event that is sent in the ` +
+      'seconds of the contact may be lost; see "The first contact" in docs/peers.md.',
+  ];
+}
