@@ -18,10 +18,11 @@ export function firstContactWarnings(
   if (added.length === 0) return [];
   const handlers =
     agentOptionsOf(settings, "seed")?.["replay_on_join"] === true
-      ? "this stack's handlers run the other side's recent events, because replay_on_join is set. Plain agents and members of version 0.3.0 may too"
-      : "this stack's handlers skip the other side's past events, but plain agents and members of version 0.3.0 may run them";
+      ? "run the other side's past events, because replay_on_join is set"
+      : "skip the other side's past events, unless both sides began among plain agents";
   return [
-    `peers adds ${summarizeNames(added)}. If the two sides have never met, ${handlers}. An event that is sent in the ` +
-      'seconds of the contact may be lost; see "The first contact" in docs/peers.md.',
+    `peers adds ${summarizeNames(added)}. If the two sides have never met, this stack's handlers ${handlers}. Plain agents ` +
+      "and members of version 0.3.0 may run past events, and an event that is sent in the seconds of the contact may be lost; " +
+      'see "The first contact" in docs/peers.md.',
   ];
 }

@@ -21,7 +21,7 @@ function warningOf(peers: string[], deployed?: string[], agent: object = {}): st
 }
 
 test("only a peer that the seed does not have yet gets a warning, also in a new stack", () => {
-  expect(warningOf([first])).toMatch(/^peers adds 192.0.2.11:25000\. .* skip .* plain agents/);
+  expect(warningOf([first])).toMatch(/^peers adds 192.0.2.11:25000\. .* skip .* Plain agents/);
   expect(warningOf([first, second], [first])).toContain(`peers adds ${second}.`);
   expect(warningOf([unknownString])).toContain("peers adds another stack's output.");
   expect(warningOf([first], [first, second])).toBe("");
