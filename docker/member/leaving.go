@@ -1,21 +1,29 @@
 package main
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
-const leavingInterval = 10 * time.Second
+// Longer than a real leave takes.
+const leavingInterval = 5 * time.Second
 
-// recoverLeavingMembers tells each member that this agent sees as leaving of that leave. A live one objects, which ends the status
-// in all views. Serf would keep the status for good: a state sync passes a leave on only from agents that see the member as left,
-// and those may all have seen it return before one of them has told the member itself.
+// recoverLeavingMembers tells a member that stays leaving in this agent's view of that leave. A live one objects, which ends the
+// status in all views. Serf would keep it for good: only agents that see a member as left pass its leave on in a state sync, and
+// they may all see it return before one of them has told the member itself.
 func recoverLeavingMembers() {
 	var rpc session
-	for range time.Tick(leavingInterval) {
+	var leaving []string
+	for ; ; time.Sleep(leavingInterval) {
 		members, _ := readMembers(rpc.call)
+		previous := leaving
+		leaving = nil
 		for _, member := range members {
 			if member.Status != "leaving" {
 				continue
 			}
-			if clock, err := readClock(rpc.call, "member_time"); err == nil {
+			leaving = append(leaving, member.Name)
+			if clock, err := readClock(rpc.call, "member_time"); err == nil && slices.Contains(previous, member.Name) {
 				syncWith(member.Addr, object{"LeftMembers": []string{member.Name}, "StatusLTimes": object{member.Name: clock}})
 			}
 		}
