@@ -93,6 +93,28 @@ func TestANewStackLeavesTheClockOfPlainAgentsAlone(t *testing.T) {
 	expectEqual(t, "the clock of the plain agents", plain[0].eventClock(), 3)
 }
 
+func TestAnUpgradedStackGetsAClockOfItsOwnUnlessItHasPlainAgents(t *testing.T) {
+	inSandbox(t)
+	for name, leaps := range map[string]bool{"seed.s123456": true, "laptop": false} {
+		t.Run(name, func(t *testing.T) {
+			inSandbox(t)
+			// With this key, the member leaves the event clock to Serf, as in version 0.3.0.
+			stack := newStack(t, 0)
+			stack[0].config["replay_on_join"] = true
+			other := newMember(t, name, stack[0]).notingEvents()
+			both := append(stack, other).start()
+			both.send(other, "before")
+			stack[0].stop()
+			delete(stack[0].config, "replay_on_join")
+			both[0].start()
+			both.settle()
+			both.send(other, "after")
+			both.expectEvents("before", "after")
+			expectEqual(t, "a leap", isLeap(1, other.eventClock()), leaps)
+		})
+	}
+}
+
 func TestReplayOnJoinKeepsTheReplay(t *testing.T) {
 	inSandbox(t)
 	other, replaying := newStack(t, 1).start(), newStack(t, 1)

@@ -43,7 +43,9 @@ func keepJoiningPeers(file string) {
 		}
 		for _, peer := range config.Peers {
 			addresses, err := resolve(peer)
-			note(peer, err)
+			if isName := !slices.Contains(addresses, peer); isName {
+				note(peer, err)
+			}
 			for _, address := range addresses {
 				if name := nameOf(peer, address); !isJoined[name] && (lastErrors[name] == "" || checkAgent(address) == nil) {
 					err := joinPeer(address)

@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"net"
+	"strings"
 	"testing"
 )
 
@@ -87,13 +88,14 @@ func TestEachAddressOfANameIsAPeer(t *testing.T) {
 	inSandbox(t)
 	seed := newMember(t, "seed.here", nil).advertised()
 	first, second := newMember(t, "seed.first", nil).start(), newMember(t, "seed.second", nil).start()
-	seed.config["peers"] = []string{"cluster.test:7946"}
+	seed.config["peers"] = []string{"127.0.0.9:7946", "missing.test:7946", "cluster.test:7946"}
 	hosts := seed.host + " cluster.test\n" + first.host + " cluster.test\n"
 	seed.write("/etc/hosts", hosts, 0o644)
 	seed.start().awaitJoin(first)
 	// A machine is added later.
 	seed.write("/etc/hosts", hosts+second.host+" cluster.test\n", 0o644)
 	seed.awaitJoin(second)
+	expectEqual(t, "the warnings of the two other peers", strings.Count(seed.log(), "cannot be joined"), 2)
 }
 
 func TestALiveMemberDoesNotStayLeaving(t *testing.T) {
