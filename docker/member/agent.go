@@ -56,10 +56,6 @@ func (a *agent) start(output *os.File, variables ...string) (err error) {
 	if err := writeAgentConfig(a.config, tags, a.joinsAtStart); err != nil {
 		return err
 	}
-	if a.isAdvertised() && !exists(a.snapshotPath()) {
-		// The saved clock is that of the cluster in the snapshot.
-		os.Remove(savedClockPath())
-	}
 	a.known = prepareSnapshot(a.snapshotPath(), a.joinsAtStart)
 	if a.isAdvertised() && !a.config.ReplayOnJoin {
 		if err := a.prepareEventClock(); err != nil {

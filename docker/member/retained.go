@@ -18,7 +18,7 @@ func forgetPreviousStack() {
 	if previous, _ := os.ReadFile(path); err != nil || bytes.Equal(previous, id) {
 		return
 	}
-	for _, file := range []string{advertisedSnapshotPath(), knownPath(), rotatedKeysPath()} {
+	for _, file := range []string{advertisedSnapshotPath(), knownPath(), rotatedKeysPath(), savedClockPath()} {
 		os.Remove(file)
 	}
 	replaceFile(path, id, 0o644)

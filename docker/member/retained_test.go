@@ -41,11 +41,13 @@ func TestRetainedDataLeadsOnlyItsOwnStackBackIntoTheCluster(t *testing.T) {
 				m.awaitJoin(foreign)
 				m.stop()
 				foreign.awaitStatus(m, "left")
+				m.write("/var/lib/serf/event-clock", "1000", 0o644)
 			}
 			// Gossip about a leave would reach the next agent at that address.
 			time.Sleep(2 * time.Second)
 			for _, m := range members {
 				start(m, test.after)
+				expectEqual(t, "it has the cluster's event clock", m.eventClock() == 1000, test.rejoins)
 			}
 			for _, m := range members {
 				if test.rejoins {
