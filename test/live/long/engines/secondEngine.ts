@@ -120,8 +120,8 @@ export async function startSshServer(
 ): Promise<void> {
   await provideServer();
   await host.run("mkdir", ["/run/sshd"]);
-  const command = [server, "-D", "-e", "-f", join(folder, "sshd_config")];
-  await startService(host, { command, log, answers });
+  const config = join(folder, "sshd_config");
+  await startService(host, { command: [server, "-D", "-e", "-f", config], log, answers });
 }
 
 /**
