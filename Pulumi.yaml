@@ -45,7 +45,7 @@ config:
     description: "Whether the Docker host runs an agent that joins the cluster: true or false."
     default: "true"
   hostAgentIn:
-    description: "Where the host agent runs: one of auto, process, container. Default: a process if the engine is on this Linux host, else a container."
+    description: "Where the host agent runs: one of auto, process, container. Default: a process if the engine is on this Linux host, else a container; also a container in a new stack with advertise."
     default: auto
   hostAgentPort:
     description: "The host agent's gossip port (TCP and UDP), on the bridge gateway or the advertised address: a whole number from 1024 to 65535. Default: 7946, or with advertise the second of advertisePorts."

@@ -36,28 +36,30 @@ await command(
       watch: { help: "shows it live until it is interrupted; needs a terminal" },
       serve: { help: "shows it live on a page for a browser on this machine, until interrupted" },
       open: { help: "with --serve: opens the page" },
+      "all-members": { help: "is also unhealthy while a member of another stack has failed" },
     },
     state: "any",
   },
-  async ({ options: { json, watch, serve, open }, ...target }) => {
+  async ({ options: { json, watch, serve, open, "all-members": countsOthers }, ...target }) => {
     if (open && !serve) throw new UserError("--open needs --serve, whose page it opens.");
     if (serve && (json || watch)) {
       throw new UserError(`--serve and --${json ? "json" : "watch"} exclude each other.`);
     }
+    const read = (current: CommandStack) => readStatus(current, countsOthers);
     const show = (status: Status, { stack, settings }: CommandStack) =>
       printable(formatStatus(stack, status, settings.isUnderMaintenance));
     if (watch) {
       return await showLive(async () => {
         const current = await target.readAgain();
-        return show(await readStatus(current), current);
+        return show(await read(current), current);
       });
     }
-    const status = await readStatus(target);
+    const status = await read(target);
     if (serve) {
       const page = await PageServer.start();
       print(`The cluster is shown at ${page.url} until you press Ctrl-C.`);
       if (open) openBrowser(page.url);
-      await keepPageUpdated(page, target, status);
+      await keepPageUpdated(page, target, status, read);
       page.stop();
       return 0;
     }
@@ -91,6 +93,7 @@ async function keepPageUpdated(
   page: PageServer,
   target: CommandStack,
   status: Status,
+  read: (target: CommandStack) => Promise<Status>,
 ): Promise<void> {
   const stop = new AbortController();
   const { signal } = stop;
@@ -136,7 +139,7 @@ async function keepPageUpdated(
     if (page.isWatched) {
       if (Date.now() - readAt > (state.isHealthy ? stateInterval : unhealthyStateInterval))
         void readAgain();
-      state = stateOf(await readStatus(target).catch((error: unknown) => error as Error));
+      state = stateOf(await read(target).catch((error: unknown) => error as Error));
     }
     page.publish({ ...state, events });
     await Promise.race([wakeUp.promise, pause(pollInterval)]);

@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { join } from "node:path";
 import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
-import { whyEngineIsRemote } from "../../lib/docker/engineInfo.ts";
+import { engineInfo, whyEngineIsRemote } from "../../lib/docker/engineInfo.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { buildContext } from "../../lib/serf/image.ts";
 import { type Allocation, auto, type UsedAddresses } from "../../lib/settings/allocate.ts";
@@ -66,7 +66,11 @@ async function readFacts(cluster: Cluster, recorded: RecordedState) {
     fileErrors: [...fileErrors, ...scripts.errors],
     engine: engines[0].address,
     ...(isReachable
-      ? { elsewhere: await whyEngineIsRemote(engines[0]) }
+      ? {
+          elsewhere: await whyEngineIsRemote(engines[0]),
+          needsHostProcess:
+            recorded.hostAgentIn === "process" || (await engineInfo(engines[0])).remapsUsers,
+        }
       : { recordedHostAgentIn: recorded.hostAgentIn }),
     recorded: recorded.allocation,
     isSecret,

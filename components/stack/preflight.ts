@@ -2,6 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import { sharedClusterErrors } from "../../lib/cluster/preflight/advertised.ts";
+import { checkAdvertisingHost } from "../../lib/cluster/preflight/advertisingHost.ts";
 import { firstContactWarnings } from "../../lib/cluster/preflight/firstContact.ts";
 import { replacementError } from "../../lib/cluster/preflight/replacements.ts";
 import {
@@ -64,6 +65,9 @@ export async function checkEngines(
     const clientErrors = usesClient ? await Promise.all(engines.map(clientError)) : [];
     refuse([...new Set(clientErrors)].filter((error) => error !== undefined));
     refuse([...new Set(await layer.findCapabilityErrors(agents))]);
+    const { errors, warnings } = await checkAdvertisingHost(engines[0], settings, recorded);
+    refuse(errors);
+    warn(warnings);
   }
   const removals = removedEngines(recorded.engineHosts, engines).map((engine) =>
     engineRemovalErrors(engine, cluster),

@@ -26,6 +26,8 @@ interface Following {
   readonly body?: "always" | "unless refused";
   /** Emits each `record` that follows with its own header, then `end` or `error`. Default: no records. */
   readonly records?: EventEmitter;
+  /** Whether no record follows this one. Default: records follow for as long as the connection lasts. */
+  readonly isLast?: ((record: unknown) => boolean) | undefined;
 }
 
 interface Exchange extends Following {
@@ -89,12 +91,16 @@ export class RpcConnection {
    * Sends a request whose response is followed by records. All received records can be read before the final end or
    * error. Throws like {@link request}.
    */
-  async follow(command: string, body: object): Promise<AsyncIterable<[record: unknown]>> {
+  async follow(
+    command: string,
+    body: object,
+    isLast?: Following["isLast"],
+  ): Promise<AsyncIterable<[record: unknown]>> {
     const records = new EventEmitter();
     // Without this listener, an error emitted after the last reader has gone would crash the process.
     records.on("error", () => undefined);
     const iterator = on(records, "record", { close: ["end"] });
-    await this.request(command, body, { records });
+    await this.request(command, body, { records, isLast });
     return iterator as AsyncIterable<[unknown]>;
   }
 
@@ -135,7 +141,7 @@ export class RpcConnection {
     const exchange = this.#exchanges.get(seq);
     if (exchange === undefined)
       throw new TypeError(`received an answer to the unknown request ${seq}`);
-    const { answer, body, isAnswered, records } = exchange;
+    const { answer, body, isAnswered, records, isLast } = exchange;
     if (error !== "" && body !== "always") {
       this.#exchanges.delete(seq);
       answer.reject(new RpcError(`The ${this.who} refused: ${onOneLine(error)}.`));
@@ -146,7 +152,7 @@ export class RpcConnection {
     if (isAnswered) records?.emit("record", value);
     else answer.resolve(value);
     exchange.isAnswered = true;
-    if (records === undefined) this.#exchanges.delete(seq);
+    if (records === undefined || (isAnswered && isLast?.(value))) this.#exchanges.delete(seq);
   }
 
   #settle(failure: RpcError, isDeliberate: boolean): void {

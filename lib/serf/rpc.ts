@@ -83,7 +83,7 @@ export class SerfRpc extends RpcConnection {
   /** The acknowledgements and answers to a query, until Serf stops waiting, which is after the query's own timeout. */
   async *query(query: Omit<Query, "payload"> & { readonly payload: Uint8Array | null }) {
     const { name, payload, nodes = [], tags = {}, timeout = 0 } = query;
-    const records = await this.follow("query", {
+    const body = {
       FilterNodes: nodes,
       FilterTags: tags,
       RequestAck: true,
@@ -92,7 +92,12 @@ export class SerfRpc extends RpcConnection {
       Timeout: Math.round(timeout * 1e9),
       Name: name,
       Payload: payload,
-    });
+    };
+    const records = await this.follow(
+      "query",
+      body,
+      (record) => queryRecordFrom(record).type === "done",
+    );
     const limit = (timeout || longestQuery) * 1000 + this.timeout;
     const timeoutMessage = `The ${this.who} did not end the query within ${limit / 1000} s.`;
     const timer = setTimeout(() => this.fail(timeoutMessage), limit);

@@ -21,7 +21,7 @@ import { contradictions } from "./rules.ts";
 import { table } from "./table.ts";
 import { withTemplateTexts } from "./templates.ts";
 import { topologyErrors } from "./topologyRules.ts";
-import type { Configured, DeploymentFacts, Settings } from "./types.ts";
+import type { Configured, DeploymentFacts, HostAgentKind, Settings } from "./types.ts";
 import { readAll } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";
 import { workloadErrors } from "./workload.ts";
@@ -94,7 +94,7 @@ function followsFrom(readErrors: readonly string[], contradiction: string): bool
 
 function isEngineOnThisHost({ dockerHost }: Configured, facts: DeploymentFacts): boolean {
   const { platform, engine, elsewhere, recordedHostAgentIn } = facts;
-  if (recordedHostAgentIn !== undefined) return recordedHostAgentIn === "process";
+  if (recordedHostAgentIn === "process") return true;
   const hasLocalAddress = isLocalEngine(dockerHost ?? engine?.host);
   return platform === "linux" && hasLocalAddress && elsewhere === undefined;
 }
@@ -107,7 +107,6 @@ function resolveSettings(
 ): Omit<Settings, "handlers"> {
   const { groups, hostAgentIn, maxUnavailable } = configured;
   const joiners = configured.joiners ?? (groups.length > 0 ? 0 : 3);
-  const defaultHostAgentKind = isLocal ? "process" : "container";
   const groupDefaults = { tags: {}, image: {}, on: {} };
   const allGroups = [
     { ...groupDefaults, name: defaultGroup, count: joiners },
@@ -128,9 +127,20 @@ function resolveSettings(
     }),
     joiners,
     groups: allGroups,
-    hostAgentIn: hostAgentIn === "auto" ? defaultHostAgentKind : hostAgentIn,
+    hostAgentIn:
+      hostAgentIn === "auto" ? defaultHostAgentKind(configured, facts, isLocal) : hostAgentIn,
     maxUnavailable: maxUnavailable === "all" ? undefined : maxUnavailable,
   };
+}
+
+/** Nothing restarts a process after a reboot, and a failed member blocks key rotations on every machine of its cluster. */
+function defaultHostAgentKind(
+  { advertise }: Configured,
+  { recordedHostAgentIn, needsHostProcess = false }: DeploymentFacts,
+  isLocal: boolean,
+): HostAgentKind {
+  const isProcess = isLocal && (advertise === undefined || needsHostProcess);
+  return recordedHostAgentIn ?? (isProcess ? "process" : "container");
 }
 
 /** Adds the configured ports to the used ones, so that no automatically chosen port collides with them. */

@@ -106,7 +106,8 @@ export const table = {
   }),
   hostAgentIn: oneOf(["auto", "process", "container"], {
     description: "Where the host agent runs",
-    meaning: "a process if the engine is on this Linux host, else a container",
+    meaning:
+      "a process if the engine is on this Linux host, else a container; also a container in a new stack with advertise",
     change: hostAgentOnly,
   }),
   hostAgentPort: integer([1024, 65535], {

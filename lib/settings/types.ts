@@ -58,6 +58,8 @@ export interface DeploymentFacts extends LocalFiles {
    * Where the host agent runs according to the state, if the engine is unreachable. Default: derived from the engine.
    */
   readonly recordedHostAgentIn?: HostAgentKind | undefined;
+  /** Whether the stack's host agent is a process already, or the engine refuses its container. Default: false. */
+  readonly needsHostProcess?: boolean;
   /** The subnet and the ports according to the state. Default: none. */
   readonly recorded?: RecordedAllocation;
   /** The subnets and ports already in use. Default: none, or the engine was not queried. */

@@ -11,6 +11,7 @@ import {
   isOverdue,
 } from "../../../lib/apps/servers.ts";
 import { appRole, groupLabel, memberLabel, roleLabel } from "../../../lib/naming/labels.ts";
+import { missingAddressOf } from "../../../lib/cluster/containers/lateAddress.ts";
 import { hasWorkload } from "../../../lib/cluster/containers/readiness.ts";
 import {
   notRunning,
@@ -94,6 +95,23 @@ function failureOf({ reason, restarts, isCrashLooping }: WorkloadState): string 
   if (failure === undefined)
     return isCrashLooping ? `${exited}, and has only just been restarted` : undefined;
   return restarts > 0 ? `${exited}, and now ${failure}` : failure;
+}
+
+/** A container that Docker could not start, because the host did not have the address of its published port. */
+export interface UnboundContainer {
+  readonly name: string;
+  readonly address: string;
+}
+
+export async function unboundContainers(
+  containers: readonly FoundContainer[],
+): Promise<UnboundContainer[]> {
+  const exited = containers.filter(({ state }) => state === "exited");
+  const found = await queryContainers(exited, async (container) => {
+    const address = await missingAddressOf(container);
+    return address === undefined ? [] : [{ name: container.name, address }];
+  });
+  return found.flat();
 }
 
 function runningInstances(containers: readonly FoundContainer[]): FoundContainer[] {

@@ -1,6 +1,7 @@
 /** Inspects a cluster for `status` and `drift`. topology.ts chooses between containers and Swarm services. */
 import type { OwnMember } from "../../../lib/cluster/membership/own.ts";
-import { checkPeers, type PeerStatus } from "../../../lib/cluster/membership/peers.ts";
+import type { PeerStatus } from "../../../lib/cluster/membership/peers.ts";
+import { checkReachability } from "../../../lib/cluster/membership/reachability.ts";
 import { containerView, hostView, type View } from "../../../lib/cluster/membership/views.ts";
 import {
   describeObjects,
@@ -92,22 +93,21 @@ export async function inspectContainers(
     hasKeys && members
       ? await listGossipKeys(engine, stack, members.length + (others?.length ?? 0))
       : undefined;
-  const peers = await checkPeers(
-    engine,
-    declared.expected?.[0] ?? { name: names.seed },
-    declared.storage?.fleets.flatMap(({ peers = [] }) => peers) ?? [],
-  );
+  const expected = declared.expected ?? [];
+  const views = [
+    ...runningAgentContainers(containers).map(containerView),
+    ...(snapshot.host ? [host] : []),
+  ];
+  const listed = declared.storage?.fleets.flatMap(({ peers = [] }) => peers) ?? [];
+  const peers = await checkReachability(engine, { expected, views, peers: listed });
   return {
-    expected: declared.expected ?? [],
+    expected,
     members,
     others,
     peers,
     templateProblems: await findTemplateProblems(containers, declared.storage?.fleets),
     containers,
-    views: [
-      ...runningAgentContainers(containers).map(containerView),
-      ...(snapshot.host ? [host] : []),
-    ],
+    views,
     balancers: runningAgentContainers(containers).filter(
       ({ labels }) => labels[groupLabel] === balancerGroup,
     ),

@@ -8,6 +8,7 @@ import { roleLabel, schedulerRole } from "../../../lib/naming/labels.ts";
 import {
   readBalancers,
   restartedInstances,
+  unboundContainers,
   unhealthyInstances,
   unreadyWorkloads,
 } from "../drift/health.ts";
@@ -18,8 +19,11 @@ import { jobsOf } from "./jobs.ts";
 import { groupsOf, membersOf, measureReachability } from "./members.ts";
 import type { Status } from "./screen.ts";
 
-/** @throws UserError if no `up` has completed. */
-export async function readStatus(target: Stack): Promise<Status> {
+/**
+ * @param countsOthers whether failed members of other stacks make this one unhealthy.
+ * @throws UserError if no `up` has completed.
+ */
+export async function readStatus(target: Stack, countsOthers = false): Promise<Status> {
   const { stack, stateError } = target;
   if (stateError !== undefined) throw new UserError(stateError);
   const topology = topologyOf(target);
@@ -27,7 +31,13 @@ export async function readStatus(target: Stack): Promise<Status> {
     const status = await statusOf(await topology.inspect(), topology);
     const volumes = await topology.listVolumes();
     const unretired = await findUnretired(target.engines, target.settings.value("importedFrom"));
-    return { ...status, ...(volumes && { volumes }), ...(unretired.length > 0 && { unretired }) };
+    const failed = status.otherMembers?.filter((member) => member.status === "failed") ?? [];
+    return {
+      ...status,
+      ...(countsOthers && { failedOtherMembers: failed }),
+      ...(volumes && { volumes }),
+      ...(unretired.length > 0 && { unretired }),
+    };
   }
   const {
     rows,
@@ -62,6 +72,7 @@ async function statusOf(observed: DriftObservation, topology: DeployedTopology):
     restarted,
     unhealthy,
     unready,
+    unbound,
     releases,
   ] = await Promise.all([
     readBalancers(balancers),
@@ -70,6 +81,7 @@ async function statusOf(observed: DriftObservation, topology: DeployedTopology):
     restartedInstances(containers),
     unhealthyInstances(containers),
     unreadyWorkloads(containers),
+    unboundContainers(containers),
     topology.readReleases(containers),
   ]);
   const withServers = { ...observed, servers, unready };
@@ -83,6 +95,7 @@ async function statusOf(observed: DriftObservation, topology: DeployedTopology):
     restarted,
     unhealthy,
     unready,
+    ...(unbound.length > 0 && { unbound }),
     ...releases,
     silent,
     unconfigured,

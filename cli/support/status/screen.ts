@@ -6,7 +6,9 @@ import type {
 import { unretiredWarning } from "../../../lib/apps/compose/containers.ts";
 import type { OpenReleases } from "../../../lib/apps/releaseMarks.ts";
 import { isOverdue } from "../../../lib/apps/servers.ts";
+import { lateAddressAdvice } from "../../../lib/cluster/containers/lateAddress.ts";
 import { peerNotes, type PeerStatus } from "../../../lib/cluster/membership/peers.ts";
+import { summarizeNames } from "../../../lib/cluster/membership/rollout.ts";
 import {
   describeTemplateProblems,
   type TemplateProblem,
@@ -15,7 +17,7 @@ import { ownCommand, stackTitle, upCommand } from "../../../lib/host/advice.ts";
 import { onOneLine } from "../../../lib/host/printable.ts";
 import { formatTable } from "../../../lib/host/table.ts";
 import type { Member } from "../../../lib/serf/members.ts";
-import type { RestartedInstance, UnhealthyInstance } from "../drift/health.ts";
+import type { RestartedInstance, UnboundContainer, UnhealthyInstance } from "../drift/health.ts";
 import type { DriftRow } from "../drift/rows.ts";
 import type { VolumeStatus } from "../drift/topology.ts";
 import { jobNotes, jobRows, type JobStatus } from "./jobs.ts";
@@ -27,6 +29,8 @@ export interface Status extends Partial<OpenReleases> {
   readonly members: readonly MemberStatus[];
   /** The members with which the stack shares its cluster. Default: it is not advertised. */
   readonly otherMembers?: readonly Member[] | undefined;
+  /** Those of them that have failed, if that counts as unhealthy. Default: it does not. */
+  readonly failedOtherMembers?: readonly Member[];
   /** Default: the stack has none. */
   readonly peers?: readonly PeerStatus[];
   /** The volumes with the groups' data that containers mount. Default: none. */
@@ -41,6 +45,8 @@ export interface Status extends Partial<OpenReleases> {
   readonly unhealthy?: readonly UnhealthyInstance[];
   /** The members whose workload is not ready. Default: none. */
   readonly unready?: readonly UnhealthyInstance[];
+  /** The containers that Docker could not start for lack of an address. Default: none. */
+  readonly unbound?: readonly UnboundContainer[];
   /** The files of templates that are not up to date, or leave out members. Default: none. */
   readonly templateProblems?: readonly TemplateProblem[];
   /** The balancers that run, but in which HAProxy does not answer. Default: none. */
@@ -95,6 +101,12 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
     addNote("Every request gets the maintenance page, until `balancer.maintenance` is false.");
   }
   if (status.unretired !== undefined) addNote(unretiredWarning(status.unretired));
+  for (const [address, names] of namesByAddress(status.unbound)) {
+    addNote(
+      `Docker could not start ${names}, because the host did not have the address ${address}, as when a VPN comes up late ` +
+        `after a reboot. Run ${upCommand()} once it has. ${lateAddressAdvice(address)}`,
+    );
+  }
   for (const balancer of status.silent ?? []) {
     addNote(
       unconfigured.includes(balancer)
@@ -153,6 +165,12 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
   );
   for (const text of describeTemplateProblems(templateProblems)) addNote(text);
   for (const text of peerNotes(status.peers ?? [])) addNote(text);
+  for (const [address, names] of namesByAddress(status.failedOtherMembers)) {
+    addNote(
+      `Members at ${address} have failed: ${names}. Check that machine and the network to it, and run \`status\` there. If it is gone for ` +
+        `good, run ${ownCommand("forget", address)}.`,
+    );
+  }
   if (waiting.length > 0) {
     const rows = waiting.map(({ member, address, port, status, check }) => [
       member,
@@ -191,6 +209,12 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
     addNote(`The next ${upCommand()} repairs:`, rows);
   }
   return notes;
+}
+
+function namesByAddress(found: readonly Pick<Member, "name" | "address">[] = []) {
+  return [...Map.groupBy(found, ({ address }) => address)].map(
+    ([address, named]) => [address, summarizeNames(named.map(({ name }) => name))] as const,
+  );
 }
 
 export function formatHeadline(stack: string, status: Status): string {

@@ -1,17 +1,13 @@
-/** Whether a stack's seed reaches its `peers` and the other machines. The seed itself keeps joining the peers; see docker/member/peers.go. */
+/** Whether a stack's seed has joined its `peers`, and the messages about them. The seed itself keeps joining the peers; see docker/member/peers.go. */
 import { EngineError } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { execute } from "../../docker/exec.ts";
-import { ConnectionError } from "../../docker/tunnel.ts";
 import { parseJson } from "../../host/json.ts";
 import { onOneLine } from "../../host/printable.ts";
 import { memberProgram } from "../../naming/names.ts";
-import { RpcError } from "../../serf/connection.ts";
-import { openInContainer } from "../../serf/open.ts";
-import type { NamedAgent } from "./own.ts";
 
 export interface PeerStatus {
-  /** `host:port`, as in the setting; or the address of a machine whose members acknowledge no query. */
+  /** `host:port`, as in the setting; or the address of a machine with members that acknowledge no query. */
   readonly peer: string;
   /** One of the addresses of a name, each of which is a peer. Default: `peer` is an address, or a name without any. */
   readonly address?: string;
@@ -24,64 +20,16 @@ export interface PeerStatus {
     | "no UDP"
     | "own address blocked"
     | "unknown";
-  /** Why the peer is unreachable, or its status unknown. */
+  /** Why the peer is unreachable or its status unknown, or whose acknowledgements are missing. */
   readonly reason?: string;
+  /** The stack's members whose queries show it. Default: it is about a join of the seed. */
+  readonly members?: readonly string[];
+  /** A defect of this stack's Docker engine that explains it, with the repair. Default: none is known. */
+  readonly cause?: string;
 }
 
-/** Empty unless the seed is advertised. */
+/** @param seed the name of its container. */
 export async function checkPeers(
-  engine: Engine,
-  seed: NamedAgent,
-  peers: readonly string[],
-): Promise<PeerStatus[]> {
-  if (seed.memberName === undefined) return [];
-  const joins = await checkJoins(engine, seed.name, peers);
-  const silent = await silentAddresses(engine, seed.name, seed.memberName).catch(
-    (error: unknown) => {
-      // A seed that does not answer is drift of the stack itself.
-      if ([ConnectionError, EngineError, RpcError].some((type) => error instanceof type)) return [];
-      throw error;
-    },
-  );
-  return [...joins, ...silent];
-}
-
-/** Seconds for each attempt. It ends as soon as every machine has answered. */
-const pingTimeouts = [2, 4];
-
-/**
- * The addresses at which no live member acknowledges the seed's query. Serf also probes members over TCP and through other members,
- * so they stay alive although the seed's queries and gossip do not reach them.
- */
-async function silentAddresses(
-  engine: Engine,
-  container: string,
-  memberName: string,
-): Promise<PeerStatus[]> {
-  const rpc = await openInContainer(engine, container);
-  try {
-    const alive = (await rpc.members()).filter(({ status }) => status === "alive");
-    const addressOf = new Map(alive.map(({ name, address }) => [name, address]));
-    const ownAddress = addressOf.get(memberName);
-    addressOf.delete(memberName);
-    const silent = new Set(addressOf.values());
-    for (const seconds of pingTimeouts) {
-      if (silent.size === 0) break;
-      for await (const { from } of rpc.ping(seconds)) {
-        silent.delete(addressOf.get(from) ?? "");
-        if (silent.size === 0) break;
-      }
-    }
-    return [...silent].map((peer) => ({
-      peer,
-      status: peer === ownAddress ? "own address blocked" : "no UDP",
-    }));
-  } finally {
-    await rpc.close();
-  }
-}
-
-async function checkJoins(
   engine: Engine,
   seed: string,
   peers: readonly string[],
@@ -127,21 +75,26 @@ export function peerNotes(peers: readonly PeerStatus[]): string[] {
   return peers.flatMap((found) => {
     const { peer, status, reason = "" } = found;
     if (status === "joined") return [];
-    if (status === "own address blocked")
-      return `No member of this stack acknowledges its seed's query. ${ownAddressAdvice(peer)}`;
+    const cause = found.cause === undefined ? "" : ` ${found.cause}.`;
+    if (status === "no UDP" || status === "own address blocked") {
+      const advice = status === "no UDP" ? udpAdvice : ownAddressAdvice(peer);
+      const otherwise = cause && " If that is not the cause:";
+      return `Members at ${peer} have just gone down, or UDP packets are lost: ${reason}.${cause}${otherwise} ${advice}`;
+    }
     const problems = {
       unreachable: `is unreachable (${reason}). The seed keeps trying, and joins it when it answers`,
       "another key": "has another gossip key. Set the same gossipKey in all stacks of the cluster",
       unencrypted:
         "does not encrypt its gossip. Give its cluster a key, or set encryptGossip to false",
       encrypted: "encrypts its gossip. Remove encryptGossip, and set its key as gossipKey",
-      "no UDP":
-        "acknowledges no query. Unless it has just gone down, a firewall passes only TCP; open its ports and this stack's for UDP too",
       unknown: `could not be checked: ${reason}`,
     };
-    return `The peer ${peerName(found)} ${problems[status]}.`;
+    return `The peer ${peerName(found)} ${problems[status]}.${cause}`;
   });
 }
+
+const udpAdvice =
+  "The firewalls of both machines must pass UDP as well as TCP to all of advertisePorts. If they do, `status` on that machine names the cause.";
 
 /** The usual reason why the members of an advertising stack do not reach each other. */
 export function ownAddressAdvice(address: string): string {

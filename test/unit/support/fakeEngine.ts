@@ -40,6 +40,8 @@ export interface FakeContainer {
   volumes: Record<string, string>;
   /** As an app's setting of that name. Default: none. */
   hostFolders?: Record<string, string>;
+  /** The UDP ports that it publishes. Default: none. */
+  udpPorts?: readonly number[];
   log: string;
   /** What its program does when the container starts. Default: it keeps running. */
   onStart?: () => void;

@@ -238,6 +238,8 @@ describeUnless(whyHostsUnavailable(), "changes of a cluster across machines", ()
       "-j",
       "DROP",
     ]);
-    expect(await a.project.exit(1, "status")).toContain("No member of this stack acknowledges");
+    expect(await a.project.exit(1, "status")).toContain(
+      `The stack's own members reach each other at ${laptop.address} too`,
+    );
   });
 });

@@ -34,7 +34,11 @@ describeUnless(whyHostsUnavailable(), "one cluster across machines", () => {
   const key = newKey();
   let groups: Record<"web" | "lb", { workload: object }>;
   // Only one side needs to know the other.
-  const configOf = (machine: Machine) => ({ groups, ...(machine === b && { peers: [a.peer] }) });
+  const configOf = (machine: Machine) => ({
+    groups,
+    hostAgentIn: "process",
+    ...(machine === b && { peers: [a.peer] }),
+  });
   const whole = {
     [`${a.address} alive`]: 5,
     [`${b.address} alive`]: 5,
@@ -211,7 +215,7 @@ describeUnless(whyHostsUnavailable(), "one cluster across machines", () => {
     await b.host.run("iptables", ["--insert", ...rule]);
     try {
       expect(await a.project.exit(1, "status")).toMatch(
-        new RegExp(`${b.address} acknowledges no query.* UDP`),
+        new RegExp(`Members at ${b.address} .* no acknowledgement .* must pass UDP`),
       );
     } finally {
       await b.host.run("iptables", ["--delete", ...rule]);
@@ -279,7 +283,7 @@ describeUnless(whyHostsUnavailable(), "one cluster across machines", () => {
     const workload = { ...groups.web.workload, command: hostileWeb.command };
     const scaleTo = async (count: number) => {
       const web = { count, tags: hostileWeb.tags, workload };
-      await a.deploy({ ...rolled, groups: { ...groups, web } });
+      await a.deploy({ ...configOf(a), ...rolled, groups: { ...groups, web } });
       const own = (await at(a)).filter(({ tags }) => tags["role"] === "web");
       const servers = [...own.map(({ tags }) => tags["endpoint"]), ...serversAt(b)].sort();
       expect(servers).toHaveLength(count + 2);

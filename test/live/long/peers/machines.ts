@@ -2,7 +2,7 @@
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll } from "vitest";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause, run } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { startDockerd } from "../../support/hosts/dockerd.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
@@ -16,6 +16,17 @@ import { parseMembers } from "../../support/serfMembers.ts";
 
 /** Every machine has a stack of this name. */
 export const stack = "dev";
+
+/** `SERF_TEST_DOCKERD` names a folder with another dockerd than the one on the `PATH`. */
+const engineEnvironment = {
+  ...process.env,
+  PATH: [process.env["SERF_TEST_DOCKERD"], process.env["PATH"]].filter(Boolean).join(delimiter),
+};
+
+/** The major version of the machines' engines. Before 23, a new stack is refused on one without the userland proxy. */
+export async function dockerVersion(): Promise<number> {
+  return Number(/\d+/.exec(await run("dockerd", ["--version"], { env: engineEnvironment }))?.[0]);
+}
 
 interface Boot {
   /** Milliseconds from the engine's first answer until the machine has its address. Default: it has it from the start. */
@@ -62,17 +73,16 @@ export class Machine {
     if (moreImages !== undefined) await this.docker("load", "--input", moreImages);
   }
 
-  /** `SERF_TEST_DOCKERD` names a folder with another dockerd than the one on the `PATH`. */
   async startEngine(): Promise<void> {
-    const PATH = [process.env["SERF_TEST_DOCKERD"], process.env["PATH"]]
-      .filter(Boolean)
-      .join(delimiter);
     const config = { "userland-proxy": this.hasUserlandProxy };
     const answers = () => this.docker("version");
-    await startDockerd(this.host, join(this.#folder, this.#name), config, answers, {
-      ...process.env,
-      PATH,
-    });
+    await startDockerd(
+      this.host,
+      join(this.#folder, this.#name),
+      config,
+      answers,
+      engineEnvironment,
+    );
   }
 
   async stopEngine(): Promise<void> {
@@ -147,14 +157,14 @@ export class Machine {
     this.#hasFile = true;
   }
 
-  async setKey(key: string): Promise<void> {
-    await this.project.succeed("pulumi", "stack", "select", "--create", stack);
+  async setKey(key: string, name = stack): Promise<void> {
+    await this.project.succeed("pulumi", "stack", "select", "--create", name);
     await this.project.succeed(
       "pulumi",
       "config",
       "set",
       "--stack",
-      stack,
+      name,
       "--secret",
       "gossipKey",
       key,
@@ -234,7 +244,7 @@ function linesSince(file: string, since: Date): string {
 }
 
 interface Bed<Name extends string> {
-  /** The machines' names, and whether each engine uses Docker's userland proxy. Default: `a` does, and `b` does not. */
+  /** The machines' names, and whether each engine uses Docker's userland proxy. Default: `a` does, and `b` only if it must. */
   readonly userlandProxy?: Readonly<Record<Name, boolean>>;
   /** Provides further images of this machine's engine that all engines get. */
   readonly moreImages?: () => Promise<string[]>;
@@ -253,6 +263,8 @@ export function machines<Name extends string = "a" | "b">(number: number, bed: B
   const laptop = new PlainAgent(network, 2 + named.length);
   let site: Site | undefined;
   beforeAll(async () => {
+    if (bed.userlandProxy === undefined && (await dockerVersion()) < 23)
+      for (const [, machine] of named) machine.hasUserlandProxy = true;
     const images = (await bed.moreImages?.()) ?? [];
     const opened = (site = await Site.open(network));
     const archive = images.length > 0 ? join(siteFolder(network), "images.tar") : undefined;

@@ -131,6 +131,11 @@ test.each<[object, Record<string, string>, string]>([
   [{ engine: { host: "ssh://there" } }, { dockerHost: "unix:///run/docker.sock" }, "process"],
   [{}, { dockerHost: "tcp://there:2376" }, "container"],
   [{}, { hostAgentIn: "container" }, "container"],
+  [{}, { advertise: "192.0.2.10" }, "container"],
+  [{ needsHostProcess: true }, { advertise: "192.0.2.10" }, "process"],
+  [{ needsHostProcess: true, platform: "darwin" }, { advertise: "192.0.2.10" }, "container"],
+  [{ recordedHostAgentIn: "process" }, { advertise: "192.0.2.10" }, "process"],
+  [{ recordedHostAgentIn: "container" }, { tuneKernel: "true" }, "container"],
 ])("the host's agent on %j with %j is a %s", (where, values, expected) => {
   expect(parseSettings(values, { ...place, ...where }).hostAgentIn).toBe(expected);
 });

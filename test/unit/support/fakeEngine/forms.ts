@@ -43,7 +43,11 @@ export function listedContainer(engine: FakeEngine, container: FakeContainer) {
     State,
     Labels,
     Created,
-    Ports: [],
+    Ports: (container.udpPorts ?? []).map((port) => ({
+      IP: "0.0.0.0",
+      PublicPort: port,
+      Type: "udp",
+    })),
     Mounts,
     NetworkSettings,
   };

@@ -1,39 +1,21 @@
-import { encode } from "@msgpack/msgpack";
 import { beforeEach, expect, test } from "vitest";
 import { peerRows } from "../../../../../../cli/support/drift/rows.ts";
 import { checkPeers, peerNotes } from "../../../../../../lib/cluster/membership/peers.ts";
 import { memberProgram } from "../../../../../../lib/naming/names.ts";
-import type { Member } from "../../../../../../lib/serf/members.ts";
 import { type FakeContainer, FakeEngine } from "../../../../support/fakeEngine.ts";
-import { runAgent } from "../../../../support/fakeMembers.ts";
 
 const peers = ["192.0.2.11:25000", "192.0.2.12:25000"] as const;
 const [first, second] = peers;
 
 let engine: FakeEngine;
 let seed: FakeContainer;
-let members: Member[];
-/** For each query in turn, the members that acknowledge it. */
-let acknowledgements: string[][];
-
-function addMember(name: string, address: string, status: Member["status"] = "alive"): void {
-  members.push({ name, address, status, tags: {} });
-}
 
 beforeEach(() => {
-  [engine, members, acknowledgements] = [new FakeEngine(), [], []];
+  engine = new FakeEngine();
   seed = engine.addContainer("seed");
-  addMember("seed.s1", "192.0.2.10");
-  runAgent(seed, () => members).on["query"] = ({ answer, socket, seq }) => {
-    answer("");
-    const acks = (acknowledgements.shift() ?? []).map((From) => ({ Type: "ack", From }));
-    for (const record of [...acks, { Type: "done", From: "" }])
-      socket.write(Buffer.concat([encode({ Seq: seq, Error: "" }), encode(record)]));
-  };
 });
 
-const check = (listed: readonly string[] = peers) =>
-  checkPeers(engine, { name: "seed", memberName: "seed.s1" }, listed);
+const check = (listed: readonly string[] = peers) => checkPeers(engine, "seed", listed);
 
 test("only a peer that the seed has joined without an error counts as joined; any other is drift", async () => {
   seed.run = (command) => {
@@ -75,22 +57,4 @@ test.each<[string, Partial<FakeContainer>]>([
   const found = await check();
   expect(found.map(({ status }) => status)).toEqual(["unknown", "unknown"]);
   expect(peerRows(found)).toHaveLength(2);
-});
-
-test("a machine is reported if none of its live members acknowledges one of two queries", async () => {
-  addMember("joiner-1.s1", "192.0.2.10");
-  addMember("seed.s2", "192.0.2.11");
-  addMember("joiner-1.s2", "192.0.2.11");
-  addMember("seed.s3", "192.0.2.12");
-  addMember("seed.s4", "192.0.2.13");
-  addMember("seed.s5", "192.0.2.14", "left");
-  acknowledgements = [["joiner-1.s2"], ["seed.s3"]];
-  expect(await check([])).toEqual([
-    { peer: "192.0.2.10", status: "own address blocked" },
-    { peer: "192.0.2.13", status: "no UDP" },
-  ]);
-});
-
-test("a seed that is not advertised is not asked", async () => {
-  expect([await checkPeers(engine, { name: "seed" }, peers), engine.requests]).toEqual([[], []]);
 });
