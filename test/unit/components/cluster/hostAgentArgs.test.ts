@@ -1,6 +1,9 @@
 import { describe, expect, test, vi } from "vitest";
+import { hostAgentType } from "../../../../lib/naming/resourceTypes.ts";
 import { begun, labels } from "../../support/cluster.ts";
-import { ofType, revealSecret, told, types } from "../../support/mocks.ts";
+import { FakeEngine } from "../../support/fakeEngine.ts";
+import { info } from "../../support/fakeEngine/forms.ts";
+import { ofType, revealSecret, stateOf, told, types } from "../../support/mocks.ts";
 import { deploy } from "../../support/program.ts";
 
 describe.each([false, true])("in a preview: %s", (preview) => {
@@ -40,4 +43,16 @@ describe.each([false, true])("in a preview: %s", (preview) => {
     expect(previous.inputs["create"]).toMatch(/hostAgent.ts stop$/);
     expect(told(declared, "host-former")).toEqual({ dir: ".serf/host/test" });
   });
+});
+
+test.each([
+  ["is new", [], null, types.container],
+  ["has a process", stateOf([[hostAgentType, "host", {}]]), null, types.command],
+  ["is on an engine that remaps users", [], ["name=userns"], types.command],
+])("the host's agent of an advertised stack that %s", async (_, state, SecurityOptions, type) => {
+  const engine = new FakeEngine();
+  engine.answers["GET /info"] = () => ({ ...info(engine), SecurityOptions });
+  const config = { advertise: "192.0.2.10" };
+  const { declared } = await deploy({ config, state: [...begun, ...state], engines: [engine] });
+  expect(ofType(declared, type)).toHaveProperty("host");
 });

@@ -23,7 +23,7 @@ interface Case {
   readonly hasProxy?: boolean | undefined;
   readonly interfaces?: object;
   readonly advertise?: string | undefined;
-  readonly peers?: readonly string[];
+  readonly peers?: string[];
   /** The seed's name in Serf according to the state. */
   readonly deployedAs?: string;
 }
