@@ -106,6 +106,10 @@ func (a *agent) stayInCluster() {
 		// An agent that is leaving does not list itself as alive, and would be probed as a lost member.
 		go announceReturn(without(a.known, a.ownAddress()))
 	}
+	// Saved keys are those of another stack's rotation.
+	if keys, _ := readKeys(keyringPath()); !exists(rotatedKeysPath()) {
+		go finishRotation(keys, a.argument("bind"))
+	}
 	if a.isAdvertised() {
 		a.awaitTags()
 		go followRotations()

@@ -109,3 +109,26 @@ func followRotations() {
 		}
 	}
 }
+
+// finishRotation is for an agent that starts while its stack rotates the key. It may join too late for the remaining steps, and
+// would then accept the previous key for as long as it runs. The deployment declares a single key once the others have only that one.
+func finishRotation(started []string, address string) {
+	for len(started) > 1 {
+		time.Sleep(time.Second)
+		declared, _ := readKeys(declaredKeyringPath)
+		own, err := readKeys(keyringPath())
+		if len(declared) != 1 || err != nil {
+			continue
+		}
+		key := declared[0]
+		previous := slices.DeleteFunc(without(started, key), func(old string) bool { return !slices.Contains(own, old) })
+		if len(previous) == 0 || !slices.Contains(own, key) {
+			return
+		}
+		// The next round shows whether it has worked.
+		keyQuery{"use-key", key}.sendTo(address, key)
+		for _, old := range previous {
+			keyQuery{"remove-key", old}.sendTo(address, key)
+		}
+	}
+}

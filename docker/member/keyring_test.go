@@ -4,6 +4,7 @@ import (
 	"os"
 	"slices"
 	"testing"
+	"time"
 )
 
 func TestRotatedKeysLastUntilOthersAreDeclared(t *testing.T) {
@@ -36,4 +37,25 @@ func TestKeysThatLagBehindTheDeclaredOnesAreNotSaved(t *testing.T) {
 	if got := rotatedKeysOr(declared); !slices.Equal(got, declared) {
 		t.Errorf("a restart gets %v, want %v", got, declared)
 	}
+}
+
+func TestAMemberThatMissesTheEndOfItsStacksRotationDropsThePreviousKey(t *testing.T) {
+	inSandbox(t)
+	for _, m := range []*testMember{newMember(t, "plain", nil), newMember(t, "web", nil).withWorkload(idle).advertised()} {
+		m.keys = []string{gossipKey, otherKey}
+		m.start().awaitKeys(1, gossipKey, otherKey)
+		m.write(declaredKeyringPath, toJSON([]string{otherKey}), 0o444)
+		m.awaitKeys(1, otherKey)
+	}
+}
+
+func TestAMemberThatRestartsDuringAnotherStacksRotationKeepsBothKeys(t *testing.T) {
+	inSandbox(t)
+	m := newMember(t, "joiner", nil).advertised().start()
+	m.mustRequest("install-key", object{"Key": otherKey})
+	m.awaitText("/var/lib/serf/rotated-keys", otherKey)
+	m.crash()
+	m.boot().awaitAgent()
+	time.Sleep(3 * time.Second)
+	m.awaitKeys(1, gossipKey, otherKey)
 }
