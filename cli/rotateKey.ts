@@ -144,7 +144,7 @@ async function mayHaveKey(target: Stack, key: string): Promise<boolean> {
   const keyring = await firstAnswer(await runningAgents(target), ({ engine, name }) =>
     readAgentFile(engine, name, path),
   );
-  return keyring?.includes(key) ?? true;
+  return !keyring || keyring.includes(key);
 }
 
 async function adviseOtherStacks(target: Stack): Promise<void> {

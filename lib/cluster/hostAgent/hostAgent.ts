@@ -13,7 +13,7 @@ import {
   gossipEndpoint,
   type StopMode,
 } from "../../serf/config.ts";
-import { keyringFile, noKey } from "../../serf/keyring.ts";
+import { keyringFile, noKey, parseKeyring } from "../../serf/keyring.ts";
 import {
   agentFiles,
   readRunningAgent,
@@ -78,7 +78,10 @@ export async function startHostAgent(engine: Engine, input: HostAgentInput): Pro
   const startup = { ...input, args: startArguments(input) };
   const view: HostView = { kind: "host", name: input.name, dir: files.dir, rpcPort: input.rpcPort };
   const previousConfig = await readFile(files.config, "utf8").catch(() => "{}");
+  // If no container ran when the key changed, no rotation has brought it to this agent.
+  const keys = parseKeyring(await readFile(files.keyring, "utf8").catch(() => undefined));
   if (
+    (keys[0] ?? noKey) === input.gossipKey &&
     runningHostAgent(files.dir)?.isAsStarted(startup) &&
     differsOnlyInReloadable(previousConfig, config)
   ) {

@@ -32,7 +32,11 @@ async function keysIn(container: string, file: string): Promise<string[]> {
 async function expectOnlyKey(key: string): Promise<void> {
   const containers = Object.keys(await containersOf(bed.stack));
   expect(containers).toHaveLength(joiners + 1);
-  for (const name of containers) expect(await keysIn(name, ownKeyring), name).toEqual([key]);
+  // A member that has started during the rotation may drop the old key a moment later, by itself.
+  for (const name of containers)
+    await expect
+      .poll(() => keysIn(name, ownKeyring), { timeout: 10_000, message: name })
+      .toEqual([key]);
   expect(await keysIn(seed, sharedKeyring)).toEqual([key]);
   expect(JSON.parse(readFileSync(`${bed.names.hostAgentDir}/keyring`, "utf8"))).toEqual([key]);
 }
@@ -120,4 +124,13 @@ test("containers may be restarted and killed meanwhile", async () => {
   await expect.poll(alive, gossipWait).toHaveLength(members - lockedOut.length);
   await bed.up();
   await expectOnlyKey(gossipKey);
+});
+
+test("the host's agent gets a key that was changed while no container ran", async () => {
+  await docker(["rm", "--force", ...Object.keys(await containersOf(bed.stack))], 120_000);
+  const gossipKey = newKey();
+  await bed.up({ gossipKey, joiners: 0, convergenceTimeout: 30 });
+  expect(JSON.parse(readFileSync(`${bed.names.hostAgentDir}/keyring`, "utf8"))).toEqual([
+    gossipKey,
+  ]);
 });
