@@ -22,6 +22,6 @@ test("a new stack is refused without encryption, and for none of the values that
   });
   const output = await project.exit(1, "preview", "--offline", "--summary", "--stack", stack);
   expect(output.match(/^CAUTION: [a-z-]+( \(.*?\))?: .*$/gm)).toEqual([
-    "CAUTION: encrypted-gossip (host, joiners, storage): stdin has no gossipKey: encryptGossip must be true, but is false.",
+    "CAUTION: encrypted-gossip (host-config, joiners, storage): stdin has no gossipKey: encryptGossip must be true, but is false.",
   ]);
 });
