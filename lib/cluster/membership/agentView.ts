@@ -1,7 +1,7 @@
 import { basename, dirname } from "node:path";
 import type { FoundContainer } from "../../docker/found.ts";
 import { firstAnswer, forEachParallel } from "../../host/run.ts";
-import { configFolder, ownKeyringPath } from "../../serf/config.ts";
+import { configFolder, keyringPath, ownKeyringPath } from "../../serf/config.ts";
 import { parseKeyring } from "../../serf/keyring.ts";
 import type { Member } from "../../serf/members.ts";
 import { openWithFiles } from "../../serf/open.ts";
@@ -41,17 +41,28 @@ export async function readAgentView(
   }
 }
 
+/** The keys with which the stack's members start. */
+export function declaredKeys({ files }: AgentView): readonly string[] {
+  return parseKeyring(files.get(basename(keyringPath)));
+}
+
+export function undeclaredKeys(view: AgentView): string[] {
+  return view.keys.filter((key) => !declaredKeys(view).includes(key));
+}
+
 /**
  * The view that counts if an advertising stack has split, as when some of its members have missed a key rotation: one with a live
- * member of another stack, or else the one with the most live members. An agent whose workload has not started never counts,
- * because it has a random key; see docker/member/isolation.go.
+ * member of another stack, or else the one with the most live members. An agent beside a workload does not count while it knows
+ * no member and has an undeclared key, since it has a random one until its workload starts; see docker/member/isolation.go.
  */
 export function leadingView(
   views: readonly AgentView[],
   agents: readonly NamedAgent[],
 ): AgentView | undefined {
   const alive = ({ members }: AgentView) => members.filter(({ status }) => status === "alive");
-  const joined = views.filter((view) => !hasWorkload(view) || view.members.length > 1);
+  const joined = views.filter(
+    (view) => !hasWorkload(view) || view.members.length > 1 || undeclaredKeys(view).length === 0,
+  );
   return (
     joined.find((view) => otherMembers(alive(view), agents).length > 0) ??
     joined.toSorted((a, b) => alive(b).length - alive(a).length)[0]

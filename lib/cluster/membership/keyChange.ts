@@ -6,15 +6,13 @@
  * the new key, so no stack rotates the cluster back, or creates a member with the previous key. A stack that has missed the
  * rotation rotates its own members to the key that the others prove to have.
  */
-import { basename } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { FoundContainer } from "../../docker/found.ts";
 import { byUsage, configCommand, ownCommand } from "../../host/advice.ts";
 import { stackLabel } from "../../naming/labels.ts";
-import { gossipEndpoint, keyringPath } from "../../serf/config.ts";
-import { parseKeyring } from "../../serf/keyring.ts";
+import { gossipEndpoint } from "../../serf/config.ts";
 import type { Member } from "../../serf/members.ts";
-import { type AgentView, readLeadingView } from "./agentView.ts";
+import { type AgentView, declaredKeys, readLeadingView, undeclaredKeys } from "./agentView.ts";
 import { forgetArguments, namesIn, probeKeys } from "./failedMembers.ts";
 import { namedAgent, otherMembers, suffixesOf } from "./own.ts";
 import { cutOffError } from "./rotation.ts";
@@ -61,9 +59,8 @@ async function sharedClusterRefusal(
   others: readonly Member[],
   peers: readonly string[],
 ): Promise<string | undefined> {
-  const { keys, members, files } = view;
-  const declared = parseKeyring(files.get(basename(keyringPath)));
-  const foreign = keys.filter((candidate) => !declared.includes(candidate));
+  const { keys, members } = view;
+  const [declared, foreign] = [declaredKeys(view), undeclaredKeys(view)];
   const isStale = foreign.length > 0 && !foreign.includes(key);
   if (isStale && declared.includes(key)) return staleKeyError(view);
   const failed = others.filter(({ status }) => status === "failed");

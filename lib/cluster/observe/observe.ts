@@ -88,8 +88,8 @@ export async function observeCluster(
   // If all agents use another key, it is one cluster whose key has to rotate. If some agents are cut off, those
   // with another key can never rejoin.
   const leader = isShared ? leadingView(views, named) : undefined;
-  const common =
-    lost.length === 0 ? undefined : (leader?.keys ?? commonKeys(files, [...keys.values()]));
+  const isWhole = lost.length === 0 && (!isShared || leader !== undefined || view === undefined);
+  const common = isWhole ? undefined : (leader?.keys ?? commonKeys(files, [...keys.values()]));
   const addDrift = (name: string, drift: Edit) =>
     drifted.set(name, [...(drifted.get(name) ?? []), drift]);
   for (const [name, agentKeys] of keys) {

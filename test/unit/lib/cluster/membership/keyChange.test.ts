@@ -111,6 +111,18 @@ test("the key of a workload that has not started is not taken for a rotation", a
   expect(await b.up()).toMatchObject(done);
 });
 
+test.each([
+  ["the declared key", false],
+  ["another stack's key", true],
+])("a workload that runs alone with %s takes a new key with its stack", async (_, isRotated) => {
+  if (isRotated) await a.run("rotate-key");
+  b.machine.isCut = true;
+  for (const agent of b.machine.agents) agent.stop("leave");
+  b.machine.agents.at(-1)!.start("restarted");
+  b.key = newKey();
+  expect(await b.up()).toMatchObject(done);
+});
+
 test("a machine that was cut off only needs its peers' key, even while another machine is down", async () => {
   await rotateWithoutB();
   c.machine.lose();

@@ -1,5 +1,6 @@
 // Three stacks rotate keys amid cuts, interruptions and stopped members. A refusal changes no key, no command that succeeds
-// parts live members, and afterwards the steps that the messages name lead to a whole cluster with one key.
+// parts live members, the key of its peers is enough for a stack that has missed a rotation, and
+// afterwards the steps that the messages name lead to a whole cluster with one key.
 import { expect, test } from "vitest";
 import { newKey } from "../../../../../../lib/serf/keyring.ts";
 import { randomNumbers } from "../../../../../support/random.ts";
@@ -49,6 +50,13 @@ class Walk {
         stack.key = newKey();
         return this.#disturbed(stack, () => this.#attempt(stack, "up"));
       },
+      "miss a rotation": async () => {
+        const other = this.#pick(this.stacks.filter((candidate) => candidate !== stack));
+        machine.isCut = true;
+        await other.run("forget", machine.address);
+        await this.#attempt(other, "rotate-key");
+        [machine.isCut, stack.key] = [false, other.key];
+      },
       "copy a key": () => (stack.key = this.#pick(this.stacks).key),
       up: async () => this.#follow(stack, await this.#attempt(stack, "up")),
       "cut or heal": () => (machine.isCut = !machine.isCut),
@@ -77,7 +85,7 @@ class Walk {
       for (const stack of this.stacks) {
         let attempts = 0;
         while (await this.#follow(stack, await this.#attempt(stack, "up")))
-          expect(++attempts, this.history).toBeLessThan(4);
+          expect(++attempts, this.history).toBeLessThan(7);
       }
       if (this.#cluster.isWhole) {
         if (new Set(this.stacks.map(({ key }) => key)).size === 1) return;
@@ -121,6 +129,7 @@ class Walk {
         ? a.live.map((b) => [a, b] as const)
         : [],
     );
+    const isAdopting = command === "up" && this.#hasOnlyMissed(stack);
     const { length: entries } = this.#history;
     const outcome = await (command === "up" ? stack.up() : stack.run(command));
     const isUndisturbed = this.#history.length === entries;
@@ -131,8 +140,17 @@ class Walk {
       const parted = pairs.filter(([a, b]) => !a.live.includes(b));
       expect(parted.length, this.history).toBe(0);
       expect(outcome.result, this.history).not.toBe("failed");
+      if (isAdopting) expect(outcome.result, this.history).toBe("done");
     }
     return outcome;
+  }
+
+  /** Whether a stack reaches a peer that has the configured key, which its own members lack. */
+  #hasOnlyMissed({ key, machine }: Stack): boolean {
+    const peers = this.stacks.flatMap(({ machine }) => (machine.isCut ? [] : machine.agents[0]!));
+    const own = [...machine.declared, ...machine.agents.flatMap(({ keys }) => keys)];
+    const isUsed = peers.some(({ isRunning, keys }) => isRunning && keys[0] === key);
+    return !machine.isCut && !own.includes(key) && isUsed;
   }
 
   /** Takes one of the steps that a message names, and returns whether there was a message. */
