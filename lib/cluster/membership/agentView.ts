@@ -50,6 +50,13 @@ export function undeclaredKeys(view: AgentView): string[] {
   return view.keys.filter((key) => !declaredKeys(view).includes(key));
 }
 
+/** Whether each of two agents has the key with which the other encrypts. */
+export function canTalk(keys: readonly string[], otherKeys: readonly string[]): boolean {
+  const understands = (own: readonly string[], [key]: readonly string[]) =>
+    key === undefined ? own.length === 0 : own.includes(key);
+  return understands(keys, otherKeys) && understands(otherKeys, keys);
+}
+
 /**
  * The view that counts if an advertising stack has split, as when some of its members have missed a key rotation: one with a live
  * member of another stack, or else the one with the most live members. An agent beside a workload does not count while it knows
@@ -70,7 +77,7 @@ export function leadingView(
 }
 
 /**
- * The {@link leadingView}, and the containers whose agents encrypt with a key that its agent lacks.
+ * The {@link leadingView}, and the containers whose agents cannot talk to its agent because of their keys.
  *
  * @param running the stack's containers with running agents.
  * @throws Error if none of the first few agents answers.
@@ -92,6 +99,6 @@ export async function readLeadingView(
   });
   const leader = leadingView([...new Set([first, ...views.values()])], named);
   if (leader === undefined) return undefined;
-  const lockedOut = [...views].filter(([, { keys }]) => !leader.keys.includes(keys[0] ?? ""));
+  const lockedOut = [...views].filter(([, { keys }]) => !canTalk(keys, leader.keys));
   return { leader, lockedOut: lockedOut.map(([name]) => name) };
 }

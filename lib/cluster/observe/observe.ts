@@ -15,7 +15,7 @@ import {
   type Inventory,
 } from "../../docker/found.ts";
 import { firstAnswer, forEachParallel } from "../../host/run.ts";
-import { type AgentView, leadingView, readAgentView } from "../membership/agentView.ts";
+import { type AgentView, canTalk, leadingView, readAgentView } from "../membership/agentView.ts";
 import { byName, findUnexpectedMembers, withGracefulLeaves } from "../membership/compare.ts";
 import {
   hostProcessIn,
@@ -94,7 +94,8 @@ export async function observeCluster(
     drifted.set(name, [...(drifted.get(name) ?? []), drift]);
   for (const [name, agentKeys] of keys) {
     if (agentKeys === undefined) addDrift(name, agentDrift.silent);
-    else if (!hasAnyOf(agentKeys.slice(0, 1), common)) addDrift(name, agentDrift.otherKey);
+    else if (leader ? !canTalk(agentKeys, leader.keys) : !hasAnyOf(agentKeys.slice(0, 1), common))
+      addDrift(name, agentDrift.otherKey);
   }
   // All advertised members have the same address.
   for (const name of isShared ? [] : containersWithExtraAgent(members ?? [], agents))

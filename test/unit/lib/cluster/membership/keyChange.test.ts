@@ -106,6 +106,19 @@ test("a seed that has missed a rotation does not speak for its stack", async () 
   expect(cluster.isWhole).toBe(true);
 });
 
+test("a member that has only the previous of two valid keys is recreated", async () => {
+  b.machine.agents[1]!.stop("leave");
+  cluster.onKeyRequest = (command) => {
+    if (command === "remove-key") throw new Error("interrupted");
+  };
+  await a.run("rotate-key");
+  cluster.onKeyRequest = () => undefined;
+  b.machine.agents[1]!.start("restarted");
+  b.key = a.key;
+  expect(await b.up()).toMatchObject(done);
+  expect(cluster.isWhole).toBe(true);
+});
+
 test("the key of a workload that has not started is not taken for a rotation", async () => {
   b.machine.agents.at(-1)!.start("isolated");
   expect(await b.up()).toMatchObject(done);

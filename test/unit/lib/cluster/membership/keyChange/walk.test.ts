@@ -129,6 +129,9 @@ class Walk {
         ? a.live.map((b) => [a, b] as const)
         : [],
     );
+    // A stack whose members are in different halves of the cluster has to choose one.
+    const own = stack.machine.agents.filter(({ isRunning }) => isRunning);
+    const moving = own.every((agent) => own[0]!.live.includes(agent)) ? [] : own;
     const isAdopting = command === "up" && this.#hasOnlyMissed(stack);
     const { length: entries } = this.#history;
     const outcome = await (command === "up" ? stack.up() : stack.run(command));
@@ -137,7 +140,9 @@ class Walk {
     if (outcome.result === "refused" && isPlain)
       expect(allKeys(this.#all), this.history).toEqual(before);
     if (isUndisturbed) {
-      const parted = pairs.filter(([a, b]) => !a.live.includes(b));
+      const parted = pairs.filter(
+        ([a, b]) => !a.live.includes(b) && !moving.includes(a) && !moving.includes(b),
+      );
       expect(parted.length, this.history).toBe(0);
       expect(outcome.result, this.history).not.toBe("failed");
       if (isAdopting) expect(outcome.result, this.history).toBe("done");
