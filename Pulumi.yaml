@@ -33,7 +33,7 @@ config:
     description: "The address of the Docker host at which other machines reach the members: an IPv4 address other than loopback or 0.0.0.0, for example 192.0.2.10. Default: none; only the Docker host reaches them."
     default: ""
   advertisePorts:
-    description: "The host ports (TCP and UDP) for advertised members, two for each joiner and two more: FIRST-LAST, from 1024 to 65535."
+    description: "The host ports (TCP and UDP) for advertised members, two for each joiner, one for the seed and one for the host agent: FIRST-LAST, from 1024 to 65535."
     default: 25000-25255
   peers:
     description: "Members of other stacks or of an existing cluster, which this stack joins: a list of HOST:PORT with an IPv4 address or a name, not loopback, for example 192.0.2.11:25000."
@@ -84,7 +84,7 @@ config:
     description: "Event handlers, in addition to the built-in load handler: a map from scripts to the events that they handle."
     default: {}
   handlerFolder:
-    description: "The directory that contains your own handler scripts: a path relative to the project, for example ./handlers. Default: none; there are those that come with the project."
+    description: "The directory that contains your own handler scripts: a path relative to the project, for example ./handlers. Default: none; only the scripts in docker/handlers are available."
     default: ""
   events:
     description: "Events to send, in order, after each `up` that changes the members: a list of maps with name, payload and coalesce."
@@ -93,7 +93,7 @@ config:
     description: "The names of agents that you run yourself, which may join the cluster but which deployments do not wait for: a list of member names, in which * stands for any characters, for example monitor-*."
     default: []
   balancer:
-    description: "The HAProxy load balancer, which routes requests to the groups' apps: a map with port and others. Default: none."
+    description: "The HAProxy load balancer, which routes requests to the groups' apps: a map with port, address, tls and the other balancer settings. Default: none."
     default: {}
   gossipKey:
     description: "The gossip encryption key (a secret): base64 of 16, 24 or 32 bytes. Default: generated with the stack."
@@ -105,7 +105,7 @@ config:
     description: "Whether to run the members as services across all nodes of the Docker engine's Swarm: one of off, services."
     default: off
   registry:
-    description: "The repository that the image is pushed to and that Swarm nodes pull it from: a repository with its registry's host and without a tag, for example registry.example:5000/team/serf. Default: none, which a Swarm needs."
+    description: "The repository that the image is pushed to and that Swarm nodes pull it from: a repository with its registry's host and without a tag, for example registry.example:5000/team/serf. Default: none; required with engines or swarm."
     default: ""
   registryUser:
     description: "The registry username: a name. Default: no login."
@@ -132,7 +132,7 @@ config:
     description: "Whether to keep the agents' data volume when the stack is destroyed: true or false."
     default: "false"
   owner:
-    description: "The owner of the stack, as shown by `npm run stacks`: at most 64 letters, digits, spaces and characters of . _ @ + -. Default: who brought it up first."
+    description: "The owner of the stack, as shown by `npm run stacks`: at most 64 letters, digits, spaces and characters of . _ @ + -. Default: the user who first deployed the stack."
     default: ""
   ttl:
     description: "The age, measured from creation, after which `npm run stacks -- --prune` destroys the stack: a whole number of minutes, hours or days, for example 90m, 8h or 3d. Default: never."
@@ -147,10 +147,10 @@ config:
     description: "The Serf version in the image: one of 0.11.0, 0.10.4."
     default: 0.11.0
   builderImage:
-    description: "The image that Serf is compiled in, instead of the one pinned in docker/Dockerfile: an image reference, for example registry.example/busybox:1.37. Default: pinned."
+    description: "The image that Serf is compiled in, instead of the one pinned in docker/Dockerfile: an image reference, for example registry.example/busybox:1.37. Default: the pinned image."
     default: ""
   runtimeImage:
-    description: "The image that Serf runs in, instead of the one pinned in docker/Dockerfile: an image reference, for example registry.example/busybox:1.37. Default: pinned."
+    description: "The image that Serf runs in, instead of the one pinned in docker/Dockerfile: an image reference, for example registry.example/busybox:1.37. Default: the pinned image."
     default: ""
   pulumi:autonaming:
     value:

@@ -39,8 +39,8 @@ export interface SerfClusterArgs {
    */
   readonly advertise?: string;
   /**
-   * The host ports (TCP and UDP) for advertised members, two for each joiner and two more: FIRST-LAST, from 1024 to
-   * 65535. Default: 25000-25255.
+   * The host ports (TCP and UDP) for advertised members, two for each joiner, one for the seed and one for the host
+   * agent: FIRST-LAST, from 1024 to 65535. Default: 25000-25255.
    */
   readonly advertisePorts?: string;
   /**
@@ -113,7 +113,7 @@ export interface SerfClusterArgs {
   readonly handlers?: Readonly<Record<string, string | boolean | SerfHandlerArgs>>;
   /**
    * The directory that contains your own handler scripts: a path relative to the project, for example ./handlers.
-   * Default: none; there are those that come with the project.
+   * Default: none; only the scripts in docker/handlers are available.
    */
   readonly handlerFolder?: string;
   /**
@@ -126,7 +126,10 @@ export interface SerfClusterArgs {
    * list of member names, in which * stands for any characters, for example monitor-*. Default: none.
    */
   readonly guests?: readonly string[];
-  /** The HAProxy load balancer, which routes requests to the groups' apps: a map with port and others. Default: none. */
+  /**
+   * The HAProxy load balancer, which routes requests to the groups' apps: a map with port, address, tls and the other
+   * balancer settings. Default: none.
+   */
   readonly balancer?: SerfBalancerArgs;
   /** The gossip encryption key (a secret): base64 of 16, 24 or 32 bytes. Default: generated with the stack. */
   readonly gossipKey?: pulumi.Input<string>;
@@ -136,7 +139,8 @@ export interface SerfClusterArgs {
   readonly swarm?: "off" | "services";
   /**
    * The repository that the image is pushed to and that Swarm nodes pull it from: a repository with its registry's
-   * host and without a tag, for example registry.example:5000/team/serf. Default: none, which a Swarm needs.
+   * host and without a tag, for example registry.example:5000/team/serf. Default: none; required with engines or
+   * swarm.
    */
   readonly registry?: string;
   /** The registry username: a name. Default: no login. */
@@ -163,12 +167,12 @@ export interface SerfClusterArgs {
   readonly serfVersion?: "0.11.0" | "0.10.4";
   /**
    * The image that Serf is compiled in, instead of the one pinned in docker/Dockerfile: an image reference, for
-   * example registry.example/busybox:1.37. Default: pinned.
+   * example registry.example/busybox:1.37. Default: the pinned image.
    */
   readonly builderImage?: string;
   /**
    * The image that Serf runs in, instead of the one pinned in docker/Dockerfile: an image reference, for example
-   * registry.example/busybox:1.37. Default: pinned.
+   * registry.example/busybox:1.37. Default: the pinned image.
    */
   readonly runtimeImage?: string;
 }
@@ -204,12 +208,12 @@ export interface SerfGroupArgs {
   readonly serfVersion?: "0.11.0" | "0.10.4";
   /**
    * The image that Serf is compiled in, instead of the one pinned in docker/Dockerfile: an image reference, for
-   * example registry.example/busybox:1.37. Default: pinned.
+   * example registry.example/busybox:1.37. Default: the pinned image.
    */
   readonly builderImage?: string;
   /**
    * The image that Serf runs in, instead of the one pinned in docker/Dockerfile: an image reference, for example
-   * registry.example/busybox:1.37. Default: pinned.
+   * registry.example/busybox:1.37. Default: the pinned image.
    */
   readonly runtimeImage?: string;
 }
@@ -520,10 +524,7 @@ export interface SerfAppArgs {
   readonly schedule?: string;
   /** The time zone of the schedule: the name of a time zone, for example Europe/Berlin. Default: UTC. */
   readonly timeZone?: string;
-  /**
-   * Seconds that a scheduled run may take before it is stopped: a whole number from 1 to 604800. Default: as many as
-   * it takes.
-   */
+  /** Seconds that a scheduled run may take before it is stopped: a whole number from 1 to 604800. Default: no limit. */
   readonly runTimeout?: number;
   /** Seconds to wait for a new instance to pass its health check: a whole number from 1 to 3600. Default: 60. */
   readonly startTimeout?: number;
@@ -599,7 +600,7 @@ export interface SerfBalancerArgs {
   readonly trustedProxies?: readonly string[];
   /**
    * The networks in which guests' apps may receive requests, in addition to the cluster's network: a list of IPv4
-   * addresses and ranges, for example 10.0.0.0/8. Default: nowhere else.
+   * addresses and ranges, for example 10.0.0.0/8. Default: none; only the cluster's network.
    */
   readonly guestNetworks?: readonly string[];
   /**
@@ -609,7 +610,7 @@ export interface SerfBalancerArgs {
   readonly stats?: number;
   /**
    * The HAProxy image, instead of the one pinned in components/apps/images/balancer/Dockerfile: an image reference,
-   * for example registry.example/busybox:1.37. Default: pinned.
+   * for example registry.example/busybox:1.37. Default: the pinned image.
    */
   readonly image?: string;
   /** Whether to respond to every request with a maintenance page and status 503. Default: false. */
@@ -632,7 +633,7 @@ export interface SerfTlsArgs {
   readonly certificate?: string;
   /**
    * The address for the certificate authority's emails. If set, certificates are ordered and renewed for all hosts
-   * that the certificate setting does not cover: an email address. Default: none are ordered.
+   * that the certificate setting does not cover: an email address. Default: none; then no certificates are ordered.
    */
   readonly email?: string;
   /**
@@ -641,8 +642,8 @@ export interface SerfTlsArgs {
    */
   readonly directory?: string;
   /**
-   * The certificate authority that signed the ACME server's own certificate: a certificate in PEM. Default: an
-   * authority that everybody knows.
+   * The certificate authority that signed the ACME server's own certificate: a certificate in PEM. Default: the
+   * publicly trusted authorities.
    */
   readonly directoryRoot?: string;
   /** Whether to redirect HTTP requests to HTTPS. Default: true. */

@@ -57,7 +57,7 @@ export const advertiseSettings = {
   }),
   advertisePorts: text({
     description:
-      "The host ports (TCP and UDP) for advertised members, two for each joiner and two more",
+      "The host ports (TCP and UDP) for advertised members, two for each joiner, one for the seed and one for the host agent",
     default: "25000-25255",
     allowed: "FIRST-LAST, from 1024 to 65535",
     parse: parseRange,

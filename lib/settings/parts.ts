@@ -88,7 +88,7 @@ export const swarmSettings = {
   }),
   registry: optionalText({
     description: "The repository that the image is pushed to and that Swarm nodes pull it from",
-    meaning: "none, which a Swarm needs",
+    meaning: "none; required with engines or swarm",
     allowed:
       "a repository with its registry's host and without a tag, for example registry.example:5000/team/serf",
     parse: (received) => (isRepository(received) ? received : undefined),
@@ -118,12 +118,12 @@ export const swarmSettings = {
   }),
 };
 
-const changesOwnershipRecord = "an empty, unmounted volume is replaced";
+const changesOwnershipRecord = "the stack's ownership record is replaced; no member is affected";
 
 export const ownershipSettings = {
   owner: optionalText({
     description: "The owner of the stack, as shown by `npm run stacks`",
-    meaning: "who brought it up first",
+    meaning: "the user who first deployed the stack",
     allowed: "at most 64 letters, digits, spaces and characters of . _ @ + -",
     parse: matching(/^[\p{L}\p{N}][\p{L}\p{N} ._@+-]{0,63}$/u),
     change: changesOwnershipRecord,

@@ -181,7 +181,7 @@ export const table = {
   }),
   handlerFolder: optionalText({
     description: "The directory that contains your own handler scripts",
-    meaning: "none; there are those that come with the project",
+    meaning: "none; only the scripts in docker/handlers are available",
     allowed: "a path relative to the project, for example ./handlers",
     parse: (received) => (isInProject(received) ? received : undefined),
     change: "the image is rebuilt with the directory's scripts, which replaces the members",
@@ -210,7 +210,7 @@ export const table = {
     description: "The HAProxy load balancer, which routes requests to the groups' apps",
     argument: "SerfBalancerArgs",
     meaning: "none",
-    allowed: "a map with port and others",
+    allowed: "a map with port, address, tls and the other balancer settings",
     change: "the balancer is added or removed; for other changes, see the individual settings",
     read: (reader, key) => parseBalancer(reader.readMap(key), reader.report),
   }),

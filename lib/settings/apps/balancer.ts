@@ -74,7 +74,7 @@ export const balancerSettings = {
   guestNetworks: ranges({
     description:
       "The networks in which guests' apps may receive requests, in addition to the cluster's network",
-    meaning: "nowhere else",
+    meaning: "none; only the cluster's network",
   }),
   stats: optionalText({
     ...wholeNumber(...ports),
@@ -143,7 +143,7 @@ export const tlsSettings = {
   email: optionalText({
     description:
       "The address for the certificate authority's emails. If set, certificates are ordered and renewed for all hosts that the certificate setting does not cover",
-    meaning: "none are ordered",
+    meaning: "none; then no certificates are ordered",
     allowed: "an email address",
     parse: (received) => (/^[^\s@]+@[^\s@]+$/.test(received) ? received : undefined),
     change: "the balancer's container is replaced when the setting is added or removed",
@@ -158,7 +158,7 @@ export const tlsSettings = {
   }),
   directoryRoot: optionalText({
     description: "The certificate authority that signed the ACME server's own certificate",
-    meaning: "an authority that everybody knows",
+    meaning: "the publicly trusted authorities",
     allowed: "a certificate in PEM",
     parse: (received) => (isCertificate(received) ? received : undefined),
     change: isReloaded,

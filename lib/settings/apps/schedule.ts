@@ -54,7 +54,7 @@ export const scheduleSettings = {
   runTimeout: optionalText({
     ...wholeNumber(1, 604_800),
     description: "Seconds that a scheduled run may take before it is stopped",
-    meaning: "as many as it takes",
+    meaning: "no limit",
     change: newRun,
   }),
 };
