@@ -1,4 +1,4 @@
-/** Recognizes Podman, which has Docker's API but not its behavior; see "Supported machines" in docs/environments.md. */
+/** Recognizes Podman, which has Docker's API but not its behavior; see "Supported machines" in docs/installation.md. */
 import { UserError } from "../host/errors.ts";
 import { run } from "../host/run.ts";
 import { EngineError } from "./api.ts";

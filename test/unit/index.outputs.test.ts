@@ -9,8 +9,6 @@ test("the documents describe each output that the program returns", async () => 
     expect(readFileSync("docs/how-it-works.md", "utf8")).toMatch(
       new RegExp(`outputs are [^.]*\`${name}\``),
     );
-    expect(readFileSync("docs/environments.md", "utf8")).toMatch(
-      new RegExp(`^\\| \`${name}\``, "m"),
-    );
+    expect(readFileSync("docs/pulumi.md", "utf8")).toMatch(new RegExp(`^\\| \`${name}\``, "m"));
   }
 });
