@@ -33,8 +33,10 @@ const unknownEnvFiles =
 export function importReport(source: Source, imported: ImportedStack): ImportReport {
   const linesOf = (needsDecision: boolean) =>
     noteLines(imported.notes.filter((note) => note.needsDecision === needsDecision));
+  const unseen = unseenProject(source);
   const decisions = [
-    ...projectQuestions(source),
+    ...(imported.hasData ? unseen : []),
+    ...unnamedFiles(source),
     ...linesOf(true),
     ...(source.listsEnvFiles ? [] : [unknownEnvFiles]),
   ];
@@ -42,25 +44,28 @@ export function importReport(source: Source, imported: ImportedStack): ImportRep
     (service) =>
       `${service}: is left out, since only a profile enables it. COMPOSE_PROFILES selects profiles.`,
   );
+  const others = [...(imported.hasData ? [] : unseen), ...linesOf(false), ...disabled];
   const text = [
     list("Decide before you start, or the site may break or lose data:", decisions),
     stepsOf(source, imported),
-    list("What else differs from Compose:", [...linesOf(false), ...disabled, ...ofAllApps]),
+    list("What else differs from Compose:", [...others, ...ofAllApps]),
   ].join("");
   return { text, needsDecision: decisions.length > 0 };
 }
 
 /** Only its containers show what a project really ran. */
-function projectQuestions({ project, engine, files, isDeployed }: Source): string[] {
+function unseenProject({ project, engine, isDeployed }: Source): string[] {
+  if (isDeployed || engine?.containers.length) return [];
+  return [
+    `${project.name}: no container of this project was found, so the stack may start newer images, without the data. ` +
+      "If it ran on another host or under another name, import again with DOCKER_HOST or COMPOSE_PROJECT_NAME.",
+  ];
+}
+
+/** Files are compared by name, since the project may have run from another checkout. */
+function unnamedFiles({ project, engine, files, isDeployed }: Source): string[] {
   if (isDeployed) return [];
-  if (!engine?.containers.length) {
-    return [
-      `${project.name}: no container of this project was found, so the stack may start newer images, without the data. ` +
-        "If it ran on another host or under another name, import again with DOCKER_HOST or COMPOSE_PROJECT_NAME.",
-    ];
-  }
-  // The project may have run from another checkout.
-  return engine.containers
+  return (engine?.containers ?? [])
     .flatMap((container) => container.files)
     .filter((used) => !files.some((file) => basename(file) === basename(used)))
     .map((used) => `${project.name}: was started with ${used}. Import again with that file.`);
@@ -70,13 +75,15 @@ function projectQuestions({ project, engine, files, isDeployed }: Source): strin
 function stepsOf(source: Source, { moves, tags }: ImportedStack): string {
   const { program, project, files, stack, isDeployed } = source;
   const compose = `${program} -p ${project.name}`;
+  const tagging = tags.map(({ id, name }) => `docker tag ${id} ${name}`);
+  if (isDeployed && moves.length === 0)
+    return list("Before you use these images, name them on the Docker host:", tagging, "    ");
   const commands = [
-    ...tags.map(({ id, name }) => `docker tag ${id} ${name}`),
+    ...tagging,
     `${compose} ps -aq | xargs -r docker update --restart=no`,
     `${compose} stop`,
     ...moves.map(moveCommand),
   ];
-  if (isDeployed && moves.length === 0) return "";
   const own = (name: string) => ownCommand(name, `--stack ${stack}`);
   const fileOptions = files.map((file) => ` -f ${shellWord(projectPath(file))}`).join("");
   const title = `Before the first start, retire Compose's containers${moves.length > 0 ? " and copy their data" : ""}, on the Docker host:`;

@@ -33,8 +33,7 @@ export function bindKind(conversion: Conversion, service: Service, mount: Compos
   if (placeOf(source, conversion) === "host") return "hostFolder";
   if (isProject(conversion, source)) return "project";
   const size = sizeOf(source);
-  // A socket or a device cannot be copied.
-  if (size === undefined && existsSync(source)) return "hostFolder";
+  if (isSpecialFile(source)) return "hostFolder";
   if (size === undefined && extname(source) !== "" && extname(target) !== "") return "missing";
   if (reasonToStay(conversion, source) !== undefined) return "inPlace";
   if (typeof size === "number") return "files";
@@ -45,6 +44,8 @@ export function bindKind(conversion: Conversion, service: Service, mount: Compos
 
 /** Why neither a volume nor a copy can take the place of a path; undefined if one can. */
 export function reasonToStay(conversion: Conversion, source: string): string | undefined {
+  if (placeOf(source, conversion) === "host") return "it is outside the project";
+  if (isSpecialFile(source)) return "a socket or a device cannot be copied";
   const isData = isWritten(conversion, source);
   const other = overlapping(conversion, source).find(
     (other) => other !== source && (isData || isWritten(conversion, other)),
@@ -73,6 +74,10 @@ export function isWritten(conversion: Conversion, source: string): boolean {
     (mount) =>
       mount.source === source && mount.read_only !== true && !programFolder.test(mount.target),
   );
+}
+
+function isSpecialFile(path: string): boolean {
+  return sizeOf(path) === undefined && existsSync(path);
 }
 
 function bindsOf({ services, oneShots }: Conversion): ComposeMount[] {

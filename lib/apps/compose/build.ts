@@ -11,6 +11,7 @@ import {
 } from "./conversion.ts";
 import { imageNameOf, normalizeImage, shortName } from "./images.ts";
 import type { ComposeProject } from "./model.ts";
+import { hasData } from "./mounts.ts";
 import { requireSource } from "./sources.ts";
 import { convertSecrets } from "./variables.ts";
 
@@ -33,7 +34,7 @@ export interface ImageTag {
  * The name that pins a service's image if no registry has it, since the next build takes its present tag. Without a slash
  * it is among Docker Hub's official names, where no stranger can publish it. Undefined if the image needs no such name.
  */
-export function localTagOf(service: Service): ImageTag | undefined {
+function localTagOf(service: Service): ImageTag | undefined {
   const { compose, build, image } = service;
   if (build || image.id === undefined || image.digest || compose.image!.includes("@"))
     return undefined;
@@ -41,17 +42,22 @@ export function localTagOf(service: Service): ImageTag | undefined {
   return { id, name: `imported-${shortName(service)}:${id}` };
 }
 
+export function missingTags(service: Service): ImageTag[] {
+  const tag = localTagOf(service);
+  return tag === undefined || service.image.names?.includes(tag.name) ? [] : [tag];
+}
+
 /** Compose keeps the image that it has, whereas a stack follows a tag. */
-function pinImage({ engine }: Conversion, service: Service): string | undefined {
+function pinImage(conversion: Conversion, service: Service): string | undefined {
   const { compose, image, note, requireDecision } = service;
   if (compose.image?.includes("@") ?? true) return compose.image;
   if (image.id !== undefined) {
     note("image", "is pinned to the one that ran. To upgrade, write a tag in its place.");
     return localTagOf(service)?.name ?? `${compose.image!}@${image.digest!}`;
   }
-  // If the engine has no containers at all, the report asks where the project has run.
-  if (engine?.containers.length) {
-    requireDecision(
+  // If the engine has no containers of the project, the report says this once for all services.
+  if (conversion.engine?.containers.length) {
+    (hasData(conversion) ? requireDecision : note)(
       "image",
       "is not on this Docker engine, so the stack follows the tag, which may upgrade your data. Name the version that ran.",
     );
@@ -60,11 +66,10 @@ function pinImage({ engine }: Conversion, service: Service): string | undefined 
 }
 
 /** No image records which one it was built from, so the import cannot pin that. */
-function reportRebuild(service: Service): void {
-  const { compose, dockerfile, image, containers, note, requireDecision } = service;
+function reportRebuild(conversion: Conversion, service: Service): void {
+  const { dockerfile, containers, note, requireDecision } = service;
   if (containers[0] === undefined || /@|^scratch$/.test(dockerfile?.base ?? "")) return;
-  const mayHaveData = compose.volumes?.some((mount) => !mount.read_only) || image.volumes?.length;
-  (mayHaveData ? requireDecision : note)(
+  (hasData(conversion, [service]) ? requireDecision : note)(
     "build",
     `runs again, and FROM may name a newer image by now. To keep the one that ran, write image: ${containers[0].imageName} instead.`,
   );
@@ -74,7 +79,7 @@ export function convertSource(conversion: Conversion, service: Service): Written
   const { project, secrets: passwords } = conversion;
   const { compose, build, note, requireDecision } = service;
   if (build === undefined) return { image: pinImage(conversion, service) };
-  reportRebuild(service);
+  reportRebuild(conversion, service);
   const { context, dockerfile = "Dockerfile", target, args = {}, secrets, ssh, ...others } = build;
   if (compose.image !== undefined)
     note("image", "is left out: the stack builds this image, and names it itself.");

@@ -5,7 +5,7 @@
 import { isMap } from "../../host/json.ts";
 import { sizeOf } from "../../host/localFiles.ts";
 import { shell } from "../entrypoint.ts";
-import { builderOf, convertSource, type ImageTag, localTagOf } from "./build.ts";
+import { builderOf, convertSource, type ImageTag, missingTags } from "./build.ts";
 import { convertCommands } from "./commands.ts";
 import {
   type Conversion,
@@ -21,7 +21,7 @@ import { readDockerfile } from "./dockerfile.ts";
 import { builtImageFacts, databasePort, imageNameOf, normalizeImage } from "./images.ts";
 import { Literals } from "./literals.ts";
 import { type ComposeProject, countOf, mebibytes, seconds } from "./model.ts";
-import { convertMounts, writesToHost } from "./mounts.ts";
+import { convertMounts, hasData } from "./mounts.ts";
 import { convertNames, groupNames } from "./names.ts";
 import { convertOptions } from "./options.ts";
 import { findOneShots, Order } from "./order.ts";
@@ -30,7 +30,7 @@ import { Secrets } from "./secrets.ts";
 import { requireInput, requireSource } from "./sources.ts";
 import { reportUnconverted } from "./unconverted.ts";
 import { convertSecrets, convertVariables, exposedVariables } from "./variables.ts";
-import { convertVolumes, planMoves, planVolumes, type Volume } from "./volumes.ts";
+import { convertVolumes, planMoves, planVolumes, stopsFirst, type Volume } from "./volumes.ts";
 
 export interface ImportedStack {
   /** The settings without the secrets, by key. */
@@ -38,8 +38,9 @@ export interface ImportedStack {
   readonly secrets: ReadonlyMap<string, string>;
   readonly notes: readonly ImportNote[];
   readonly moves: readonly DataMove[];
-  /** The names that images of the engine need before the first start. */
+  /** The names that the settings have for images of the engine, and that those lack. */
   readonly tags: readonly ImageTag[];
+  readonly hasData: boolean;
 }
 
 /** What is decided for all services together. */
@@ -92,7 +93,8 @@ export function convertProject(project: ComposeProject, options: ImportOptions):
     }),
     secrets: secrets.values,
     moves: planMoves(conversion, volumes),
-    tags: services.flatMap((service) => localTagOf(service) ?? []),
+    tags: services.flatMap(missingTags),
+    hasData: hasData(conversion),
     notes: notes.toSorted((a, b) => a.service.localeCompare(b.service)),
   };
 }
@@ -134,7 +136,7 @@ function convertService(
   const variables = convertVariables(conversion, service);
   const commands = convertCommands(conversion, service, order.stepsOf(service), variables);
   const { files, hostFolders, tmpfs } = convertMounts(conversion, service);
-  const { stopFirst, ...volumes } = convertVolumes(relations.volumes, service);
+  const volumes = convertVolumes(relations.volumes, service);
   const limits = compose.deploy?.resources?.limits ?? {};
   const { memory = compose.mem_limit, cpus = compose.cpus } = limits;
   reportUnconverted(conversion, service, ports.port !== undefined);
@@ -151,7 +153,7 @@ function convertService(
     files,
     ...volumes,
     hostFolders,
-    stopFirst: stopFirst || writesToHost(conversion, service) || undefined,
+    stopFirst: stopsFirst(conversion, relations.volumes, service) || undefined,
     limits: { memory: memory && mebibytes(memory), cpus: cpus && Number(cpus) },
     user: compose.user,
     init: compose.init,

@@ -5,6 +5,7 @@ import type { ComposeProject, ComposeService } from "./model.ts";
 /** A property is undefined if it is unknown. */
 export interface ImageFacts {
   readonly id?: string | undefined;
+  readonly names?: readonly string[] | undefined;
   /** Undefined also if no registry has the image. */
   readonly digest?: string | undefined;
   readonly entrypoint?: readonly string[] | undefined;

@@ -55,9 +55,11 @@ export function convertMounts(conversion: Conversion, service: Service): Convert
     const kind = kindOf(conversion, service, mount);
     if (kind === "files" && copyFiles(conversion, service, mount))
       converted.files[target] = projectPath(source);
-    if (kind === "hostFolder") converted.hostFolders[target] = hostFolder(service, mount);
-    if (kind === "inPlace" && mayMove(conversion, service, source, "is left out"))
-      converted.hostFolders[target] = hostFolder(service, mount, reasonToStay(conversion, source));
+    if (
+      kind === "hostFolder" ||
+      (kind === "inPlace" && mayMove(conversion, service, source, "is left out"))
+    )
+      converted.hostFolders[target] = hostFolder(conversion, service, mount);
     if (kind === "tmpfs") converted.tmpfs[target] = tmpfsOptions(mount);
     if (kind === "project" || kind === "inImage") reportSourceCode(conversion, service, mount);
     if (mount.volume?.nocopy === true)
@@ -104,13 +106,26 @@ export function mayFreeze(conversion: Conversion, service: Service, key: string,
   return mayCopy(conversion, service, key, file);
 }
 
-export function writesToHost(conversion: Conversion, service: Service): boolean {
-  return (service.compose.volumes ?? []).some(
+export function writtenHostFolders(conversion: Conversion, service: Service): ComposeMount[] {
+  return (service.compose.volumes ?? []).filter(
     (mount) =>
       ["hostFolder", "inPlace"].includes(kindOf(conversion, service, mount)) &&
       mount.read_only !== true &&
       !timeZoneFiles.includes(mount.source!),
   );
+}
+
+/** Whether any of these services becomes an app with data; see `dataAmong`. */
+export function hasData(conversion: Conversion, services = conversion.services): boolean {
+  const foldersOf = (service: Service) => {
+    const { compose, image } = service;
+    const volumes = (compose.volumes ?? []).filter(
+      (mount) => kindOf(conversion, service, mount) === "volume",
+    );
+    const mounts = [...volumes, ...writtenHostFolders(conversion, service)];
+    return [...mounts.map(({ target }) => target), ...(image.volumes ?? [])];
+  };
+  return !services.flatMap(foldersOf).every(isTemporary);
 }
 
 function reportSourceCode(conversion: Conversion, service: Service, mount: ComposeMount): void {
@@ -165,9 +180,9 @@ function copyFiles(conversion: Conversion, service: Service, mount: ComposeMount
 }
 
 function hostFolder(
+  conversion: Conversion,
   { note, requireDecision }: Service,
   mount: ComposeMount,
-  reason = "it is outside the project",
 ): string {
   const { source = "", target, read_only: isReadOnly = false } = mount;
   if (timeZoneFiles.includes(source)) {
@@ -179,6 +194,7 @@ function hostFolder(
       "volumes",
       `${target} has no SELinux label and no propagation. Check that the app can use it.`,
     );
+  const reason = reasonToStay(conversion, source)!;
   requireDecision("volumes", `${target} is ${source} of the Docker host, since ${reason}.`);
   requireDecision(
     "volumes",

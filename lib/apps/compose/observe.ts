@@ -82,6 +82,7 @@ async function readImage(
   const { ExposedPorts } = image.Config as MoreConfig;
   return {
     id: image.Id,
+    names: image.RepoTags ?? [],
     digest: (await findOrigin(engine, image, name)).digest,
     entrypoint: Entrypoint ?? [],
     command: Cmd ?? [],

@@ -9,14 +9,11 @@ import { best, type Conversion, projectPath, type Service, uniqueName } from "./
 import type { DataMove } from "./dataMoves.ts";
 import { databasePort, pullAdvice } from "./images.ts";
 import { type ComposeMount, countOf } from "./model.ts";
-import { kindOf } from "./mounts.ts";
+import { kindOf, writtenHostFolders } from "./mounts.ts";
 import { mayMove } from "./sources.ts";
 
 /** Where well-known databases keep their files. */
 const databaseFolder = /^\/(var\/lib\/(postgres|mysql|mongo|redis|clickhouse)|data\/db|bitnami)/;
-
-/** Where apps keep files that only one process may have open. */
-const exclusiveFolder = /^\/(var\/lib|data|bitnami)(\/|$)/;
 
 interface Use {
   readonly service: Service;
@@ -85,11 +82,30 @@ export function convertVolumes(all: readonly Volume[], service: Service) {
         `${mount.target} is left out: a volume is mounted once. Use ${target}.`,
       );
   }
-  const shared = Object.values(sharedVolumes);
-  // Compose never runs the old and the new container together, and a database must not.
-  const isExclusive =
-    databasePort(service) !== undefined || shared.some((path) => exclusiveFolder.test(path));
-  return { volumes, sharedVolumes, stopFirst: shared.length > 0 && isExclusive };
+  return { volumes, sharedVolumes };
+}
+
+/**
+ * Compose never runs two versions of a service together, and nothing shows whether an app's files can bear that. Replicas
+ * gain nothing from `stopFirst`, which replaces them in turn. An app with volumes of its own stops first anyway.
+ */
+export function stopsFirst(
+  conversion: Conversion,
+  volumes: readonly Volume[],
+  service: Service,
+): boolean {
+  const shared = volumes
+    .flatMap(({ uses, isShared }) => (isShared ? uses : []))
+    .flatMap((use) => (use.service === service && !use.mount.read_only ? use.mount : []));
+  const written = [...shared, ...writtenHostFolders(conversion, service)];
+  if (written.length === 0) return false;
+  if (countOf(service.compose) <= 1) return true;
+  service.note(
+    "volumes",
+    `old and new replicas write to ${written.map(({ target }) => target).join(", ")} together in a release, even with stopFirst. ` +
+      "Stop the stack before a version that migrates those files.",
+  );
+  return false;
 }
 
 /** Reports the data that the stack would start without, and returns how to take it along. */

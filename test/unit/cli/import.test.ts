@@ -8,6 +8,7 @@ import { runPulumi } from "../../../cli/support/stack/stack.ts";
 import type { ComposeService } from "../../../lib/apps/compose/model.ts";
 import { readCompose } from "../../../lib/apps/compose/read.ts";
 import {
+  bind,
   composeLabels,
   enterEmptyFolder,
   image,
@@ -130,11 +131,21 @@ test("the stack's file names the project that Compose was asked to read", async 
   expect(readFileSync(file, "utf8")).toContain("serf:importedFrom: shop");
 });
 
-test("the import asks if it cannot see what has run", async () => {
-  engine.containers = [];
-  expect(await importServices({ db: { image } })).toBe(2);
-  expect(printed.join()).toContain("shop: no container of this project was found");
-});
+test.for([
+  { has: "no mounts", code: 0, volumes: [], declared: {} },
+  { has: "a cache", code: 0, volumes: [volume("cache", "/var/cache")], declared: {} },
+  { has: "the time zone", code: 0, volumes: [bind("/etc/localtime", "/tz")], declared: {} },
+  { has: "a volume", code: 2, volumes: [volume("data", "/data")], declared: {} },
+  { has: "a volume of its image", code: 2, volumes: [], declared: { "/data": {} } },
+])(
+  "a project with $has and no containers exits with $code",
+  async ({ code, volumes, declared }) => {
+    engine = new FakeEngine();
+    engine.addImage("sha256:0123", { names: [image], config: { Volumes: declared } });
+    expect(await importServices({ db: { image, volumes } })).toBe(code);
+    expect(printed.join()).toContain("shop: no container of this project was found");
+  },
+);
 
 test("the import asks for a file with which the project was started", async () => {
   engine.containers[0]!.labels = composeLabels("db", "shop", "/srv/compose.yaml,/srv/prod.yaml");

@@ -92,7 +92,9 @@ describeUnless(skipReason, "an imported stack beside Compose", () => {
         const isPrinted = (fact: string) =>
           (fact === "host name" && /all services: .*host name/.test(printed)) ||
           (fact === "privileges" && /all services: .*privileges/.test(printed)) ||
-          (fact === "predecessor" && /all services: .*overlap/.test(printed)) ||
+          (fact === "predecessor" &&
+            probe.paths.length === 0 &&
+            /all services: .*overlap/.test(printed)) ||
           probe.excuses.some(
             (excuse) =>
               excuse.fact === fact &&

@@ -41,7 +41,7 @@ hex() { od -An -v -tx1 | tr -d ' \n'; }
 ask_db() { until timeout 3 wget -q -O - "http://db:8000/cgi-bin/$1"; do sleep 1; done; }
 ask_predecessor() {
   own=$(ip -4 -o address show eth0 | awk -F '[ /]+' '{ print $4 }')
-  timeout 3 wget -q -O - "http://$(ask_db "steps?@$own" | sed -n 's/^@//p' | grep -vxF $own | tail -n 1):8000/role"
+  timeout 3 wget -q -O - "http://$(ask_db "steps?$ROLE@$own" | sed -n "s/^$ROLE@//p" | grep -vxF $own | tail -n 1):8000/role"
 }
 case $1 in
 once) sleep 2; ask_db "steps?$2-$version" ;;
@@ -74,7 +74,7 @@ report)
     echo "links=$(ln -sf a /tmp/link 2> /dev/null && echo allowed)"
     echo "subnet=$(ip -4 address | grep -c ' ${subnet}\.')"
     echo "IPv6=$(grep -c ^fd /proc/net/if_inet6)"
-    [ "$ROLE" = beat ] && echo "predecessor=$(ask_predecessor 2> /dev/null | grep -x beat)"
+    case $ROLE in beat | wiki) echo "predecessor=$(ask_predecessor 2> /dev/null | grep -x $ROLE)" ;; esac
     echo "first process=$([ $$ = 1 ] && echo self)"
     echo "time zone=$(cat /etc/localtime 2> /dev/null | md5sum)"
     tr '\n\0' '\1\n' < /proc/$$/environ | grep -v '^\(HOSTNAME\|PWD\|SHLVL\|SECRET_[A-Z0-9_]*_PASSWORD\)=' | sed 's/^/variable /'

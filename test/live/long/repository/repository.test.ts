@@ -134,7 +134,10 @@ describeUnless(skipReason, "a site's own repository", () => {
     expect(await serf("drift")).toContain("nothing differs");
   });
 
-  test("a release and its rollback fail no request", async () => {
+  test("without the import's stopFirst, a release and its rollback fail no request", async () => {
+    const document = parseDocument(read(stackFile));
+    expect(document.deleteIn(["config", "serf:groups", "php", "app", "stopFirst"])).toBe(true);
+    writeFileSync(path(stackFile), String(document));
     writeFileSync(path("app/index.php"), page(2));
     expect((await servedDuring(url, 200, () => serf("start"), 100)).failures).toEqual({});
     expect(await get()).toBe("Notes 2: first");

@@ -143,13 +143,18 @@ export function generate(seed: number, image: string): Scenario {
   // One service writes a folder, and another reads a part of it.
   const outer = { keys: { volumes: ["./outer:/outer"] }, paths: ["/outer/inner"] };
   const inner = { keys: { volumes: ["./outer/inner:/inner:ro"] }, paths: ["/inner"] };
-  const sidecar = { keys: { volumes: ["shared:/backup:ro"] }, paths: ["/backup"] };
+  const sidecar = {
+    keys: { volumes: ["shared:/backup:ro", "pages:/pages:ro"] },
+    paths: ["/backup", "/pages"],
+  };
   // Both the database and another service have this volume.
   const shared = { keys: { volumes: ["shared:/var/lib/mysql"] }, paths: ["/var/lib/mysql"] };
   chosen.get("web")!.push(shared, outer, { keys: { links: ["db:mysql"] } });
   chosen.set("mailer", [asUser, inner, sidecar]);
   // Without a volume, so that its containers overlap.
   chosen.set("beat", []);
+  // Its only volume is shared with the sidecar, and its containers must not overlap.
+  chosen.set("wiki", [{ keys: { volumes: ["pages:/srv/pages"] }, paths: ["/srv/pages"] }]);
   chosen.set("db", [shared, { keys: {}, paths: ["/store"] }]);
   chosen.set("tunnelled", [{ keys: { network_mode: "service:db" }, paths: ["/store"] }]);
 
@@ -161,6 +166,7 @@ export function generate(seed: number, image: string): Scenario {
     [worker]: { ...app, ...pick([{ image }, { build: "." }]) },
     mailer: { ...app, image },
     beat: { ...app, image },
+    wiki: { ...app, image },
     db: { image: storeImages.pulled, restart: "always" },
     tunnelled: { image: storeImages.local, restart: "unless-stopped" },
   };
@@ -180,7 +186,7 @@ export function generate(seed: number, image: string): Scenario {
         ipam: { config: [{ subnet: `${subnet}.0/24` }, { subnet: "fd5e:7::/64" }] },
       },
     },
-    volumes: { named: {}, shared: {} },
+    volumes: { named: {}, shared: {}, pages: {} },
     secrets: { key: { file: "key.txt" } },
     configs: { motd: { file: "motd.txt" } },
   };

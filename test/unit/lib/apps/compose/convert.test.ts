@@ -69,7 +69,7 @@ test("limits, health checks and options get the stack's names and units", () => 
 });
 
 describe("mounts", () => {
-  test("a volume of several services belongs to one that writes, and a database among them stops first", () => {
+  test("a volume of several services belongs to one that writes, and only that one stops first", () => {
     const { apps } = convert({
       backup: { image, volumes: [volume("db_data", "/from", true)] },
       db: { image, volumes: [volume("db_data", "/var/lib/mysql"), volume("Logs", "/logs")] },

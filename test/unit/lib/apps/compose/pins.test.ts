@@ -71,11 +71,14 @@ test("a digest in the file stays", async () => {
   expect(await importDb({ image })).toMatchObject({ image, tags: [], decisions: "" });
 });
 
-test("the import asks if the image that ran is gone, and does not take the tag's for it", async () => {
+test("the import does not take the tag's image for one that is gone, and asks if there is data", async () => {
   run("team/db", old);
-  const { image, decisions } = await importDb({ image: "team/db" });
-  expect(image).toBe("team/db");
-  expect(decisions).toContain("db, image: is not on this Docker engine");
+  const text = "db, image: is not on this Docker engine";
+  const { image, listed, decisions } = await importDb({ image: "team/db" });
+  expect([image, decisions]).toEqual(["team/db", ""]);
+  expect(listed).toContain(text);
+  const volumes = [volume("data", "/data")];
+  expect((await importDb({ image: "team/db", volumes })).decisions).toContain(text);
 });
 
 test("the import asks before it builds a service with data from a base image that may have moved", async () => {

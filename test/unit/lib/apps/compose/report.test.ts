@@ -68,6 +68,16 @@ test("a running stack gets copy commands only for its new volumes", () => {
   expect(targets(true)).toEqual(["new"]);
 });
 
+test("a running stack gets the command that names a local image, until that has the name", () => {
+  const name = "imported-site:0123456789ab";
+  const reportWith = (...names: string[]) => {
+    const engine = engineWith({ [image]: { id: "sha256:0123456789abcdef", names } });
+    return report({ web: { image } }, {}, { ...engine, isDeployed: true });
+  };
+  expect(reportWith(image).match(/(?<=^ {4}).*/gm)).toEqual([`docker tag 0123456789ab ${name}`]);
+  expect(reportWith(image, name)).not.toContain("docker tag");
+});
+
 test("what holds for several services is said once", () => {
   const text = report({ db: { image, logging: {} }, web: { image, logging: {} } });
   expect(text.match(/.*logging:/g)).toEqual(["  - db + web, logging:"]);

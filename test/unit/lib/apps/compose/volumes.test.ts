@@ -85,6 +85,23 @@ test("a database's volume belongs to the database, although the web app mounts i
   expect(moves).toEqual([{ from: "shop_store", to: "serf-dev-db-0-store" }]);
 });
 
+test.for([
+  ["a shared volume", () => volume("pages", "/srv/pages")],
+  ["a host folder", () => bind("/srv/wiki", "/srv/pages")],
+] as const)("a single instance that can write %s stops first", ([, mount]) => {
+  const convertWith = (replicas: number) =>
+    convert({
+      wiki: { image, deploy: { replicas }, volumes: [mount()] },
+      backup: { image, volumes: [{ ...mount(), read_only: true }] },
+    });
+  const [single, replicated] = [convertWith(1), convertWith(2)];
+  expect(single.apps["wiki"]).toHaveProperty("stopFirst", true);
+  expect(single.apps["backup"]).not.toHaveProperty("stopFirst");
+  expect(single.listed).not.toContain("replicas");
+  expect(replicated.apps["wiki"]).not.toHaveProperty("stopFirst");
+  expect(replicated.listed).toContain("wiki, volumes: old and new replicas write to /srv/pages");
+});
+
 test("a volume needs a decision unless the engine is known to lack it", () => {
   const services = { web: { image, volumes: [volume("data", "/data")] } };
   expect(convert(services).decisions).toContain("start empty");
