@@ -140,7 +140,8 @@ class Release {
       await Promise.all(routing);
       const unhealthy = await site.findUnhealthy(fallback);
       const isPrevious = (id: string) => ![...kept, ...unfinished].includes(progress.groupOf(id));
-      return { kept, unfinished, stopped, unhealthy, hasPrevious: fallback.some(isPrevious) };
+      const [hasPrevious, exposed] = [fallback.some(isPrevious), progress.exposedVersions()];
+      return { kept, unfinished, stopped, unhealthy, hasPrevious, exposed };
     } catch (error) {
       return { kept, unfinished, stopped, error: error as Error };
     }

@@ -2,7 +2,19 @@
 import { ownCommand, rollbackCommand } from "../host/advice.ts";
 import type { Refusal } from "./releaseSite.ts";
 
+/** A previous version that runs on data that the failed release may have changed. */
+export interface ExposedVersion {
+  readonly group: string;
+  /** The volumes and host folders among that data. */
+  readonly data: readonly string[];
+  /** The group whose new version has had the data. */
+  readonly writer: string;
+  /** Whether its `release` command has. */
+  readonly isMigrated: boolean;
+}
+
 interface RolledBack {
+  readonly exposed: readonly ExposedVersion[];
   /** What is wrong with instances that should be serving now; a sentence each. */
   readonly unhealthy: readonly string[];
   /** Whether any app has gone back to a previous version. */
@@ -52,6 +64,17 @@ export function afterAdvice(group: string, unreplaced: readonly string[]): strin
   );
 }
 
+function exposureNote({ group, data, writer, isMigrated }: ExposedVersion): string {
+  const places = [
+    ...data,
+    ...(isMigrated && group === writer ? ["any database that it uses"] : []),
+  ];
+  return (
+    `${group} still runs its previous version on ${places.join(" and ")}, which the ${isMigrated ? "release command" : "new image"} ` +
+    `of ${writer} may have changed. Check that it can use that data.`
+  );
+}
+
 /** @param cause what has stopped the release. */
 export function rollbackError(cause: unknown, isInterrupted: boolean, outcome: Outcome): Error {
   const lines = [
@@ -81,6 +104,7 @@ export function rollbackError(cause: unknown, isInterrupted: boolean, outcome: O
       `The release had stopped ${outcome.stopped.join(", ")}, and has started the previous version again.`,
     );
   }
+  lines.push(...outcome.exposed.map(exposureNote));
   const advice = isInterrupted
     ? "Run `up` again to release the new version."
     : "Fix the setting or the app, and run `up` again.";

@@ -1,5 +1,6 @@
 /** How far a release has come, and what follows from that for each container. Changes nothing outside. */
 import { isAtOrBelow } from "../settings/strings.ts";
+import type { ExposedVersion } from "./releaseOutcome.ts";
 import type { AppContainer, ReleasedApp } from "./releaseSite.ts";
 
 export class Progress {
@@ -10,6 +11,10 @@ export class Progress {
   readonly declared: readonly string[];
   /** The containers that are no longer declared, but run or would restart. */
   readonly outgoing: readonly AppContainer[];
+  /** The apps whose `release` command has run, successfully or not. */
+  readonly migrated = new Set<ReleasedApp>();
+  /** The candidates that this release has started. */
+  readonly started = new Set<string>();
   /** The declared containers that have passed their health check at some time. */
   readonly passed = new Set<string>();
   /** Those of them that have not failed since. */
@@ -132,6 +137,28 @@ export class Progress {
     return [...new Set([...released, ...kept])];
   }
 
+  /** The previous versions that run after a rollback, on data that a new image or a `release` command has had. */
+  exposedVersions(): ExposedVersion[] {
+    const fallback = this.fallback();
+    const previous = this.outgoing.filter(({ container }) => fallback.includes(container));
+    const hasNewImage = ({ container, group, image }: AppContainer) =>
+      (this.started.has(container) &&
+        this.#released.some((other) => other.group === group && other.image !== image)) ||
+      this.isIrreversible(container);
+    return this.apps.flatMap((app) => {
+      const isMigrated = this.migrated.has(app);
+      const writers = this.#candidatesOf(app).filter((found) => isMigrated || hasNewImage(found));
+      return [...Map.groupBy(previous, ({ group }) => group)].flatMap(([group, containers]) => {
+        const data = [...new Set(containers.flatMap(({ data }) => data))].filter((place) =>
+          writers.some((writer) => shareData({ data: [place] }, writer)),
+        );
+        // A command usually migrates a database that the app reaches over the network.
+        const isExposed = data.length > 0 || (isMigrated && group === app.group);
+        return isExposed ? { group, data, writer: app.group, isMigrated } : [];
+      });
+    });
+  }
+
   fallbackOf(group: string): string[] {
     return this.fallback().filter((id) => this.groupOf(id) === group);
   }
@@ -187,7 +214,7 @@ function areInConflict(a: AppContainer, b: AppContainer): boolean {
 }
 
 /** Host folders that contain each other are the same data. */
-function shareData({ data }: AppContainer, other: AppContainer): boolean {
+function shareData({ data }: Pick<AppContainer, "data">, other: AppContainer): boolean {
   return data.some((a) => other.data.some((b) => isAtOrBelow(a, b) || isAtOrBelow(b, a)));
 }
 

@@ -26,6 +26,8 @@ export interface ReleasedApp {
   readonly after?: readonly string[] | undefined;
   /** How many instances that stop before their successors start may be down at once. Default: one after the other. */
   readonly atOnce?: number | undefined;
+  /** Its `release` command, which {@link Site.prepare} runs. Default: none. */
+  readonly release?: object | undefined;
 }
 
 /** Why an instance was not accepted. */

@@ -126,6 +126,7 @@ class Startup {
         this.#signal.throwIfAborted();
         // First, so that neither Docker nor the next release starts them if this process is killed.
         if (progress.supersedePredecessors(id)) await this.#site.setReleased(progress.fallback());
+        progress.started.add(id);
         await this.#site.start(id);
       }
       const refusal = await this.#site.checkCandidates(id, this.#signal);
@@ -203,6 +204,7 @@ class Startup {
     this.#signal.throwIfAborted();
     const preparation = this.#preparations.get(app) ?? this.#site.prepare(app.group);
     this.#preparations.set(app, preparation);
+    if (app.release !== undefined) this.#progress.migrated.add(app);
     await preparation;
   }
 

@@ -11,6 +11,7 @@ test.each([
 ])("after the rollback %j, the previous version is said to serve: %s", (outcome, isServing) => {
   const { message } = rollbackError(cause, false, {
     ...outcome,
+    exposed: [],
     kept: [],
     unfinished: [],
     stopped: [],

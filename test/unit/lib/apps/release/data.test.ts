@@ -134,3 +134,42 @@ describe.each([
     expect(failures).toBeGreaterThan(0);
   });
 });
+
+describe("a failed release names the previous versions that run on data that it may have changed", () => {
+  const app = (version: number, more: Partial<App> = {}): App => ({
+    ...web(version),
+    hasVolumes: true,
+    hostFolder: "/srv/data",
+    image: `site:${version}`,
+    ...more,
+  });
+
+  test.each([
+    [
+      "site:2",
+      [
+        "worker still runs its previous version on /srv/data, which the new image of app may have changed",
+      ],
+    ],
+    ["site:1", null],
+  ])("after an app has failed with %s", async (image, expected) => {
+    const model = new Model();
+    const others = (version: number) => ({
+      worker: app(version, { after: ["app"] }),
+      db: app(version, { after: ["app"], hostFolder: "/srv/db" }),
+    });
+    await run(model, { app: app(1), ...others(1) });
+    const error = await run(model, { app: app(2, { image, behaviour: "ends" }), ...others(2) });
+    expect(running(model)).toContain("worker-0 1");
+    expect(error.match(/.* still runs [^.]*/g)).toEqual(expected);
+  });
+
+  test.each([true, false])("after a release command (which fails: %s)", async (fails) => {
+    const model = new Model();
+    await run(model, { web: web(1) });
+    if (fails) model.unprepared.add("web");
+    expect(await run(model, { web: { ...web(2, "ends"), release: {} } })).toContain(
+      "web still runs its previous version on any database that it uses, which the release command of web",
+    );
+  });
+});

@@ -34,6 +34,8 @@ export interface App {
   readonly image?: string;
   /** Where it has that data instead, with `stopFirst`. Default: in volumes of its own. */
   readonly hostFolder?: string | undefined;
+  /** Its `release` command. Default: none. */
+  readonly release?: object;
 }
 
 export type Apps = Readonly<Record<string, App>>;
@@ -93,6 +95,7 @@ export class Model {
     const all = Object.entries(apps).map(([name, app]) => ({
       group: name,
       after: app.after,
+      release: app.release,
       instances: Array.from({ length: app.count }, (_, index) => {
         const place = `${name}-${index}`;
         const last = this.containers.get(this.recorded.get(place) ?? "");
