@@ -75,6 +75,7 @@ await command(commandLine, async ({ isNamed, positionals: named, options, ...inv
   print(formatTable([["APP", "NOW", "PREVIOUS"], ...imageChangeRows(current, restored)]));
   print("");
   for (const [job, { name }] of Object.entries(jobs)) print(`The job ${job} also gets ${name}.`);
+  for (const note of otherAppNotes(target, history, restored)) print(note);
   if (spared.length > 0) print(sparedNote(spared));
   print("All other settings stay as they are configured now.\n");
   const isConfirmed =
@@ -139,6 +140,24 @@ function chooseImages(
       ? `Stack ${stack} has no previous version: no release that is kept has changed an image of ${apps}.`
       : `In version ${to} of stack ${stack}, ${apps} had the same images as now; --list shows them.`,
   );
+}
+
+/** What the `up` does to the apps that are not rolled back, where that is not what the stack's file says. */
+function otherAppNotes(
+  { settings }: Stack,
+  { versions, rejected }: History,
+  restored: Version,
+): string[] {
+  return settings.groups.flatMap(({ name: group, app }) => {
+    const { name, reference } = versions[0]![group] ?? {};
+    if (name === undefined || Object.hasOwn(restored, group)) return [];
+    const configured = [undefined, name, reference].includes(app?.image)
+      ? ""
+      : `, although the configuration names ${app!.image!}`;
+    if (rejected.includes(group))
+      return `${group} gets new containers, since its last release failed. They keep the image ${name}${configured}.`;
+    return configured === "" ? [] : `${group} keeps the image ${name}${configured}.`;
+  });
 }
 
 function keptVersion(versions: readonly Version[], number: string): Version {

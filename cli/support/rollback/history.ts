@@ -25,6 +25,8 @@ export interface History {
   readonly withData: ReadonlySet<string>;
   /** The apps on whose data a failed release has started another image. Without any container, that is not known. */
   readonly unsettled: readonly string[];
+  /** The apps whose newest container a failed release has rejected. The state has that one, so any `up` replaces theirs. */
+  readonly rejected: readonly string[];
 }
 
 /** Also returns the stack with its tools, which are needed to reach the engine. */
@@ -69,10 +71,16 @@ export async function readHistory(
   const unsettled = Object.keys(current).filter(
     (group) => Object.hasOwn(attempted, group) || (withData.has(group) && !hasContainer(group)),
   );
+  const rejected = Object.keys(current).filter((group) => {
+    const newest = containers.find(
+      ({ id, labels }) => marks.has(id) && labels[groupLabel] === group,
+    );
+    return newest !== undefined && !marks.get(newest.id);
+  });
   const unrecorded = Object.keys(attempted).length > 0 ? [{ ...current, ...attempted }] : [];
   return {
     target,
-    history: { versions: [...unrecorded, ...versions], containers, withData, unsettled },
+    history: { versions: [...unrecorded, ...versions], containers, withData, unsettled, rejected },
   };
 }
 

@@ -56,10 +56,11 @@ function rollBack(
   args: string[],
   previous: Version = { web: image("web:1"), db: image("db:1") },
   recorded: Parameters<typeof stateOf>[0] = [],
+  configured = groups,
 ) {
   const stdout = JSON.stringify({ checks: {}, versions: [current, previous] });
   const resources = stateOf([[types.command, "release", { stdout }], ...recorded]);
-  return invoke("rollback", args, { engines: [engine], config: { groups }, resources });
+  return invoke("rollback", args, { engines: [engine], config: { groups: configured }, resources });
 }
 
 /** The images that the `up` was told to deploy. */
@@ -144,4 +145,21 @@ test("a rollback that fails says so, and takes its images out of the stack's fil
   expect(await rollBack(["--write"])).toBe(255);
   expect(during).toContain("image: web:1");
   expect(readFileSync("Pulumi.test.yaml", "utf8")).toBe(original);
+});
+
+test("a rollback names the other apps that get new containers, or keep another image than the configured one", async () => {
+  const configured = { ...groups, web: { count: 1, app: { image: "web:3" } } };
+  const run = async () => {
+    printed = [];
+    await rollBack(["db"], undefined, [], configured);
+    return printed.filter((line) => line.startsWith("web"));
+  };
+  expect(await run()).toEqual([
+    "web keeps the image web:2, although the configuration names web:3.",
+  ]);
+  const waiting = add("waiting", "web", { image: "web:3", state: "created" });
+  engine.containers = [waiting, ...engine.containers.filter((other) => other !== waiting)];
+  expect(await run()).toEqual([
+    expect.stringMatching(/gets new containers.* web:2, although .* web:3/),
+  ]);
 });
