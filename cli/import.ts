@@ -1,13 +1,14 @@
 /** `npm run import`: converts a Compose file to a stack's file. */
 import { existsSync } from "node:fs";
-import { findProjectName } from "../lib/apps/compose/containers.ts";
+import { findStartOptions } from "../lib/apps/compose/containers.ts";
+import { projectPath } from "../lib/apps/compose/conversion.ts";
 import { convertProject, type ImportedStack } from "../lib/apps/compose/convert.ts";
 import { composeFiles } from "../lib/apps/compose/inputs.ts";
 import { observeEngine } from "../lib/apps/compose/observe.ts";
 import { readCompose } from "../lib/apps/compose/read.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { readText } from "../lib/host/localFiles.ts";
-import { print } from "../lib/host/printable.ts";
+import { onOneLine, print } from "../lib/host/printable.ts";
 import { stackFileOf } from "../lib/host/projectFiles.ts";
 import {
   findChanges,
@@ -25,7 +26,7 @@ const commandLine = {
   purpose:
     "Converts Compose files to the file of a new stack, and lists what differs. Passwords become encrypted secrets. " +
     "Without FILE it reads the files that Compose finds in the project's folder. Exits with 2 if a difference needs " +
-    "your decision. For a stack that has settings, it only prints what an import would change.",
+    "your decision, or if there is data to copy. For a stack that has settings, it only prints what an import would change.",
   positionals: ["[FILE...]"],
   options: {
     "allow-home": { help: "also reads files in your home folder that are outside the project" },
@@ -45,8 +46,11 @@ await command(commandLine, async ({ positionals, options, ...target }) => {
     );
   }
   const named = positionals.map(resolveUserPath);
-  const files = composeFiles(named);
-  const parsed = await readCompose(named, await findProjectName(target.engine, files));
+  const started = await findStartOptions(target.engine, composeFiles(named));
+  const files = composeFiles(named, started.envFiles);
+  for (const envFile of started.envFiles ?? [])
+    print(onOneLine(`Reading ${projectPath(envFile)}, with which Compose was started.`));
+  const parsed = await readCompose(named, started);
   const engine = await observeEngine(target.engine, parsed.project);
   const source = { ...parsed, files, stack, isDeployed, engine };
   const allowsHome = options["allow-home"] ?? false;
@@ -71,7 +75,7 @@ await command(commandLine, async ({ positionals, options, ...target }) => {
   const errors = [...findErrors(stack, imported), ...(await findChanges(target, imported))];
   print((list("What you have to fix in the file:", errors) + report.text).slice(1));
   if (errors.length > 0) return 1;
-  return report.needsDecision ? 2 : 0;
+  return report.needsAction ? 2 : 0;
 });
 
 async function describeUpdate(target: Stack, imported: ImportedStack): Promise<string> {

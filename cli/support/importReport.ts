@@ -1,20 +1,19 @@
 /** What an import tells its user: first what to decide, then what to run, then the other differences. */
 import { basename } from "node:path";
-import {
-  type ImportNote,
-  type ImportOptions,
-  projectPath,
-} from "../../lib/apps/compose/conversion.ts";
+import type { ImportNote, ImportOptions } from "../../lib/apps/compose/conversion.ts";
 import type { ImportedStack } from "../../lib/apps/compose/convert.ts";
 import { moveCommand } from "../../lib/apps/compose/dataMoves.ts";
+import { volumeNameOf } from "../../lib/apps/compose/model.ts";
 import type { ParsedProject } from "../../lib/apps/compose/read.ts";
 import { shellWord } from "../../lib/apps/compose/shellWords.ts";
 import { ownCommand } from "../../lib/host/advice.ts";
 import { onOneLine } from "../../lib/host/printable.ts";
+import { stackFileOf } from "../../lib/host/projectFiles.ts";
 
 export interface ImportReport {
   readonly text: string;
-  readonly needsDecision: boolean;
+  /** Whether the user has to decide something, or to copy data. */
+  readonly needsAction: boolean;
 }
 
 interface Source extends ParsedProject, Pick<ImportOptions, "stack" | "isDeployed" | "engine"> {
@@ -34,23 +33,63 @@ export function importReport(source: Source, imported: ImportedStack): ImportRep
   const linesOf = (needsDecision: boolean) =>
     noteLines(imported.notes.filter((note) => note.needsDecision === needsDecision));
   const unseen = unseenProject(source);
+  const leftOut = leftOutServices(source, imported);
   const decisions = [
     ...(imported.hasData ? unseen : []),
     ...unnamedFiles(source),
+    ...leftOut.flatMap(({ text, isSerious }) => (isSerious ? text : [])),
     ...linesOf(true),
     ...(source.listsEnvFiles ? [] : [unknownEnvFiles]),
   ];
-  const disabled = source.disabled.map(
-    (service) =>
-      `${service}: is left out, since only a profile enables it. COMPOSE_PROFILES selects profiles.`,
-  );
+  const disabled = leftOut.flatMap(({ text, isSerious }) => (isSerious ? [] : text));
   const others = [...(imported.hasData ? [] : unseen), ...linesOf(false), ...disabled];
   const text = [
     list("Decide before you start, or the site may break or lose data:", decisions),
+    hintsFor(decisions.join(), source),
     stepsOf(source, imported),
     list("What else differs from Compose:", [...others, ...ofAllApps]),
   ].join("");
-  return { text, needsDecision: decisions.length > 0 };
+  return {
+    text,
+    needsAction: decisions.length > 0 || imported.moves.some(({ isMissing }) => !isMissing),
+  };
+}
+
+/** How to do what several decisions ask for. */
+function hintsFor(decisions: string, { stack, isDeployed }: Source): string {
+  const hints = [
+    !isDeployed &&
+      /import again/i.test(decisions) &&
+      `To import again, first delete ${stackFileOf(stack)}.`,
+    decisions.includes("relax the policy") &&
+      `Relax a policy in policy/config/${stack}.json; see "Policies" in docs/security.md.`,
+  ].filter(Boolean);
+  return hints.length === 0 ? "" : `\n${hints.join(" ")}`;
+}
+
+/** The services that the stack lacks. That matters if one runs, or if Compose would run it on a volume that is left behind. */
+function leftOutServices(
+  { project, disabled, engine, isDeployed }: Source,
+  { moves }: ImportedStack,
+) {
+  const running = (isDeployed ? [] : (engine?.containers ?? []))
+    .filter(({ service, inspected }) => inspected.State.Running && !project.services?.[service])
+    .map(({ service }) => service);
+  return [...new Set([...Object.keys(disabled), ...running])].map((service) => {
+    const old = (disabled[service]?.volumes ?? [])
+      .map(({ source = "" }) => volumeNameOf(project, source))
+      .filter((name) => moves.some(({ from }) => from === name));
+    const sentences = [
+      service in disabled
+        ? "is left out, since only a profile enables it. COMPOSE_PROFILES selects profiles."
+        : "is left out, since the Compose file does not have it.",
+      ...(running.includes(service) ? ["It runs now, and the commands below stop it."] : []),
+      ...(old.length > 0
+        ? [`Under Compose it would keep using the old data in ${old.join(", ")}.`]
+        : []),
+    ];
+    return { text: `${service}: ${sentences.join(" ")}`, isSerious: sentences.length > 1 };
+  });
 }
 
 /** Only its containers show what a project really ran. */
@@ -73,7 +112,7 @@ function unnamedFiles({ project, engine, files, isDeployed }: Source): string[] 
 
 /** The containers are kept, since only they lead to their anonymous volumes. */
 function stepsOf(source: Source, { moves, tags }: ImportedStack): string {
-  const { program, project, files, stack, isDeployed } = source;
+  const { program, project, stack, isDeployed } = source;
   const compose = `${program} -p ${project.name}`;
   const tagging = tags.map(({ id, name }) => `docker tag ${id} ${name}`);
   if (isDeployed && moves.length === 0)
@@ -85,14 +124,37 @@ function stepsOf(source: Source, { moves, tags }: ImportedStack): string {
     ...moves.map(moveCommand),
   ];
   const own = (name: string) => ownCommand(name, `--stack ${stack}`);
-  const fileOptions = files.map((file) => ` -f ${shellWord(projectPath(file))}`).join("");
   const title = `Before the first start, retire Compose's containers${moves.length > 0 ? " and copy their data" : ""}, on the Docker host:`;
-  return (
-    `${list(title, commands, "    ")}\n\nThen read the file, and run ${own("preview")}. ` +
-    onOneLine(
-      `To go back, run ${own("stop")} and \`${compose}${fileOptions} up -d --force-recreate\`.`,
-    )
+  const revival = revivalOf(source, compose);
+  const wayBack = ` To go back, run ${own("stop")} and \`${revival}\`.${moves.length > 0 ? " What the stack has written to its volumes stays behind." : ""}`;
+  return `${list(title, commands, "    ")}\n\nThen read the file, and run ${own("preview")}.${revival && onOneLine(wayBack)}`;
+}
+
+/**
+ * The command that undoes the retirement; empty without containers. `up` would create new ones, from whatever the tags and
+ * the variables are by then.
+ */
+function revivalOf({ project, engine }: Source, compose: string): string {
+  const all = engine?.containers ?? [];
+  if (all.length === 0) return "";
+  const policies = Map.groupBy(all, ({ service, inspected }) => {
+    const { Name, MaximumRetryCount: retries } = inspected.HostConfig.RestartPolicy;
+    // The container may have been retired already.
+    if (["", "no"].includes(Name)) return project.services?.[service]?.restart ?? "no";
+    return retries ? `${Name}:${retries}` : Name;
+  });
+  policies.delete("no");
+  const updates = [...policies].map(
+    ([policy, containers]) =>
+      `docker update ${[`--restart=${policy}`, ...containers.map(({ name }) => name)].map(shellWord).join(" ")}`,
   );
+  // A profile's service that has exited may be a tool, such as one that restores a dump.
+  const wanted = all.filter(
+    ({ service, inspected }) => inspected.State.Running || project.services?.[service],
+  );
+  const services =
+    wanted.length < all.length ? new Set(wanted.map(({ service }) => shellWord(service))) : [];
+  return [...updates, [`${compose} start`, ...services].join(" ")].join(" && ");
 }
 
 /** What holds for several services is said once. */

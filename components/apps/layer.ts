@@ -1,7 +1,12 @@
 /** The apps and the balancer as a layer on the cluster. */
 import * as pulumi from "@pulumi/pulumi";
 import { recordedHaproxyFallback } from "../../lib/apps/balancer/image.ts";
-import { findUnretired, unretiredWarning } from "../../lib/apps/compose/containers.ts";
+import {
+  findUnretired,
+  listComposeContainers,
+  unretiredWarning,
+} from "../../lib/apps/compose/containers.ts";
+import { uncopiedWarnings } from "../../lib/apps/compose/uncopied.ts";
 import { AppState } from "../../lib/apps/plan/appState.ts";
 import { balancerEngine, type BalancerPlan, planBalancer } from "../../lib/apps/plan/balancer.ts";
 import type { AppContext, ImageContext } from "../../lib/apps/plan/context.ts";
@@ -22,6 +27,7 @@ import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.
 import type { Agents } from "../../lib/cluster/plan/agents.ts";
 import type { ClusterExtension } from "../../lib/cluster/plan/extension.ts";
 import type { SwarmObject } from "../../lib/cluster/swarm/nameLimits.ts";
+import { listOnEach } from "../../lib/docker/engine.ts";
 import type { Inventory } from "../../lib/docker/found.ts";
 import { printable } from "../../lib/host/printable.ts";
 import { wantedPorts } from "../../lib/settings/apps/ports.ts";
@@ -117,7 +123,17 @@ class AppsLayer implements Layer<AppsPlan> {
         wantedPorts(this.#balancer.settings, this.#balancer.apps),
       );
     }
-    checkData(changedInstanceData(plan), splitDataWarnings(plan));
+    const { engines, isReachable } = this.#input;
+    const imported =
+      isReachable && settings.importedFrom !== undefined
+        ? await listOnEach(engines, (engine) =>
+            listComposeContainers(engine, settings.importedFrom),
+          )
+        : [];
+    checkData(changedInstanceData(plan), [
+      ...splitDataWarnings(plan),
+      ...uncopiedWarnings(plan, imported),
+    ]);
     if (pulumi.runtime.isDryRun()) refuseLosses(await previewedLosses(plan));
     return plan;
   }

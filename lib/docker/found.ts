@@ -92,7 +92,7 @@ export interface InspectedContainer {
     readonly CpusetCpus: string;
     readonly BlkioWeight: number;
     readonly PidsLimit: number | null;
-    readonly RestartPolicy: { readonly Name: string };
+    readonly RestartPolicy: { readonly Name: string; readonly MaximumRetryCount?: number };
     readonly Privileged: boolean;
     readonly ReadonlyRootfs: boolean;
     readonly CapAdd: readonly string[] | null;

@@ -6,6 +6,7 @@ import { UserError } from "../../host/errors.ts";
 import { filesBelow, sizeOf } from "../../host/localFiles.ts";
 import { isWithin, realPath } from "../../host/secretFiles.ts";
 import { type Conversion, projectPath, type Service } from "./conversion.ts";
+import { field } from "./inputs.ts";
 import type { ComposeMount } from "./model.ts";
 import { placeOf } from "./sources.ts";
 
@@ -51,6 +52,11 @@ export function reasonToStay(conversion: Conversion, source: string): string | u
     (other) => other !== source && (isData || isWritten(conversion, other)),
   );
   if (other !== undefined) return `it and ${projectPath(other)} are one piece of data`;
+  const [user] =
+    Object.entries(conversion.disabled).find(([, { volumes = [] }]) =>
+      volumes.some((mount) => mount.source === source),
+    ) ?? [];
+  if (isData && user !== undefined) return `${user}, which stays with Compose, mounts it too`;
   if (typeof sizeOf(source) === "number")
     return isData ? "the app may write this file (if it does not, add :ro)" : undefined;
   const file = isData
@@ -69,19 +75,40 @@ export function overlapping(conversion: Conversion, path: string): string[] {
 
 /** Whether any service may write through a mount of exactly this source. */
 export function isWritten(conversion: Conversion, source: string): boolean {
-  if (authoredFile.test(source) && typeof sizeOf(source) === "number") return false;
+  const isAuthored = authoredFile.test(source) && typeof sizeOf(source) === "number";
   return bindsOf(conversion).some(
-    (mount) =>
-      mount.source === source && mount.read_only !== true && !programFolder.test(mount.target),
+    ({ source: other, target, read_only: isReadOnly }) =>
+      other === source &&
+      isReadOnly !== true &&
+      (!(isAuthored || programFolder.test(target)) || saysWritable(conversion, target)),
   );
+}
+
+/** Whether a Compose file has `:rw` or its long form for this path. Compose's output does not tell that from the default. */
+function saysWritable({ documents }: Conversion, target: string): boolean {
+  return documents
+    .flatMap((document) => Object.values(field(document, "services") ?? {}))
+    .flatMap((service) => field(service, "volumes") ?? [])
+    .some((entry: unknown) =>
+      typeof entry === "string"
+        ? /:([^:]+?)\/?:(\w+,)*rw(,\w+)*$/.exec(entry)?.[1] === target
+        : field(entry, "target") === target && field(entry, "read_only") === false,
+    );
+}
+
+/** Whether files at this path are static by convention: programs, and the configuration in `/etc`. */
+export function isStatic(target: string): boolean {
+  return programFolder.test(target) || /^(\/usr\/local)?\/etc\//.test(target);
 }
 
 function isSpecialFile(path: string): boolean {
   return sizeOf(path) === undefined && existsSync(path);
 }
 
-function bindsOf({ services, oneShots }: Conversion): ComposeMount[] {
-  const mounts = [...services, ...oneShots].flatMap(({ compose }) => compose.volumes ?? []);
+/** A profile's service counts, since Compose may still run it, for example from cron. */
+function bindsOf({ project, disabled }: Conversion): ComposeMount[] {
+  const services = Object.values({ ...project.services, ...disabled });
+  const mounts = services.flatMap(({ volumes = [] }) => volumes);
   return mounts.filter(({ type }) => type === "bind");
 }
 

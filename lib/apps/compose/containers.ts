@@ -1,4 +1,5 @@
 /** The containers that Compose has created: which project they are, and whether they can still run beside a stack. */
+import { resolve } from "node:path";
 import { type Engine, type Engines, listOnEach } from "../../docker/engine.ts";
 import type { FoundContainer, InspectedContainer } from "../../docker/found.ts";
 import { ignoreEngineError } from "../../docker/images/pull.ts";
@@ -6,6 +7,7 @@ import { findContainers } from "../../docker/inventory.ts";
 import { requestIfExists } from "../../docker/requests.ts";
 import { unsetAdvice } from "../../host/advice.ts";
 import { UserError } from "../../host/errors.ts";
+import { readText } from "../../host/localFiles.ts";
 import { onOneLine } from "../../host/printable.ts";
 import { realPath } from "../../host/secretFiles.ts";
 
@@ -18,8 +20,17 @@ export function filesOf(container: FoundContainer): string[] {
   return composeLabel(container, "project.config_files").split(",").filter(Boolean);
 }
 
+/** Without those that this machine lacks. The import then asks about the values that differ. */
+function envFilesOf(container: FoundContainer): string[] {
+  return composeLabel(container, "project.environment_file")
+    .split(",")
+    .filter(Boolean)
+    .map((file) => resolve(composeLabel(container, "project.working_dir"), file))
+    .filter((file) => readText(file) !== undefined);
+}
+
 /** An image that Compose has built passes the project's label on to any container, also a stack's, but not `oneoff`. */
-function listComposeContainers(engine: Engine, project?: string): Promise<FoundContainer[]> {
+export function listComposeContainers(engine: Engine, project?: string): Promise<FoundContainer[]> {
   const ofProject = `com.docker.compose.project${project === undefined ? "" : `=${project}`}`;
   return findContainers(engine, { label: [ofProject, "com.docker.compose.oneoff"] });
 }
@@ -33,24 +44,37 @@ export async function inspectProject(engine: Engine, project: string) {
   return (await Promise.all(inspections)).flat();
 }
 
+/** The options with which Compose has started a project. */
+export interface StartOptions {
+  /** As with `-p`. Default: Compose chooses it. */
+  readonly name?: string | undefined;
+  /** As with `--env-file`. Default: Compose chooses them. */
+  readonly envFiles?: readonly string[];
+}
+
 /**
- * The name under which Compose files were started, as with `-p`. Undefined if Compose has to choose it.
+ * How Compose files were started, unless the user's variables say otherwise.
  *
- * @throws UserError if there are several.
+ * @throws UserError if they were started under several names.
  */
-export async function findProjectName(
+export async function findStartOptions(
   engine: Engine,
   files: readonly string[],
-): Promise<string | undefined> {
-  if (process.env["COMPOSE_PROJECT_NAME"]) return undefined;
+): Promise<StartOptions> {
+  const { COMPOSE_PROJECT_NAME: chosen, COMPOSE_ENV_FILES: chosenFiles } = process.env;
   const real = (file: string) => realPath(file) ?? file;
   const wanted = new Set(files.map(real));
-  const containers = (await listComposeContainers(engine).catch(ignoreEngineError)) ?? [];
+  const containers =
+    (await listComposeContainers(engine, chosen || undefined).catch(ignoreEngineError)) ?? [];
   const started = containers.filter((found) =>
     filesOf(found).some((file) => wanted.has(real(file))),
   );
   const names = [...new Set(started.map((found) => composeLabel(found, "project")))].sort();
-  if (names.length <= 1) return names[0];
+  if (names.length <= 1) {
+    // Docker lists the newest container first.
+    const newest = started.find((found) => composeLabel(found, "oneoff") !== "True");
+    return { name: names[0], envFiles: newest && !chosenFiles ? envFilesOf(newest) : [] };
+  }
   throw new UserError(
     onOneLine(
       `The Compose file was started as the projects ${names.join(" and ")}, so nothing was written; set COMPOSE_PROJECT_NAME to the one to import.`,

@@ -3,6 +3,7 @@ import { relative, resolve, sep } from "node:path";
 import type { Dockerfile } from "./dockerfile.ts";
 import type { ImageFacts } from "./images.ts";
 import type { Input } from "./inputs.ts";
+import type { Literals } from "./literals.ts";
 import type { ComposeBuild, ComposeProject, ComposeService } from "./model.ts";
 import type { EngineFacts, ServiceContainer } from "./observe.ts";
 import type { Secrets } from "./secrets.ts";
@@ -27,6 +28,8 @@ export interface ImportOptions {
   /** The folder of the Compose file. Together with the working directory it counts as the project. */
   readonly folder: string;
   readonly inputs: readonly Input[];
+  /** The services that only a profile enables, which the project does not have. */
+  readonly disabled: Readonly<Record<string, ComposeService>>;
   /** The content of the Compose files, without the values of variables. */
   readonly documents: readonly unknown[];
   /** Whether the stack is running, and so has had its first start. */
@@ -43,6 +46,7 @@ export interface Conversion extends ImportOptions {
   readonly services: readonly Service[];
   /** The services that run once, each after those that it waits for. */
   readonly oneShots: readonly Service[];
+  readonly literals: Literals;
   readonly secrets: Secrets;
 }
 

@@ -28,6 +28,7 @@ import { findOneShots, Order } from "./order.ts";
 import { convertEntrance, convertPorts, type Entrance, findEntrance } from "./ports.ts";
 import { Secrets } from "./secrets.ts";
 import { requireInput, requireSource } from "./sources.ts";
+import { reportChangesSinceStart } from "./started.ts";
 import { reportUnconverted } from "./unconverted.ts";
 import { convertSecrets, convertVariables, exposedVariables } from "./variables.ts";
 import { convertVolumes, planMoves, planVolumes, stopsFirst, type Volume } from "./volumes.ts";
@@ -61,20 +62,21 @@ export function convertProject(project: ComposeProject, options: ImportOptions):
   const services = all.filter((service) => !oneShots.includes(service));
   const literals = new Literals(options.documents, Object.keys(project.services ?? {}));
   const secrets = new Secrets(project.services ?? {}, literals);
-  const conversion: Conversion = { ...options, project, services, oneShots, secrets };
+  const conversion: Conversion = { ...options, project, services, oneShots, literals, secrets };
   for (const input of options.inputs)
     requireInput(conversion, subject(projectPath(input.referrer), notes), input);
   for (const service of all) {
+    reportChangesSinceStart(conversion, service);
     const envFiles = (service.compose.env_file ?? []).filter(
       ({ path }) => sizeOf(path) !== undefined,
     );
     for (const { path } of envFiles) requireSource(conversion, service, "env_file", path);
   }
-  const exposed = exposedVariables(options, literals);
+  const exposed = exposedVariables(conversion);
   if (exposed.length > 0) {
     subject(".env", notes).requireDecision(
-      exposed.join(" + "),
-      "is in plain text in the stack's file, as a name or a path. Check that before you commit.",
+      "variables",
+      `names or paths in the stack's file show the values of ${exposed.join(", ")}. Check that before you commit.`,
     );
   }
   const entrance = findEntrance(services);

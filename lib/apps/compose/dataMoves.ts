@@ -9,17 +9,22 @@ export interface DataMove {
   readonly container?: string;
   /** The name of the stack's volume. */
   readonly to: string;
-  /** Whether the source is empty. Docker would give an empty volume the owner of the image's folder. Default: no. */
-  readonly needsPlaceholder?: boolean;
+  /** Whether the copy of an empty source gets a file. Docker gives an empty volume the owner of the image's folder. Default: no. */
+  readonly needsPlaceholder?: boolean | undefined;
+  /** Whether the source is known not to exist here. Default: no. */
+  readonly isMissing?: boolean | undefined;
 }
 
 /** Debian's `cp` keeps ACLs and attributes, which BusyBox's drops. */
 export const copyImage = "debian";
 
-/** The command lists the files of a volume that is not empty and fails, since two databases must not be mixed. */
+/** The command fails for a volume that is not empty, since two databases must not be mixed. */
 export function moveCommand(move: DataMove): string {
   const { to, needsPlaceholder } = move;
-  const script = `! ls -A /to | grep . && cp -a /from/. /to${needsPlaceholder ? " && touch /to/.keep" : ""}`;
+  const script = [
+    `[ -z "$(ls -A /to)" ] || { echo Not copied: ${to} has data already. >&2; exit 1; }`,
+    `cp -a /from/. /to${needsPlaceholder ? ' && { [ "$(ls -A /to)" ] || touch /to/.keep; }' : ""}`,
+  ].join("; ");
   return `${runWithSource(move)} --volume ${shellWord(to)}:/to ${copyImage} sh -c ${shellWord(script)}`;
 }
 

@@ -13,6 +13,8 @@ export interface ImageFacts {
   /** Those of `EXPOSE`, as in `8000/tcp`. */
   readonly ports?: readonly string[] | undefined;
   readonly volumes?: readonly string[] | undefined;
+  /** As `NAME=value`. */
+  readonly variables?: readonly string[] | undefined;
   readonly user?: string | undefined;
   readonly hasHealthCheck?: boolean | undefined;
 }

@@ -22,21 +22,28 @@ export interface Input {
 const defaultNames = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 
 /** @param named the files on the command line. The user has asked for them, but not for what they link to. */
-export function findInputs(named: readonly string[]): Pick<Search, "inputs" | "documents"> {
+export function findInputs(
+  named: readonly string[],
+  envFiles: readonly string[] = [],
+): Pick<Search, "inputs" | "documents"> {
   const search = new Search();
-  const files = named.length > 0 ? named : search.findFiles();
+  const files = named.length > 0 ? named : search.findFiles(envFiles);
   const folder = dirname(files[0] ?? resolve(defaultNames[0]!));
   for (const file of files) {
     if (!named.includes(file) || realPath(file) !== file) search.add(file, "file", file);
     search.follow(file, folder);
   }
   for (const place of new Set([folder, resolve()])) search.addDotEnv(files[0] ?? folder, place);
+  for (const file of envFiles) search.add(files[0] ?? folder, "--env-file", file);
   return { inputs: search.inputs, documents: search.documents };
 }
 
 /** The Compose files of a project: those that are named, or else those that Compose finds. */
-export function composeFiles(named: readonly string[]): readonly string[] {
-  return named.length > 0 ? named : new Search().findFiles();
+export function composeFiles(
+  named: readonly string[],
+  envFiles: readonly string[] = [],
+): readonly string[] {
+  return named.length > 0 ? named : new Search().findFiles(envFiles);
 }
 
 class Search {
@@ -54,13 +61,13 @@ class Search {
   }
 
   /** The files that Compose takes if the command line names none. */
-  findFiles(): string[] {
-    const dotEnv = resolve(".env");
+  findFiles(envFiles: readonly string[]): string[] {
+    const hasList = (file: string) => /^[^#\n]*COMPOSE_FILE/m.test(readText(file) ?? "");
+    const dotEnv = envFiles.findLast(hasList) ?? envFiles[0] ?? resolve(".env");
     const variables = { ...variablesIn(dotEnv), ...process.env };
     const { COMPOSE_FILE: listed, COMPOSE_PATH_SEPARATOR: separator = delimiter } = variables;
     if (listed) return this.#locate(dotEnv, "COMPOSE_FILE", listed.split(separator), resolve());
-    if (listed === undefined && readText(dotEnv)?.match(/^[^#\n]*COMPOSE_FILE/m))
-      this.add(dotEnv, "COMPOSE_FILE", undefined);
+    if (listed === undefined && hasList(dotEnv)) this.add(dotEnv, "COMPOSE_FILE", undefined);
     return defaultFiles(resolve());
   }
 

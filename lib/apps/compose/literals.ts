@@ -33,13 +33,18 @@ export class Literals {
     this.#harmless = new Set([...services, ...Intl.supportedValuesOf("timeZone")]);
   }
 
+  /** @param text a word of a command, or `NAME=value`. */
+  isWritten(text: string): boolean {
+    return this.#texts.has(text);
+  }
+
   isHarmless(value: string): boolean {
     return harmless.test(value) || this.#harmless.has(value);
   }
 
   /** @param text a word of a command, or `NAME=value`. */
   privateSpans(text: string): PrivateSpan[] {
-    if (this.#texts.has(text) || this.isHarmless(text)) return [];
+    if (this.isWritten(text) || this.isHarmless(text)) return [];
     const size = (spans: readonly Span[]) =>
       spans.reduce((sum, { start, end }) => sum + end - start, 0);
     const readings = this.#templates

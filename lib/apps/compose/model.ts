@@ -124,6 +124,11 @@ export interface ComposeHealthCheck {
   readonly retries?: number;
 }
 
+/** The name of a project's volume on the engine. */
+export function volumeNameOf({ name, volumes }: ComposeProject, source: string): string {
+  return volumes?.[source]?.name ?? `${name}_${source}`;
+}
+
 export function countOf({ deploy, scale }: ComposeService): number {
   return deploy?.replicas ?? scale ?? 1;
 }

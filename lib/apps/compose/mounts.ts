@@ -8,6 +8,7 @@ import {
   contentOf,
   emptyFoldersIn,
   isCopied,
+  isStatic,
   isWritten,
   overlapping,
   reasonToStay,
@@ -35,9 +36,12 @@ function findKind(conversion: Conversion, service: Service, mount: ComposeMount)
   if (type === "tmpfs") return "tmpfs";
   if (type === "bind") return bindKind(conversion, service, mount);
   if (type !== "volume" || volume?.subpath !== undefined) return "unsupported";
-  // Such a volume only keeps a mounted project from hiding what the image has installed.
-  const isDependencies = /\/(node_modules|vendor|\.?venv|\.next)\/?$/.test(target);
-  return source === undefined && (isDependencies || isTemporary(target)) ? "scratch" : "volume";
+  return source === undefined && isScratch(target) ? "scratch" : "volume";
+}
+
+/** Whether an anonymous volume has no data. One for dependencies only keeps a mounted project from hiding them. */
+export function isScratch(target: string): boolean {
+  return /\/(node_modules|vendor|\.?venv|\.next)\/?$/.test(target) || isTemporary(target);
 }
 
 export interface ConvertedMounts {
@@ -162,11 +166,17 @@ function copyFiles(conversion: Conversion, service: Service, mount: ComposeMount
     return false;
   }
   if (!mayCopy(conversion, service, "volumes", source)) return false;
-  const overlay = isFolder ? ", added to what the image has there" : "";
-  if (isFolder || !isReadOnly) {
+  const copy = `${target} is a copy of ${projectPath(source)}${isFolder ? ", added to what the image has there" : ""}.`;
+  // An app that keeps data may also keep its settings in such a file, as installers do with config.php.
+  if (!isReadOnly && !isStatic(target) && hasData(conversion)) {
+    service.requireDecision(
+      "volumes",
+      `${copy} What the app writes there is lost. Add :rw if it writes, or else :ro, and import again.`,
+    );
+  } else if (isFolder || !isReadOnly) {
     service.note(
       "volumes",
-      `${target} is a copy of ${projectPath(source)}${overlay}. Only root may change it, and changes do not persist.`,
+      `${copy} Changes on the host need a deployment, and the app's are lost.`,
     );
   }
   const empty = isFolder ? emptyFoldersIn(source) : [];
@@ -198,7 +208,7 @@ function hostFolder(
   requireDecision("volumes", `${target} is ${source} of the Docker host, since ${reason}.`);
   requireDecision(
     "volumes",
-    "hostFolders have to exist on the Docker host. To allow them, relax the policy no-host-folders.",
+    "hostFolders have to exist on the Docker host, and preview fails until you relax the policy no-host-folders.",
   );
   return `${source}${isReadOnly ? ":ro" : ""}`;
 }

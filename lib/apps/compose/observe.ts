@@ -1,5 +1,6 @@
 /** Asks the Docker engine for what a Compose file does not say. Nothing is pulled or started. */
 import type { Engine } from "../../docker/engine.ts";
+import type { InspectedContainer } from "../../docker/found.ts";
 import { findOrigin } from "../../docker/images/currentImage.ts";
 import { findImage, ignoreEngineError } from "../../docker/images/pull.ts";
 import { listVolumes } from "../../docker/inventory.ts";
@@ -27,6 +28,7 @@ export interface ServiceContainer {
   readonly imageName: string;
   /** Undefined if the engine no longer has it. */
   readonly image: ImageFacts | undefined;
+  readonly inspected: InspectedContainer;
 }
 
 /** The parts of an image's configuration that only the import reads. */
@@ -62,7 +64,7 @@ async function observe(engine: Engine, project: ComposeProject): Promise<EngineF
       const imageName = normalizeImage(inspected.Config.Image);
       const image = await readImage(engine, inspected.Image, imageName);
       const service = composeLabel(found, "service");
-      return { name, service, files: filesOf(found), volumes, imageName, image };
+      return { name, service, files: filesOf(found), volumes, imageName, image, inspected };
     });
   return {
     images,
@@ -78,7 +80,7 @@ async function readImage(
 ): Promise<ImageFacts | undefined> {
   const image = await findImage(engine, reference).catch(ignoreEngineError);
   if (image === undefined) return undefined;
-  const { Entrypoint, Cmd, User, Volumes } = image.Config;
+  const { Entrypoint, Cmd, Env, User, Volumes } = image.Config;
   const { ExposedPorts } = image.Config as MoreConfig;
   return {
     id: image.Id,
@@ -88,6 +90,7 @@ async function readImage(
     command: Cmd ?? [],
     ports: Object.keys(ExposedPorts ?? {}),
     volumes: Object.keys(Volumes ?? {}),
+    variables: Env ?? [],
     user: User ?? "",
     hasHealthCheck: (image.Config.Healthcheck?.Test?.[0] ?? "NONE") !== "NONE",
   };

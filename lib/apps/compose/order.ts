@@ -110,7 +110,7 @@ export class Order {
       return;
     }
     this.#hosts.set(oneShot, host);
-    const outcome = `so it is now the release command of ${host.group}, and runs before each new version of that app, with its settings.`;
+    const outcome = `so it is now the release command of ${host.group}, with its settings. It runs while the old version serves, which keeps serving if it fails.`;
     if (isAwaited(name, [...services, ...oneShots])) note("service", `runs once, ${outcome}`);
     else
       requireDecision(

@@ -83,8 +83,7 @@ export function convertEntrance(entrance: Entrance): object {
     );
   }
   if (address === undefined) {
-    // Only a site that is meant to be public has port 80.
-    (published === "80" ? service.requireDecision : service.note)(
+    service.requireDecision(
       "ports",
       `${published} is published on 127.0.0.1 only. For other hosts, set balancer.address to 0.0.0.0.`,
     );
@@ -125,20 +124,19 @@ function publish({ note, requireDecision }: Service, port: ComposePort): string 
     );
     return undefined;
   }
-  const proxied = "The app sees the address of its group's proxy instead of the client's.";
+  // Without an address, Compose opens a port to other hosts.
   if (address === undefined) {
-    (published === "443" ? requireDecision : note)(
+    requireDecision(
       "ports",
-      `${text} is published on 127.0.0.1 only. For other hosts, write 0.0.0.0:${text} and relax the policy no-open-ports. ${proxied}`,
+      `${text} is published on 127.0.0.1 only. For other hosts, write 0.0.0.0:${text} and relax the policy no-open-ports.`,
     );
   } else if (address === "0.0.0.0") {
     requireDecision(
       "ports",
-      `${text} is open to other hosts. To allow it, relax the policy no-open-ports. ${proxied}`,
+      `${text} is open to other hosts. To allow it, relax the policy no-open-ports.`,
     );
-  } else {
-    note("ports", `${text} bypasses the balancer. ${proxied}`);
   }
+  note("ports", "the app sees the address of its group's proxy instead of the client's.");
   return text;
 }
 

@@ -5,8 +5,9 @@ import { UserError } from "../../host/errors.ts";
 import { isNestedTooDeeply, nestingError } from "../../host/json.ts";
 import { onOneLine } from "../../host/printable.ts";
 import { CommandError, run, runWithErrorOutput } from "../../host/run.ts";
+import type { StartOptions } from "./containers.ts";
 import { findInputs, type Input } from "./inputs.ts";
-import type { ComposeProject } from "./model.ts";
+import type { ComposeProject, ComposeService } from "./model.ts";
 
 /** The plugin of the docker client, and the standalone program. */
 const candidates = [["docker", "compose"], ["docker-compose"]] as const;
@@ -17,7 +18,7 @@ const defaultTimeout = 60_000;
 export interface ParsedProject {
   readonly project: ComposeProject;
   /** The services that only a profile enables, which the project does not have. */
-  readonly disabled: readonly string[];
+  readonly disabled: Readonly<Record<string, ComposeService>>;
   /** The folder that its relative paths start from. */
   readonly folder: string;
   /** The files that Compose has read to load it. */
@@ -30,18 +31,16 @@ export interface ParsedProject {
   readonly listsEnvFiles: boolean;
 }
 
-/**
- * @param files later ones override earlier ones. Empty: those that Compose finds in the current folder.
- * @param name the project's. Default: Compose chooses it.
- */
+/** @param files later ones override earlier ones. Empty: those that Compose finds in the current folder. */
 export async function readCompose(
   files: readonly string[],
-  name?: string,
+  { name, envFiles = [] }: StartOptions = {},
   timeout = defaultTimeout,
 ): Promise<ParsedProject> {
   const found = await findCompose();
   const [program, ...prefix] = found;
   if (name !== undefined) prefix.push(`--project-name=${name}`);
+  prefix.push(...envFiles.map((file) => `--env-file=${file}`));
   const fileOptions = files.flatMap((file) => ["--file", file]);
   const compose = (...args: string[]) =>
     runWithErrorOutput(program, [...prefix, ...fileOptions, ...args], { timeout });
@@ -54,20 +53,43 @@ export async function readCompose(
       },
     );
     const project = withEnvFiles(parseProject(stdout), parseProject(unresolved?.stdout ?? stdout));
-    const all = (await compose("--profile", "*", "config", "--services")).stdout.split("\n");
-    const disabled = all.filter((name) => name !== "" && !project.services?.[name]);
-    const folder = files[0] === undefined ? resolve() : dirname(files[0]);
     const listsEnvFiles = unresolved !== undefined;
+    const all = await servicesOfAllProfiles(compose, listsEnvFiles);
+    const disabled = Object.fromEntries(all.filter(([name]) => !project.services?.[name]));
+    const folder = files[0] === undefined ? resolve() : dirname(files[0]);
     return {
       project,
       disabled,
       folder,
-      ...findInputs(files),
+      ...findInputs(files, envFiles),
       program: found.join(" "),
       listsEnvFiles,
     };
   } catch (error) {
     throw error instanceof CommandError ? refusal(error, timeout) : error;
+  }
+}
+
+/** Only their names are known if Compose insists on an env file that a profile's service lacks. */
+async function servicesOfAllProfiles(
+  compose: (...args: string[]) => Promise<{ readonly stdout: string }>,
+  canSkipEnvFiles: boolean,
+): Promise<[string, ComposeService][]> {
+  const config = async (...args: string[]) =>
+    (await compose("--profile", "*", "config", ...args)).stdout;
+  try {
+    const json = await config(
+      ...(canSkipEnvFiles ? ["--no-env-resolution"] : []),
+      "--format",
+      "json",
+    );
+    return Object.entries(parseProject(json).services ?? {});
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+    return (await config("--services"))
+      .split("\n")
+      .filter(Boolean)
+      .map((name) => [name, {}]);
   }
 }
 

@@ -4,15 +4,9 @@ import { isMap } from "../../host/json.ts";
 import { readText, sizeOf } from "../../host/localFiles.ts";
 import { isSecretName } from "../../settings/strings.ts";
 import { secretsFolder } from "../../docker/secrets.ts";
-import {
-  type Conversion,
-  type ImportOptions,
-  isStorable,
-  projectPath,
-  type Service,
-} from "./conversion.ts";
+import { type Conversion, isStorable, projectPath, type Service } from "./conversion.ts";
 import { field, variablesIn } from "./inputs.ts";
-import { type Literals, referencesIn } from "./literals.ts";
+import { referencesIn } from "./literals.ts";
 import type { ComposeReference } from "./model.ts";
 import { mayFreeze } from "./mounts.ts";
 
@@ -25,7 +19,7 @@ export interface Variables {
   readonly secretEnvironment: Map<string, string>;
 }
 
-export function convertVariables({ secrets }: Conversion, service: Service): Variables {
+export function convertVariables({ secrets, literals }: Conversion, service: Service): Variables {
   const { environment: values = {}, env_file: envFiles = [] } = service.compose;
   // A file can stay unless it would set a variable that Compose does not set.
   const files = envFiles
@@ -74,6 +68,14 @@ export function convertVariables({ secrets }: Conversion, service: Service): Var
   }
   if (unset.length > 0)
     service.note("environment", `these have no value here, and are not set: ${unset.join(", ")}.`);
+  const codes = [...environment]
+    .filter(([name, value]) => /^\d{4,}$/.test(value) && !literals.isWritten(`${name}=${value}`))
+    .flatMap(([name]) => (/(PORT|[UG]ID)$/.test(name) ? [] : name));
+  if (codes.length > 0)
+    service.note(
+      "environment",
+      `these numbers stay in plain text, so encrypt any that is private: ${codes.join(", ")}.`,
+    );
   const envFile = kept.length > 0 ? files.map(({ path }) => projectPath(path)) : [];
   if (envFile.length > 0)
     service.note(
@@ -92,17 +94,14 @@ function canBeSecret(variable: string): boolean {
 const protectedKeys = /^(environment|env_file|entrypoint|command|healthcheck|labels|logging|x-.*)$/;
 
 /** The variables of `.env` with a private value in a setting that cannot be encrypted, such as an image or a path. */
-export function exposedVariables(
-  { documents, inputs }: ImportOptions,
-  literals: Literals,
-): string[] {
+export function exposedVariables({ documents, inputs, literals }: Conversion): string[] {
   const settings = documents
     .flatMap((document) => Object.values(field(document, "services") ?? {}))
     .flatMap((service) => Object.entries(isMap(service) ? service : {}))
     .filter(([key]) => !protectedKeys.test(key))
     .map(([key, value]) => (key === "build" && isMap(value) ? { ...value, args: [] } : value));
   const files = inputs.flatMap(({ key, path }) =>
-    path && [".env", "include"].includes(key) ? [variablesIn(path)] : [],
+    path && [".env", "--env-file", "include"].includes(key) ? [variablesIn(path)] : [],
   );
   return referencesIn(settings).filter((name) =>
     files.some((file) => !literals.isHarmless(file[name] ?? "")),

@@ -1,6 +1,7 @@
 /** Converts the mounts that hold data to volumes, and says how their data gets there. */
 import { basename, posix } from "node:path";
 import { isTemporary } from "../../docker/mounts.ts";
+import { sizeOf } from "../../host/localFiles.ts";
 import { isWithin } from "../../host/secretFiles.ts";
 import { joinerName, namesOf, project as pulumiProject } from "../../naming/names.ts";
 import { imageVolumeName } from "../../cluster/data/groupVolumes.ts";
@@ -8,7 +9,7 @@ import { contentOf, hasOwner } from "./binds.ts";
 import { best, type Conversion, projectPath, type Service, uniqueName } from "./conversion.ts";
 import type { DataMove } from "./dataMoves.ts";
 import { databasePort, pullAdvice } from "./images.ts";
-import { type ComposeMount, countOf } from "./model.ts";
+import { type ComposeMount, countOf, volumeNameOf } from "./model.ts";
 import { kindOf, writtenHostFolders } from "./mounts.ts";
 import { mayMove } from "./sources.ts";
 
@@ -108,7 +109,7 @@ export function stopsFirst(
   return false;
 }
 
-/** Reports the data that the stack would start without, and returns how to take it along. */
+/** How to take along the data that the stack would start without. What is empty now may fill until Compose stops. */
 export function planMoves(conversion: Conversion, volumes: readonly Volume[]): DataMove[] {
   const { prefix } = namesOf(pulumiProject, conversion.stack);
   const declared = volumes.flatMap((volume) => {
@@ -120,9 +121,8 @@ export function planMoves(conversion: Conversion, volumes: readonly Volume[]): D
     if (isInUse(conversion, to)) return [];
     if (mount.type === "volume") return volumeMove(conversion, volume.owner, to);
     if (!mayMove(conversion, service, mount.source, "starts with an empty volume")) return [];
-    const moves = folderMove(volume.owner, to);
-    reportFolder(conversion, volume.owner);
-    return moves;
+    reportFolder(conversion, volume);
+    return folderMove(volume.owner, to);
   });
   const ofImages = conversion.services.flatMap((service) =>
     imageFolders(service).flatMap((folder) =>
@@ -139,20 +139,20 @@ function isInUse({ isDeployed, engine }: Conversion, volume: string): boolean {
   return isDeployed && engine?.volumes.has(volume) === true;
 }
 
-const moveAdvice = "with the commands below.";
-
-/** @param exists undefined if that is unknown. */
-function reportData(
-  { note, requireDecision }: Service,
+/**
+ * Reports a source that the Docker engine lacks.
+ *
+ * @param exists undefined if that is unknown.
+ */
+function checked(
+  move: DataMove,
+  { note }: Service,
   origin: string,
   exists: boolean | undefined,
-) {
-  if (exists === false)
-    note(
-      "volumes",
-      `this Docker engine lacks ${origin}. If another host has it, copy it there ${moveAdvice}`,
-    );
-  else requireDecision("volumes", `start empty, unless you copy their data ${moveAdvice}`);
+): DataMove {
+  if (exists !== false) return move;
+  note("volumes", `${origin} does not exist here, so its copy command fails.`);
+  return { ...move, isMissing: true };
 }
 
 function volumeMove(
@@ -162,59 +162,48 @@ function volumeMove(
 ): DataMove {
   const { source = "", target } = mount;
   const volume = project.volumes?.[source] ?? {};
-  const { name = `${project.name}_${source}`, driver = "local", driver_opts: options } = volume;
-  reportData(service, `the volume ${name}`, engine?.volumes.has(name));
+  const { driver = "local", driver_opts: options } = volume;
+  const name = volumeNameOf(project, source);
   if (driver !== "local" || options !== undefined || volume.external === true) {
     service.requireDecision(
       "volumes",
       `${target} is a plain local volume, unlike ${name}, which is external or has a driver or options. To keep the data where it is, create ${to} with those options yourself.`,
     );
   }
-  return { from: name, to };
+  return checked({ from: name, to }, service, `the volume ${name}`, engine?.volumes.has(name));
 }
 
-function folderMove({ service, mount }: Use, to: string): DataMove[] {
-  const { source = "", target } = mount;
-  const subject = `${projectPath(source)} becomes a volume at ${target}`;
-  if (contentOf(source)?.length !== 0) {
-    service.requireDecision("volumes", `${subject}. Copy its data ${moveAdvice}`);
-    return [{ from: source, to }];
-  }
-  const user = service.compose.user ?? service.image.user ?? "";
-  if (/^(|root|0)(:|$)/.test(user) || !hasOwner(source)) {
-    reporterOf({ service, mount })(
-      "volumes",
-      `${subject}. If it has data on another host, copy that to ${to}.`,
-    );
-    return [];
-  }
-  service.requireDecision(
-    "volumes",
-    `${subject}, to which the user ${user} may be unable to write. Give it the folder's owner ${moveAdvice}`,
-  );
+function folderMove({ service, mount: { source = "" } }: Use, to: string): DataMove {
+  const isRoot = /^(|root|0)(:|$)/.test(service.compose.user ?? service.image.user ?? "");
   // A database refuses to initialize a folder that has any file.
-  return [{ from: source, to, needsPlaceholder: databasePort(service) === undefined }];
+  const needsPlaceholder = !isRoot && hasOwner(source) && databasePort(service) === undefined;
+  const move = { from: source, to, ...(needsPlaceholder && { needsPlaceholder }) };
+  return checked(move, service, projectPath(source), sizeOf(source) !== undefined);
 }
 
-/** Somebody on the host may use any folder, except that of a database. */
-function reporterOf({ service, mount }: Use): Service["note"] {
-  return databaseFolder.test(mount.target) ? service.note : service.requireDecision;
-}
-
-/** Reports how a volume differs from a folder, apart from its data. The first text is the same for all, so it is printed once. */
-function reportFolder(conversion: Conversion, use: Use): void {
-  const { source = "" } = use.mount;
+/** Somebody on the host may use any folder, except that in which a database keeps its own files. */
+function reportFolder(conversion: Conversion, { owner, uses }: Volume): void {
+  const { service, mount } = owner;
+  const { source = "", target } = mount;
+  const subject = `${projectPath(source)} becomes a volume`;
+  const hasFiles = contentOf(source)?.length !== 0;
+  if (databaseFolder.test(target) || (target === "/data" && databasePort(service) !== undefined)) {
+    service.note("volumes", `${subject}, and the folder is no longer updated.`);
+  } else {
+    const setting = `hostFolders: ${JSON.stringify({ [target]: source })}`;
+    const others = uses.some((use) => use.service !== service)
+      ? ", and likewise in the other apps"
+      : "";
+    service.requireDecision(
+      "volumes",
+      `${subject}. If you add or fetch files on the host, replace it with ${setting}${others}.` +
+        (hasFiles ? " If the app only reads it, add :ro and import again." : ""),
+    );
+  }
   const isInContext = ({ build }: Service) =>
     build !== undefined && isWithin(source, build.context);
-  const keep = "To keep it on the host, list its absolute path in hostFolders instead.";
-  reporterOf(use)(
-    "volumes",
-    databaseFolder.test(use.mount.target)
-      ? `the database's folder is no longer updated. ${keep}`
-      : `if a folder becomes a volume, the app neither sees what you put there nor writes there. ${keep} If the app only reads it, add :ro and import again.`,
-  );
-  if (conversion.services.some(isInContext) && contentOf(source)?.length !== 0)
-    use.service.note(
+  if (conversion.services.some(isInContext) && hasFiles)
+    service.note(
       "volumes",
       `${projectPath(source)} is in a build context. Exclude its data in .dockerignore.`,
     );
@@ -255,7 +244,7 @@ function anonymousMoves(
     const [path, to] = [posix.resolve(folder), nameFor(index + 1)];
     const volume = found?.volumes[path];
     const origin = `the volume at ${folder} of the container ${container}`;
-    reportData(service, origin, engine && volume !== undefined);
-    return volume === undefined ? { container, from: path, to } : { from: volume, to };
+    const move = volume === undefined ? { container, from: path, to } : { from: volume, to };
+    return checked(move, service, origin, engine && volume !== undefined);
   });
 }

@@ -15,7 +15,7 @@ import {
   volume,
   write,
 } from "../lib/apps/compose/converted.ts";
-import { FakeEngine } from "../support/fakeEngine.ts";
+import { type FakeContainer, FakeEngine } from "../support/fakeEngine.ts";
 import { stateOf, types } from "../support/mocks.ts";
 
 vi.mock(import("../../../lib/apps/compose/read.ts"), () => ({ readCompose: vi.fn() }));
@@ -66,9 +66,13 @@ beforeEach(() => {
 
 afterEach(() => vi.restoreAllMocks());
 
-function importServices(services: Record<string, ComposeService>, given: Partial<GivenStack> = {}) {
+function importServices(
+  services: Record<string, ComposeService>,
+  given: Partial<GivenStack> = {},
+  disabled: Record<string, ComposeService> = {},
+) {
   const parsed = {
-    disabled: [],
+    disabled,
     folder: process.cwd(),
     inputs: [],
     documents: [],
@@ -80,6 +84,7 @@ function importServices(services: Record<string, ComposeService>, given: Partial
 }
 
 test("a password reaches only Pulumi's standard input, and no file, output or command line", async () => {
+  engine.containers[0]!.env = [`DB_PASSWORD=${password}`];
   expect(await importServices({ db })).toBe(0);
   const { calls } = vi.mocked(runPulumi).mock;
   const [args, , options] = calls.find(([args]) => args[1] === "set")!;
@@ -115,8 +120,10 @@ test("no file is written if a secret cannot be encrypted", async () => {
 
 test("data that has to be copied first gives the exit code 2, and the command that copies it", async () => {
   engine.addVolume("shop_data");
+  engine.containers[0]!.volumes = { "/data": "shop_data" };
   expect(await importServices({ db: { image, volumes: [volume("data", "/data")] } })).toBe(2);
   expect(printed.join()).toMatch(/shop_data:\/from:ro --volume serf-test-db-1-data:\/to/);
+  expect(printed.join()).not.toContain("Decide");
 });
 
 test("the import fails if Pulumi reads other settings than it has written", async () => {
@@ -127,7 +134,7 @@ test("the import fails if Pulumi reads other settings than it has written", asyn
 
 test("the stack's file names the project that Compose was asked to read", async () => {
   await importServices({ db: { image } });
-  expect(readCompose).toHaveBeenLastCalledWith([], "shop");
+  expect(readCompose).toHaveBeenLastCalledWith([], { name: "shop", envFiles: [] });
   expect(readFileSync(file, "utf8")).toContain("serf:importedFrom: shop");
 });
 
@@ -153,4 +160,52 @@ test("the import asks for a file with which the project was started", async () =
   expect(printed.join().match(/was started with \S+/g)).toEqual([
     "was started with /srv/prod.yaml.",
   ]);
+});
+
+test.for<[string, Partial<FakeContainer>, ComposeService]>([
+  ["MODE", { env: ["MODE=ran"] }, { environment: { MODE: "resolved" } }],
+  ["MODE", { env: ["MODE=ran"] }, { environment: { MODE: null } }],
+  ["MODE", {}, { environment: { MODE: "resolved" } }],
+  ["its image", { image: "site:2" }, {}],
+  ["its command", {}, { command: ["resolved"] }],
+  ["the mount at /d", { volumes: { "/d": "other" } }, { volumes: [volume("data", "/d")] }],
+  ["the mount at /d", { hostFolders: { "/d": "/srv/a" } }, { volumes: [bind("/srv/b", "/d")] }],
+])("the import asks if %s is not what the container has: %j", async ([name, ran, service]) => {
+  Object.assign(engine.containers[0]!, ran);
+  expect(await importServices({ db: { image, ...service } })).toBe(2);
+  expect(printed.join()).toContain(`db, container: differs from the stack in ${name}.`);
+  expect(printed.join()).toContain(`To import again, first delete ${file}.`);
+  expect(printed.join()).not.toMatch(/=ran|resolved/);
+});
+
+test("the image's variables are no difference", async () => {
+  engine.addImage("sha256:4567", { names: ["db:1"], config: { Env: ["PATH=/bin", "A=1"] } });
+  Object.assign(engine.containers[0]!, { image: "db:1", env: ["A=2", "UNSET", "PATH=/bin"] });
+  const environment = { A: "2", UNSET: null };
+  expect(await importServices({ db: { image: "db:1", environment } })).toBe(0);
+});
+
+function addService(service: string, fields: Partial<FakeContainer>): void {
+  const labels = composeLabels(service, "shop", resolve("compose.yaml"));
+  engine.addContainer(`shop-${service}-1`, { image, labels, ...fields });
+}
+
+test("the way back starts the kept containers with their policies, but no tool that has exited", async () => {
+  engine.containers[0]!.restartPolicy = "always";
+  addService("web", { restartPolicy: "no", state: "exited" });
+  addService("cron", { restartPolicy: "always" });
+  addService("restore", { restartPolicy: "no", state: "exited" });
+  const services = { db: { image }, web: { image, restart: "unless-stopped" } };
+  expect(await importServices(services, {}, { cron: {}, restore: {} })).toBe(2);
+  expect(printed.join()).toContain(
+    "`docker update --restart=always shop-db-1 shop-cron-1 && docker update --restart=unless-stopped shop-web-1 && " +
+      "compose -p shop start db web cron`",
+  );
+  expect(printed.join()).toMatch(/- cron: is left out.* It runs now[^]*What else[^]*- restore: /);
+});
+
+test("the import asks about a profile's service that would stay on the old data", async () => {
+  const volumes = [volume("data", "/data")];
+  await importServices({ db: { image, volumes } }, {}, { backup: { volumes } });
+  expect(printed.join()).toMatch(/- backup: .* old data in shop_data[^]*Before the first start/);
 });

@@ -41,7 +41,9 @@ export class ComposeHost {
 
   async compose(args: string): Promise<void> {
     const program = (await findCompose()).join(" ");
-    await this.run(`${program} -p ${projectName} -f ${folder}/compose.yaml ${args}`);
+    await this.run(
+      `${program} -p ${projectName} -f ${folder}/compose.yaml --env-file ${folder}/prod.env ${args}`,
+    );
   }
 
   /** It runs until the next reboot. */

@@ -128,9 +128,11 @@ describeUnless(skipReason, "an imported stack beside Compose", () => {
     });
 
     test("the import asks for decisions, and has no password in plain text", async () => {
-      // One folder stays empty, so that only its owner is to be taken along.
-      await write("early", inCompose, "/app/inbox");
+      // One folder stays empty, so that only its owner is to be taken along. Another gets its files after the import.
+      await write("early", inCompose, "/app/inbox", "/dumps");
       printed = await importFile(2);
+      await write("late", inCompose, "/app/inbox");
+      expect(printed).not.toContain("differs from the stack");
       expect(printed).toContain(`serf-${stack}-db-0-shared:/to`);
       const text = printed + project.read(stackFile);
       for (const password of passwords) expect(text).not.toContain(password.slice(0, 8));
@@ -139,7 +141,7 @@ describeUnless(skipReason, "an imported stack beside Compose", () => {
     test("the printed commands copy the data, and refuse to do so twice", async () => {
       const commands = printed.match(/(?<=^ {4})docker.*/gm)!;
       for (const line of commands) await host.run(line);
-      await expect(host.run(commands.at(-1)!)).rejects.toThrow();
+      await expect(host.run(commands.at(-1)!)).rejects.toThrow("Not copied");
     });
 
     test("a command fails if its source is missing, and does not create it", async () => {
@@ -154,7 +156,7 @@ describeUnless(skipReason, "an imported stack beside Compose", () => {
     test("a command finds an anonymous volume whose name the import could not see", async () => {
       await host.run(moveCommand({ container: `${projectName}-db-1`, from: "/store", to: "copy" }));
       expect(await host.run(`docker run --rm --volume=copy:/to ${busybox} ls /to`)).toBe(
-        "early-db\n",
+        "early-db\nlate-db\n",
       );
     });
 
@@ -165,7 +167,9 @@ describeUnless(skipReason, "an imported stack beside Compose", () => {
         stackFile,
         project.read(stackFile).replace(/^config:\n/m, "$&  serf:hostAgent: false\n"),
       );
-      expect(await project.succeed("start")).not.toContain(unretired);
+      const output = await project.succeed("start");
+      expect(output).not.toContain(unretired);
+      expect(output).not.toContain("has not been copied");
       await machine.reboot();
       await waitForProbes(inStack);
       expect(await containersWith("com.docker.compose.oneoff")).toBe("");
@@ -174,8 +178,8 @@ describeUnless(skipReason, "an imported stack beside Compose", () => {
     });
 
     test("the printed command brings Compose back, and the stack has what its containers have", async () => {
-      await host.tagStores("old");
-      await host.run(/(?<=`)docker.compose .*(?=`)/.exec(printed)![0]);
+      // The tags have moved, and must not be followed.
+      await host.run(/(?<=`)docker update .*(?=`)/.exec(printed)![0]);
       await waitForProbes(inCompose);
       await write("first", inCompose);
       await write("first", inStack);
@@ -194,6 +198,7 @@ describeUnless(skipReason, "an imported stack beside Compose", () => {
 
     test("a change reaches every service after its migrations, and the data and the other images stay", async () => {
       writeVersion(2);
+      await host.tagStores("old");
       await composeUp();
       await host.tagStores("new");
       expect(await project.succeed("start")).toContain(unretired);

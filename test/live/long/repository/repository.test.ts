@@ -96,7 +96,7 @@ describeUnless(skipReason, "a site's own repository", () => {
       `DB_PASSWORD='${password}' npx serf-cluster import compose.yaml || echo "exit $?"`,
     );
     expect(output).toMatch(
-      /Decide before[^]*php, volumes: \/app is a copy of \.\/app[^]*exit 2\n$/,
+      /Decide before[^]*front, ports: \d+ is published on 127[^]*php, volumes: \/app is a copy of \.\/app[^]*exit 2\n$/,
     );
     expect(output).toContain("debug: is left out, since only a profile enables it");
     expect(output + read(stackFile)).not.toContain("horse");

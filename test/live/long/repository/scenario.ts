@@ -45,7 +45,10 @@ const blocks: readonly Block[] = [
     keys: { environment: { "<<": "merge" } },
     excuse: { fact: "variable <<", line: /environment: <</, isSerious: true },
   },
-  { keys: { environment: { MOTTO: "${MOTTO}" } }, files: { ".env": `MOTTO=${passwords[3]}\n` } },
+  {
+    keys: { environment: { MOTTO: "${MOTTO}" } },
+    files: { ".env": "MOTTO=for development\n", "prod.env": `MOTTO=${passwords[3]}\n` },
+  },
   { keys: { env_file: ["site.env"] }, files: { "site.env": "TITLE='a # b'\nTOKEN_TTL=30\n" } },
   { keys: { environment: { URL: `db://app:${passwords[0]}@db`, STRIPE_KEY_LIVE: passwords[1] } } },
   {
@@ -68,7 +71,7 @@ const blocks: readonly Block[] = [
   ),
   contentMayDiffer(
     folder("conf", "/etc/site", "site.conf", "conf VERSION", "ro"),
-    /volumes: \/etc\/site .* Only root may change/,
+    /volumes: \/etc\/site .* the app's are lost/,
     false,
   ),
   contentMayDiffer(
@@ -140,6 +143,7 @@ export function generate(seed: number, image: string): Scenario {
     },
     paths: ["/app/inbox", "/etc/token.conf", "/etc/keys"],
   };
+  const dumps = { keys: { volumes: ["./dumps:/dumps"] }, paths: ["/dumps"] };
   // One service writes a folder, and another reads a part of it.
   const outer = { keys: { volumes: ["./outer:/outer"] }, paths: ["/outer/inner"] };
   const inner = { keys: { volumes: ["./outer/inner:/inner:ro"] }, paths: ["/inner"] };
@@ -149,7 +153,7 @@ export function generate(seed: number, image: string): Scenario {
   };
   // Both the database and another service have this volume.
   const shared = { keys: { volumes: ["shared:/var/lib/mysql"] }, paths: ["/var/lib/mysql"] };
-  chosen.get("web")!.push(shared, outer, { keys: { links: ["db:mysql"] } });
+  chosen.get("web")!.push(shared, outer, dumps, { keys: { links: ["db:mysql"] } });
   chosen.set("mailer", [asUser, inner, sidecar]);
   // Without a volume, so that its containers overlap.
   chosen.set("beat", []);
@@ -194,7 +198,7 @@ export function generate(seed: number, image: string): Scenario {
     files: {
       "compose.yaml": JSON.stringify(compose, undefined, 2),
       Dockerfile: dockerfiles.site,
-      ".dockerignore": "uploads\ndata\ninbox\nouter\n.env\n",
+      ".dockerignore": "uploads\ndata\ninbox\nouter\ndumps\n.env\nprod.env\n",
       "outer/inner/photo.jpg": "a photo",
       ...Object.fromEntries(privateFiles.map((file) => [file, "private"])),
       "probe.sh": probe,

@@ -37,3 +37,28 @@ test.for([true, false])(
     );
   },
 );
+
+test.for([true, false])(
+  "a new stack warns of the imported project's data that has not been copied (preview: %s)",
+  async (preview) => {
+    const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
+    const engine = new FakeEngine();
+    const anonymous = "a".repeat(64);
+    engine.addContainer("shop-db-1", {
+      labels: composeLabels("db"),
+      volumes: { "/a": "shop_a", "/b": "shop_b", "/c": anonymous, "/node_modules": anonymous },
+      hostFolders: { "/d": "/srv/d", "/e": "/srv/e" },
+    });
+    engine.addVolume("serf-test-db-1-b");
+    const app = {
+      image: "db:1",
+      volumes: { a: "/a", b: "/b", d: "/d", new: "/new" },
+      hostFolders: { "/e": "/srv/e" },
+    };
+    const groups = JSON.stringify({ db: { count: 1, app } });
+    await deploy({ config: { importedFrom: "shop", groups }, engines: [engine], preview });
+    expect(warn).toHaveBeenCalledWith(
+      expect.stringContaining("copied: serf-test-db-1-a, serf-test-db-1-c, serf-test-db-1-d. "),
+    );
+  },
+);

@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { isWithin } from "../../../../../lib/host/secretFiles.ts";
 import { randomNumbers } from "../../../../support/random.ts";
-import { bind, built, convert, enterEmptyFolder, image, write } from "./converted.ts";
+import { bind, built, convert, enterEmptyFolder, image, volume, write } from "./converted.ts";
 
 beforeEach(enterEmptyFolder);
 
@@ -49,7 +49,7 @@ test("whoever mounts a part of what is written sees the writes, and a volume is 
       expect(decisions, scene).toContain(
         `.${writer.source!.slice(resolve().length)} becomes a volume`,
       );
-      expect(decisions, scene).toContain("To keep it on the host");
+      expect(decisions, scene).toContain(`":"${writer.source!}"}`);
     }
   }
   expect(stores).toEqual(new Set(["host", "volume"]));
@@ -104,4 +104,45 @@ test.runIf(process.getuid?.() === 0).each([
   chownSync("conf/key", uid, gid);
   const { apps } = convert({ web: { image, volumes: [bind("conf", "/conf", true)] } });
   expect(Object.keys(apps["web"]!)).toEqual(["image", setting]);
+});
+
+test.for([
+  ["./site.yml:/etc/site.yml:rw", "hostFolders"],
+  ["${FILE:-./site.yml}:/etc/site.yml:z,rw", "hostFolders"],
+  [{ target: "/etc/site.yml", read_only: false }, "hostFolders"],
+  ["./site.yml:/etc/site.yml", "files"],
+  ["./other.yml:/etc/other.yml:rw", "files"],
+] as const)("a configuration file beside the mount %j is in %s", ([entry, setting]) => {
+  const web = { image, volumes: [bind(write("site.yml"), "/etc/site.yml")] };
+  const documents = [{ services: { web: { volumes: [entry] } } }];
+  expect(convert({ web }, {}, { documents }).apps["web"]).toHaveProperty(setting);
+});
+
+test.for([
+  ["/var/www/config.php", false, true],
+  ["/var/www/config.php", true, false],
+  ["/etc/site/config.php", false, false],
+] as const)("a copy at %s (read-only: %s) needs a decision: %s", ([target, isReadOnly, asks]) => {
+  const volumes = [bind(write("config.php"), target, isReadOnly), volume("data", "/data")];
+  expect(convert({ web: { image, volumes } }).decisions.includes("Add :rw")).toBe(asks);
+});
+
+test.for([
+  [true, false, "hostFolders"],
+  [false, true, "hostFolders"],
+  [true, true, "files"],
+] as const)(
+  "a folder (read-only: %s) that a profile's service mounts (read-only: %s) is in %s",
+  ([own, other, setting]) => {
+    write("certs/site.pem");
+    const disabled = { certbot: { image, volumes: [bind("certs", "/certs", other)] } };
+    const web = { image, volumes: [bind("certs", "/certs", own)] };
+    expect(convert({ web }, {}, { disabled }).apps["web"]).toHaveProperty(setting);
+  },
+);
+
+test("the copy of a folder says that new files need a deployment", () => {
+  write("music/a.ogg");
+  const { listed } = convert({ web: { image, volumes: [bind("music", "/music", true)] } });
+  expect(listed).toContain("Changes on the host need a deployment");
 });

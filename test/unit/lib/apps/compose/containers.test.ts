@@ -1,7 +1,7 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { findProjectName, findUnretired } from "../../../../../lib/apps/compose/containers.ts";
+import { findStartOptions, findUnretired } from "../../../../../lib/apps/compose/containers.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
-import { composeLabels } from "./converted.ts";
+import { composeLabels, enterEmptyFolder, write } from "./converted.ts";
 
 afterEach(() => vi.unstubAllEnvs());
 
@@ -40,7 +40,7 @@ test("a project is found by its files, and the user chooses among several", asyn
   const engine = new FakeEngine();
   const start = (project: string, files: string) =>
     engine.addContainer(project, { labels: composeLabels("db", project, files) });
-  const find = () => findProjectName(engine, ["/srv/shop/compose.yaml"]);
+  const find = async () => (await findStartOptions(engine, ["/srv/shop/compose.yaml"])).name;
   start("metrics", "/srv/shop/metrics.yaml");
   expect(await find()).toBeUndefined();
   start("prod", "/srv/shop/compose.yaml,/srv/shop/prod.yaml");
@@ -48,5 +48,26 @@ test("a project is found by its files, and the user chooses among several", asyn
   start("staging", "/srv/shop/compose.yaml");
   await expect(find()).rejects.toThrow("as the projects prod and staging, so nothing was written");
   vi.stubEnv("COMPOSE_PROJECT_NAME", "staging");
-  expect(await find()).toBeUndefined();
+  expect(await find()).toBe("staging");
+});
+
+test("the env files are those of the newest service container, unless the user names others", async () => {
+  enterEmptyFolder();
+  const engine = new FakeEngine();
+  const envFiles = [write("base.env"), write("prod.env")];
+  const add = (name: string, files: string, oneoff = "False") =>
+    engine.addContainer(name, {
+      labels: {
+        ...composeLabels(name),
+        "com.docker.compose.oneoff": oneoff,
+        "com.docker.compose.project.environment_file": files,
+      },
+    });
+  add("run", "", "True");
+  add("web", [...envFiles, "/gone.env"].join(","));
+  add("db", "");
+  const find = async () => (await findStartOptions(engine, ["/srv/compose.yaml"])).envFiles;
+  expect(await find()).toEqual(envFiles);
+  vi.stubEnv("COMPOSE_ENV_FILES", "other.env");
+  expect(await find()).toEqual([]);
 });

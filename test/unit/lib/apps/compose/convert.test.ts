@@ -114,7 +114,7 @@ describe("mounts", () => {
       },
     });
     expect(listed).toContain("web, volumes: /app/src is left out: it mounts source code");
-    expect(listed).toContain("./db becomes a volume at /var/lib/mysql. Copy its data");
+    expect(listed).toContain("./db becomes a volume");
   });
 });
 
@@ -275,7 +275,7 @@ test("harmless differences need no decision", () => {
     web: {
       image,
       logging: {},
-      ports: [published("8080", 80)],
+      ports: [{ ...published("8080", 80), host_ip: "127.0.0.1" }],
       healthcheck: { test: ["CMD", "true"], timeout: "45s" },
       volumes: [bind("/etc/localtime", "/etc/localtime", true)],
     },

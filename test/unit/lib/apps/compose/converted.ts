@@ -58,6 +58,7 @@ export function convert(
       stack: "dev",
       folder: resolve(),
       inputs: [],
+      disabled: {},
       // As if the file had every value itself.
       documents: [JSON.parse(JSON.stringify(services).replaceAll("$", () => "$$"))],
       isDeployed: false,

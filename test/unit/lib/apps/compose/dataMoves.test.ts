@@ -31,10 +31,15 @@ beforeEach(() => {
   writeFileSync("bin/docker", client, { mode: 0o755 });
 });
 
-function succeeds(move: Omit<DataMove, "to">): boolean {
+function copy(move: Omit<DataMove, "to">) {
   const env = { PATH: [resolve("bin"), process.env["PATH"]].join(delimiter) };
-  return spawnSync("/bin/sh", ["-c", moveCommand({ ...move, to: "new" })], { env }).status === 0;
+  return spawnSync("/bin/sh", ["-c", moveCommand({ ...move, to: "new" })], {
+    env,
+    encoding: "utf8",
+  });
 }
+
+const succeeds = (move: Omit<DataMove, "to">) => copy(move).status === 0;
 
 const copied = () =>
   Object.fromEntries(
@@ -54,14 +59,17 @@ describe.each(Object.entries(sources))("the command for %s", (_, source) => {
   });
 
   test("copies all files as they are", () => {
-    expect(succeeds(source())).toBe(true);
+    expect(succeeds({ ...source(), needsPlaceholder: true })).toBe(true);
     expect(copied()).toEqual({ rows: "old", ".key": "hidden" });
     expect(statSync("volumes/new/.key").mode & 0o777).toBe(0o400);
   });
 
   test.each(["rows", ".other"])("fails and changes nothing if the volume has %s", (name) => {
     write(`volumes/new/${name}`, "newer");
-    expect(succeeds({ ...source(), needsPlaceholder: name !== "rows" })).toBe(false);
+    expect(copy({ ...source(), needsPlaceholder: name !== "rows" })).toMatchObject({
+      status: 1,
+      stderr: "Not copied: new has data already.\n",
+    });
     expect(copied()).toEqual({ [name]: "newer" });
   });
 });

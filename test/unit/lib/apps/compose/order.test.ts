@@ -32,7 +32,11 @@ test("the site runs the migration, and the other apps that waited for it start a
   const { apps, decisions } = convert({
     celery: { image, depends_on: { migrate: completed } },
     migrate: { image, command: ["migrate"] },
-    web: { image, ports: [published("8000", 8000)], depends_on: { migrate: completed } },
+    web: {
+      image,
+      ports: [{ ...published("8000", 8000), host_ip: "127.0.0.1" }],
+      depends_on: { migrate: completed },
+    },
   });
   expect(apps).toEqual({
     celery: { image, after: ["web"] },
@@ -132,4 +136,9 @@ test("in any graph, each service starts after the one-shot services that it wait
     }
   }
   expect(kept).toBeGreaterThan(400);
+});
+
+test("the note on a migration says that the old version serves meanwhile", () => {
+  const { listed } = convert({ migrate: { image, command: ["migrate"] }, web: { image } });
+  expect(listed).toContain("while the old version serves, which keeps serving if it fails");
 });

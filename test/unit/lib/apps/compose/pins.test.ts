@@ -25,6 +25,7 @@ function run(name: string, id: string, service = "db"): void {
   engine.answers[`GET /containers/${container}/json`] = () => ({
     Image: id,
     Config: { Image: name },
+    Mounts: [{ Name: "shop_data", Destination: "/data" }],
   });
 }
 

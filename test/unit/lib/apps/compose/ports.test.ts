@@ -14,7 +14,7 @@ test.each([1880, 5678, 9000, 2283, 4000, 7777])(
     expect(settings["balancer"]).toMatchObject({ port });
     expect(apps["admin"]).toMatchObject({ internal: true, ports: ["8081:8080"] });
     // Nothing says that this one speaks HTTP.
-    expect(decisions.includes("app, ports: ")).toBe(port === 7777);
+    expect(decisions.includes("speaks only HTTP")).toBe(port === 7777);
   },
 );
 
@@ -97,3 +97,15 @@ EXPOSE 9229
     worker: { checkCommand: "none" },
   });
 });
+
+test.for([undefined, "127.0.0.1"])(
+  "a port on the address %s needs a decision if other hosts lose it",
+  (address) => {
+    const ports = [published("8000", 8000), published("2222", 22)].map((port) => ({
+      ...port,
+      ...(address && { host_ip: address }),
+    }));
+    const lost = convert({ web: { image, ports } }).decisions.match(/\S+(?= is published on 127)/g);
+    expect(lost).toEqual(address ? null : ["8000", "2222:22"]);
+  },
+);

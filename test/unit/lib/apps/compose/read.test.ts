@@ -24,7 +24,7 @@ function fakeCompose(script: string): void {
 
 test("a file that takes too long is refused with that reason", async () => {
   fakeCompose("echo 'level=info msg=reading' >&2; exec /bin/sleep 10");
-  await expect(readCompose([], undefined, 200)).rejects.toThrow("did not finish within 0.2 s");
+  await expect(readCompose([], {}, 200)).rejects.toThrow("did not finish within 0.2 s");
 });
 
 test("a Compose that cannot list env files still reads the project", async () => {
@@ -33,4 +33,25 @@ test("a Compose that cannot list env files still reads the project", async () =>
     *json) echo '{"name": "shop", "services": {"web": {}}}';;
   esac`);
   expect(await readCompose([])).toMatchObject({ listsEnvFiles: false, project: { name: "shop" } });
+});
+
+test("the services of profiles are read, or at least named", async () => {
+  const withProfiles = async (answer: string) => {
+    fakeCompose(`case "$*" in
+      *--services) echo web; echo tool;;
+      --profile*) ${answer};;
+      *) echo '{"name": "shop", "services": {"web": {}}}';;
+    esac`);
+    return (await readCompose([])).disabled;
+  };
+  const all = `echo '{"services": {"web": {}, "tool": {"image": "a"}}}'`;
+  expect(await withProfiles(all)).toEqual({ tool: { image: "a" } });
+  expect(await withProfiles("exit 1")).toEqual({ tool: {} });
+});
+
+test("Compose gets the env files, which are inputs like .env", async () => {
+  fakeCompose(`echo "{\\"name\\": \\"$1\\"}"`);
+  const { project, inputs } = await readCompose([], { envFiles: ["/srv/prod.env"] });
+  expect(project.name).toBe("--env-file=/srv/prod.env");
+  expect(inputs).toContainEqual(expect.objectContaining({ path: "/srv/prod.env" }));
 });

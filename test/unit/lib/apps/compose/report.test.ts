@@ -8,7 +8,7 @@ beforeEach(enterEmptyFolder);
 function report(...args: Parameters<typeof convert>): string {
   const parsed = {
     project: { name: "shop" },
-    disabled: [],
+    disabled: {},
     folder: ".",
     inputs: [],
     documents: [],
@@ -23,7 +23,6 @@ test("even a project without data is retired, unless the stack has started alrea
     /compose -p shop ps -aq \| xargs -r docker update --restart=no\s+compose -p shop stop/;
   const text = report({ web: { image } });
   expect(text).toMatch(retire);
-  expect(text).toContain("`compose -p shop -f ./prod.yaml up -d --force-recreate`");
   expect(report({ web: { image } }, {}, { isDeployed: true })).not.toMatch(retire);
 });
 
@@ -89,4 +88,10 @@ test("the empty folders that a copy lacks are named", () => {
   expect(report({ web: { image, volumes: [bind("site", "/www", true)] } })).toContain(
     "empty folders cache.",
   );
+});
+
+test("the report says how to import again, but never to delete a running stack's file", () => {
+  const services = { web: { image, volumes: [bind("site.conf", "/etc/site.conf")] } };
+  expect(report(services)).toContain("first delete");
+  expect(report(services, {}, { isDeployed: true })).not.toContain("first delete");
 });

@@ -57,7 +57,7 @@ test("an env file stays, and what it would set differently is encrypted", () => 
 test("a private value in a setting that cannot be encrypted needs a decision", () => {
   write(".env", "REGISTRY=inner.example\nTAG=1.2\nPHRASE=old mill");
   const written = '{ image: "${REGISTRY}/a:${TAG}", user: "${WHO:-root}", labels: [$PHRASE] }';
-  expect(load(written, {}).decisions).toMatch(/^\.env, REGISTRY: is in plain text/);
+  expect(load(written, {}).decisions).toMatch(/^\.env, variables: .* values of REGISTRY\./);
 });
 
 test("a file whose indentation only Compose accepts still has its own values", () => {
@@ -65,4 +65,10 @@ test("a file whose indentation only Compose accepts still has its own values", (
     environment: { A: "a long value" },
   });
   expect(web).toEqual({ image, environment: { A: "a long value" } });
+});
+
+test("a number that may be a PIN is named if it stays in plain text", () => {
+  const written = "{ environment: { PIN: $PIN, DB_PORT: $PORT, PUID: $ID, TTL: 3600 } }";
+  const environment = { PIN: "4821", DB_PORT: "5432", PUID: "1000", TTL: "3600" };
+  expect(load(written, { environment }).listed).toMatch(/numbers stay in plain text.*: PIN\.$/m);
 });

@@ -29,7 +29,7 @@ test.each([
   });
   expect(apps["web"]).toEqual({ build: ".", volumes: { [folder]: `/app/${folder}` } });
   expect(moves).toEqual([{ from: resolve(folder), to: `serf-dev-web-1-${folder}` }]);
-  expect(decisions).toContain(`./${folder} becomes a volume at /app/${folder}. Copy its data`);
+  expect(decisions).toContain(`hostFolders: {"/app/${folder}":"${resolve(folder)}"}`);
 });
 
 test("read-only templates are copied unless the image has them", () => {
@@ -66,13 +66,12 @@ test.each([
 test.runIf(process.getuid?.() === 0)("an empty folder gives its owner to the volume", () => {
   mkdirSync("uploads");
   chownSync("uploads", 1000, 1000);
-  const { moves, decisions } = convert({
+  const { moves } = convert({
     web: { image, user: "1000:1000", volumes: [bind("uploads", "/u")] },
   });
   expect(moves).toEqual([
     { from: resolve("uploads"), to: "serf-dev-web-1-uploads", needsPlaceholder: true },
   ]);
-  expect(decisions).toContain("1000:1000");
 });
 
 test("a database's volume belongs to the database, although the web app mounts it too", () => {
@@ -102,14 +101,24 @@ test.for([
   expect(replicated.listed).toContain("wiki, volumes: old and new replicas write to /srv/pages");
 });
 
-test("a volume needs a decision unless the engine is known to lack it", () => {
+test("a volume has data to copy unless the engine is known to lack it", () => {
   const services = { web: { image, volumes: [volume("data", "/data")] } };
-  expect(convert(services).decisions).toContain("start empty");
-  expect(convert(services, {}, engineWith({}, "shop_data")).decisions).toContain("start empty");
-  expect(convert(services, {}, engineWith({}))).toMatchObject({
-    decisions: "",
-    moves: [{ from: "shop_data" }],
-  });
+  const move = { from: "shop_data", to: "serf-dev-web-1-data" };
+  expect(convert(services).moves).toEqual([move]);
+  expect(convert(services, {}, engineWith({}, "shop_data")).moves).toEqual([move]);
+  expect(convert(services, {}, engineWith({})).moves).toEqual([{ ...move, isMissing: true }]);
+});
+
+test("a folder is copied although it is empty now", () => {
+  mkdirSync("backups");
+  const { moves } = convert({ web: { image, volumes: [bind("backups", "/backups")] } });
+  expect(moves).toEqual([{ from: resolve("backups"), to: "serf-dev-web-1-backups" }]);
+});
+
+test("of a database's folders, only those without its own files need a decision", () => {
+  const volumes = [bind("redis", "/data"), bind("dumps", "/dumps")];
+  const { decisions } = convert({ db: { image: "redis", volumes } });
+  expect(decisions.match(/\S+(?= becomes a volume)/g)).toEqual(["./dumps"]);
 });
 
 test("anonymous volumes persist and are copied, also those that only the image declares", () => {
@@ -120,7 +129,7 @@ test("anonymous volumes persist and are copied, also those that only the image d
     engineWith({ "mysql:8": { volumes: ["/var/lib/mysql"] } }),
   );
   expect(apps["web"]!["volumes"]).toEqual({ cache: "/cache" });
-  expect(moves).toEqual([
+  expect(moves).toMatchObject([
     { container: "site", from: "/cache", to: "serf-dev-web-1-cache" },
     { container: "shop-db-1", from: "/var/lib/mysql", to: "serf-dev-db-1-var-lib-mysql" },
   ]);
