@@ -8,11 +8,14 @@ import { inspect } from "../docker/inventory.ts";
 /**
  * Makes the names resolve to a stopped container's own address, for that container only. Docker calls this a link. The
  * provider cannot declare one, and Docker takes it only when it connects a container to a network.
+ *
+ * @param aliases further names, which lead to it from all containers.
  */
 export async function linkOwnNames(
   engine: Engine,
   container: string,
   names: readonly string[],
+  aliases: readonly string[],
 ): Promise<void> {
   const { Name, State, NetworkSettings } = await inspect(engine, container);
   if (State.Running) return;
@@ -33,6 +36,9 @@ export async function linkOwnNames(
     });
   await request("disconnect");
   await request("connect", {
-    EndpointConfig: { Aliases, Links: names.map((alias) => `${name}:${alias}`) },
+    EndpointConfig: {
+      Aliases: [...new Set([...(Aliases ?? []), ...aliases])],
+      Links: names.map((alias) => `${name}:${alias}`),
+    },
   });
 }

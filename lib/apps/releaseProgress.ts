@@ -174,19 +174,21 @@ export class Progress {
     return [[...previous.filter((id) => !hasLeft(id)), ...healthy], previous.filter(hasLeft)];
   }
 
+  /** The undeclared containers, running or not, beside which an unreleased one cannot run. */
+  replacedBy(id: string): AppContainer[] {
+    const candidate = this.#found.get(id);
+    if (candidate === undefined || candidate.isReleased) return [];
+    return [...this.#found.values()].filter(
+      (other) => !this.#appOf.has(other.container) && areInConflict(other, candidate),
+    );
+  }
+
   /**
-   * The containers, running or not, from which an unreleased one takes over data. Those that may run beside it are not
-   * among them: the settings then say that both versions can use the data.
+   * The containers from which an unreleased one takes over data. Those that may run beside it are not among them: the
+   * settings then say that both versions can use the data.
    */
   #predecessorsOf(id: string): AppContainer[] {
-    const candidate = this.#found.get(id);
-    if (candidate === undefined || candidate.isReleased || candidate.data.length === 0) return [];
-    return [...this.#found.values()].filter(
-      (other) =>
-        !this.#appOf.has(other.container) &&
-        areInConflict(other, candidate) &&
-        shareData(other, candidate),
-    );
+    return this.replacedBy(id).filter((other) => shareData(other, this.#found.get(id)!));
   }
 
   #candidatesOf({ instances }: ReleasedApp): AppContainer[] {

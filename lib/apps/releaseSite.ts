@@ -44,8 +44,12 @@ export interface Site {
   containers(): Promise<readonly AppContainer[]>;
   /** Runs an app's `release` command before the first instance of a version starts. Throws if the command fails. */
   prepare(group: string): Promise<void>;
-  /** Before a candidate starts, its staged files are copied into its volumes. */
-  start(container: string): Promise<void>;
+  /**
+   * Before a candidate starts, its staged files are copied into its volumes.
+   *
+   * @param replaced the stopped containers whose requests it gets, even if the balancers are never switched.
+   */
+  start(container: string, replaced?: readonly string[]): Promise<void>;
   /** Stops a container gracefully, within its own stop timeout. */
   stop(container: string): Promise<void>;
   /** Restores the files in volumes that these stopped candidates have replaced. */

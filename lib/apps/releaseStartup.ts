@@ -127,7 +127,7 @@ class Startup {
         // First, so that neither Docker nor the next release starts them if this process is killed.
         if (progress.supersedePredecessors(id)) await this.#site.setReleased(progress.fallback());
         progress.started.add(id);
-        await this.#site.start(id);
+        await this.#site.start(id, idsOf(progress.replacedBy(id)));
       }
       const refusal = await this.#site.checkCandidates(id, this.#signal);
       if (refusal !== undefined) {

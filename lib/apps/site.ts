@@ -12,7 +12,7 @@ import { CandidateChecks } from "./candidateChecks.ts";
 import { drain } from "./drain.ts";
 import { retiredProxies, routeTo } from "./groupProxy.ts";
 import { type CheckedInstance, checkedInstances } from "./health.ts";
-import { type InstanceState, instanceState, startContainer } from "./instances.ts";
+import { dnsName, type InstanceState, instanceState, startContainer } from "./instances.ts";
 import { runMigration } from "./migration.ts";
 import { groupsLeftAlone } from "./otherApps.ts";
 import { linkOwnNames } from "./ownNames.ts";
@@ -119,15 +119,19 @@ export class DockerSite implements Site {
     if (app.release) await runMigration(app.release, app, this.#args.input);
   }
 
-  async start(id: string): Promise<void> {
+  async start(id: string, replaced: readonly string[] = []): Promise<void> {
     const { group, isReleased, details, engine } = this.#found.get(id)!;
     const hasVolumes = details.volumes.length > 0 || this.#apps.get(group)?.sharedVolumes;
     if (hasVolumes && !isReleased && !this.#passed.has(id)) {
       // One container at a time, since groups may share a volume.
       await this.#serializeByKey(installStagedFiles, () => installStagedFiles(engine, id));
     }
-    if (!isReleased)
-      await linkOwnNames(engine, id, [group, ...(this.#apps.get(group)?.aliases ?? [])]);
+    if (!isReleased) {
+      // The balancers know a container by its own name if its app did not stop first when it was released.
+      const inherited = replaced.filter((other) => this.#found.get(other)!.group === group);
+      const names = [group, ...(this.#apps.get(group)?.aliases ?? [])];
+      await linkOwnNames(engine, id, names, inherited.map(dnsName));
+    }
     await startContainer(engine, id, `groups.${group}.app`);
   }
 

@@ -74,3 +74,17 @@ echo "$VERSION" > /db/format; [ "$VERSION" != 3 ] || exit 2; ${serve(8000)}`;
     expect(await bed.get("db:8000")).toBe("4");
   });
 });
+
+test("an app that begins to stop first gets the balancer's requests although its releases fail", async () => {
+  const app = { port: 8000, check: "/", sharedVolumes: { pages: "/pages" } };
+  const wiki = (VERSION: string, stopFirst: boolean) =>
+    group(serve(8000), { ...app, stopFirst, environment: { VERSION } });
+  const broken = group(idle, { port: 8000, internal: true, after: ["wiki"] });
+  await bed.release({ wiki: wiki("1", false) }, { balancer });
+  for (const version of ["2", "3"]) {
+    const output = await bed.refuse({ wiki: wiki(version, true), broken }, { balancer });
+    expect(output).toContain("wiki stays at its new version");
+    expect(output).not.toContain("these are down");
+    expect(await bed.page()).toBe(version);
+  }
+});
