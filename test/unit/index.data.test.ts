@@ -223,6 +223,19 @@ test.each(kinds)(
   },
 );
 
+test.each(kinds)("%s starts after a stop with the lines that its refusal names", async (kind) => {
+  for (const app of [...Object.values(losing), { volumes: { db: "/data" } }]) {
+    const site = stopped(await running({ db: { ...db, kind } }));
+    const message = await refusal(site, { db: { ...app, kind } });
+    const lines = [...message.matchAll(/`detachedVolumes: \{ (\S+): (\S+) \}`/g)];
+    const detachedVolumes = Object.fromEntries(lines.map(([, key, path]) => [key!, path]));
+    expect(lines).not.toEqual([]);
+    expect((await accepted(site, { db: { ...app, kind, detachedVolumes } })).mounts).toHaveLength(
+      1,
+    );
+  }
+});
+
 describe("a count that rises", () => {
   const warning = "groups.db.count rises to 2, and each instance has its own /data";
 
