@@ -54,22 +54,12 @@ async function planPull(
   const login = loginFor(image, cluster.logins ?? []);
   const recorded = findRecordedImage(input.recorded, group);
   const withData = hasData && image === recorded?.name ? { group, id: recorded.id } : undefined;
+  const lookup = { ...pull, login, followsTag: true, mayPull: !isReadOnlyRun() };
   // A new image is pulled by its resource.
   const tag =
     recorded === undefined || !isReachable
       ? { triggers: recorded?.triggers ?? [] }
-      : await refreshTag(
-          input.engines[0],
-          nameOf(resource),
-          {
-            ...pull,
-            login,
-            recorded,
-            followsTag: true,
-            mayPull: !isReadOnlyRun(),
-          },
-          withData,
-        );
+      : await refreshTag(input.engines[0], nameOf(resource), { ...lookup, recorded }, withData);
   const isKept = image === recorded?.name && isDeepStrictEqual(tag.triggers, recorded.triggers);
   return { kind: "pulled", pull, login, tag, keptId: isKept ? recorded.id : undefined };
 }
