@@ -24,6 +24,8 @@ type agent struct {
 	known []string
 	// Whether Serf joins the cluster by itself, as soon as it starts.
 	joinsAtStart bool
+	// Whether the agent has been in its cluster before, and knows which events it has had; see prepareEventClock.
+	resumesEvents bool
 	// The key that keeps the agent out of the cluster; see isolate. Empty if it starts with the cluster's keys.
 	isolationKey string
 	// The tags with which the agent starts, beside those of its group.
@@ -68,6 +70,9 @@ func (a *agent) start(output *os.File, variables ...string) (err error) {
 		}
 	}
 	common := []string{"agent", "-config-file=" + agentConfigPath(), "-snapshot=" + a.snapshotPath()}
+	if a.resumesEvents {
+		common = append(common, "-replay")
+	}
 	command := exec.Command(serfPath, append(common, a.arguments...)...)
 	command.Stdout, command.Stderr = output, output
 	command.Env = append(os.Environ(), variables...)
@@ -94,10 +99,26 @@ func (a *agent) join() error {
 			return fmt.Errorf("the agent cannot join: %w", err)
 		}
 	}
-	joinCluster(a.file, a.known, a.ownAddress())
+	joinCluster(a.file, a.known, a.ownAddress(), a.resumesEvents)
 	close(a.joined)
 	a.stayInCluster()
 	return nil
+}
+
+// How long a leave waits at most for a join, which takes that long only if an address does not answer.
+const leaveDelay = 2 * time.Second
+
+// leave stops the agent, and returns its exit code. A join that ends during the leave would announce the member again, and the
+// others would then see it fail.
+func (a *agent) leave() int {
+	locked := make(chan struct{})
+	go func() {
+		defer lockJoins()()
+		close(locked)
+		<-a.exited
+	}()
+	closesWithin(locked, leaveDelay)
+	return a.stop(syscall.SIGTERM)
 }
 
 // stayInCluster does what Serf does not do by itself for an agent that may be in the cluster.

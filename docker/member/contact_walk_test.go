@@ -39,7 +39,7 @@ func TestContactWalk(t *testing.T) {
 	for range count {
 		w.sendInEachStack()
 		one := w.random.IntN(3)
-		steps := []func(int){w.meet, w.meet, w.meetAll, w.partition, w.rebuild, w.restart}
+		steps := []func(int){w.meet, w.meet, w.meetAll, w.partition, w.rebuild, w.restart, w.reboot}
 		steps[w.random.IntN(len(steps))](one)
 		for index := range w.stacks {
 			w.clusterOf(index).settle()
@@ -140,6 +140,33 @@ func (w *contactWalk) restart(one int) {
 	stack[1].start()
 }
 
+// reboot takes a whole stack down, while the rest of its cluster sends an event.
+func (w *contactWalk) reboot(one int) {
+	stack := w.stacks[one]
+	w.t.Log(stack[0].name, "reboots")
+	end := []func(*testMember){(*testMember).crash, (*testMember).stop}[w.random.IntN(2)]
+	for _, member := range stack {
+		end(member)
+	}
+	w.sendOutside(one)
+	for _, member := range stack {
+		member.boot()
+	}
+	for _, member := range stack {
+		member.awaitAgent()
+	}
+}
+
+// sendOutside sends an event that the stack misses for now, if its cluster has other members.
+func (w *contactWalk) sendOutside(one int) {
+	cluster := w.clusterOf(one)
+	if rest := slices.DeleteFunc(slices.Clone(cluster), func(m *testMember) bool { return slices.Contains(w.stacks[one], m) }); len(rest) > 0 {
+		rest.send(w.anyOf(rest), w.expect(cluster))
+	}
+	// Until gossip has given up on the event.
+	time.Sleep(2 * time.Second)
+}
+
 func (m *testMember) takePlaceOf(previous *testMember) {
 	m.name, m.host, m.arguments, m.keys = previous.name, previous.host, previous.arguments, previous.keys
 }
@@ -173,10 +200,6 @@ func (w *contactWalk) partition(one int) {
 		stack.settle()
 	}
 	stack.send(w.anyOf(stack), w.expect(cluster))
-	if rest := slices.DeleteFunc(slices.Clone(cluster), func(m *testMember) bool { return slices.Contains(stack, m) }); len(rest) > 0 {
-		rest.send(w.anyOf(rest), w.expect(cluster))
-	}
-	// Until gossip has given up on these events.
-	time.Sleep(2 * time.Second)
+	w.sendOutside(one)
 	stack.rekey(otherKey, gossipKey)
 }

@@ -54,9 +54,9 @@ func runAgent(arguments []string) int {
 		case received := <-signals:
 			switch received {
 			case syscall.SIGTERM, syscall.SIGINT:
-				return serfAgent.stop(syscall.SIGTERM)
+				return serfAgent.leave()
 			case leaveSignal:
-				serfAgent.stop(syscall.SIGTERM)
+				serfAgent.leave()
 				agentExit = nil
 			}
 		}

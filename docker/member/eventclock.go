@@ -48,11 +48,17 @@ func savedClockPath() string  { return filepath.Join(dataFolder(), "event-clock"
 func saveClock(clock int) { replaceFile(savedClockPath(), []byte(strconv.Itoa(clock)), 0o644) }
 
 // prepareEventClock follows prepareSnapshot. The agent will ignore all events before the clock with which it starts.
+//
+// That is all that a member needs which has been in its cluster. A join without a replay would also make it ignore the events
+// that it has missed.
 func (a *agent) prepareEventClock() error {
 	content, _ := os.ReadFile(a.snapshotPath())
 	clock := parseSnapshot(content).lastEvent + 1
 	content, _ = os.ReadFile(savedClockPath())
-	switch saved, err := strconv.Atoi(string(content)); {
+	saved, err := strconv.Atoi(string(content))
+	// A member that has never joined has saved the clock 1, and knows only itself.
+	a.resumesEvents = err == nil && (saved > 1 || len(a.known) > 1)
+	switch {
 	case err != nil:
 		if a.config.isOfSeed() && !isLeap(1, clock) {
 			clock = max(clock, a.firstEventClock())

@@ -14,18 +14,19 @@ import (
 
 // joinCluster does what Serf's retry_join does, for an agent beside a workload. It returns when one of the configured
 // addresses or of the other members has answered.
-func joinCluster(file string, known []string, ownAddress string) {
+func joinCluster(file string, known []string, ownAddress string, resumesEvents bool) {
 	for attempt := 1; ; attempt++ {
 		// A deployment may change the addresses meanwhile.
 		config, _ := readGroupConfig(file)
+		replays := resumesEvents || config.ReplayOnJoin
 		// Members that remember this one reconnect to it, even if it has forgotten them.
 		others := slices.Concat(sample(without(aliveAddresses(), ownAddress), 1), sample(without(known, ownAddress), 3))
 		// One at a time, because Serf waits for seconds for each address that does not answer.
 		for _, address := range slices.Concat(config.RetryJoin, others) {
-			if joinAny([]string{address}, config.ReplayOnJoin) == nil {
+			if joinAny([]string{address}, replays) == nil {
 				// Before the workload can send an event, which must not look like one from before the join.
 				recordEventClock(call, 0)
-				joinMissing(known, config.ReplayOnJoin)
+				joinMissing(known, replays)
 				return
 			}
 		}

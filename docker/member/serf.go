@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"path/filepath"
 	"strconv"
 	"syscall"
 )
@@ -87,8 +88,16 @@ func joinAny(addresses []string, replays bool) error {
 	if len(addresses) == 0 {
 		return errors.New("there is no address to join")
 	}
+	defer lockJoins()()
 	_, err := call("join", object{"Existing": addresses, "Replay": replays})
 	return err
+}
+
+// lockJoins keeps all other processes and goroutines of this program from joining. The agent runs one join at a time anyway.
+func lockJoins() (unlock func() error) {
+	// Closing no file does no harm.
+	lock, _ := openLocked(filepath.Join(runFolder(), "join"), os.O_CREATE)
+	return lock.Close
 }
 
 // reportResponsive is the health check of a Swarm's seed: it succeeds if the agent answers.

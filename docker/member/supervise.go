@@ -82,7 +82,7 @@ func afterStart(serfAgent *agent, program *workload) {
 // before the workload is stopped.
 func supervise(serfAgent *agent, program *workload, command []string, log *sharedLog, signals chan os.Signal) int {
 	leave := sync.OnceValue(func() time.Time {
-		serfAgent.stop(syscall.SIGTERM)
+		serfAgent.leave()
 		return time.Now()
 	})
 	prepared := make(chan error, 1)
