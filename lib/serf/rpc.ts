@@ -61,11 +61,13 @@ export class SerfRpc extends RpcConnection {
   /**
    * Makes the agent exchange its state with the members at these addresses, one after the other.
    *
+   * @param replays whether the agent still accepts earlier events afterwards. Otherwise it ignores them for good, even those that
+   *   it is missing because of a partition.
    * @param timeout milliseconds. The agent keeps trying after the timeout.
    * @returns how many members answered.
    */
-  async join(addresses: readonly string[], timeout?: number): Promise<number> {
-    const body = { Existing: addresses, Replay: false };
+  async join(addresses: readonly string[], replays: boolean, timeout?: number): Promise<number> {
+    const body = { Existing: addresses, Replay: replays };
     const answer = await this.request("join", body, { body: "always" }, timeout);
     return (answer as { readonly Num: number }).Num;
   }

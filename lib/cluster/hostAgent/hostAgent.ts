@@ -150,7 +150,7 @@ async function awaitJoin(engine: Engine, input: HostAgentInput, view: HostView):
   // An agent only tries to join at startup. If all other members have been recreated since, the agent must be told
   // to join again.
   const join = () =>
-    withAgent(view, (agent) => agent.join([input.join], 5000)).catch(() => undefined);
+    withAgent(view, (agent) => agent.join([input.join], false, 5000)).catch(() => undefined);
   const between = atMostEvery(joinInterval, join);
   if (
     await poll(hasJoined, { until: Boolean, timeout: input.timeout * 1000, interval: 50, between })

@@ -3,7 +3,6 @@ import type { Engine } from "../../docker/engine.ts";
 import { byUsage, ownCommand } from "../../host/advice.ts";
 import { onOneLine, printNote } from "../../host/printable.ts";
 import type { Labels } from "../../naming/labels.ts";
-import { gossipEndpoint } from "../../serf/config.ts";
 import type { ExpectedMember, Member } from "../../serf/members.ts";
 import { foreignContainersOnNetwork } from "../containers/guests.ts";
 import { disconnect } from "../containers/lifecycle.ts";
@@ -109,7 +108,10 @@ export async function joinMissing(
   expected: readonly ExpectedMember[],
 ): Promise<void> {
   const names = new Set(missingFrom(state).map(({ name }) => name));
-  await joinFew(state.view, expected.filter(({ name }) => names.has(name)).map(gossipEndpoint));
+  await joinFew(
+    state.view,
+    expected.filter(({ name }) => names.has(name)),
+  );
 }
 
 /**
@@ -127,7 +129,7 @@ export async function announceReturn(
   const stuck = differences.find(({ name, problem }) => problem === "leaving" && isRunning(name));
   const member = views.find(({ name }) => name === stuck?.name);
   const viewer = running.filter(({ name }) => name === view.name);
-  if (member !== undefined) await joinFew(member, viewer.map(gossipEndpoint));
+  if (member !== undefined) await joinFew(member, viewer);
 }
 
 /** Disconnects foreign containers that have become members from the cluster's network. The containers keep running. */

@@ -7,7 +7,7 @@ import { assignment, byUsage } from "../../host/advice.ts";
 import { atMostEvery, poll } from "../../host/poll.ts";
 import { formatTable } from "../../host/table.ts";
 import type { Labels } from "../../naming/labels.ts";
-import { gossipEndpoint, type Profile } from "../../serf/config.ts";
+import type { Profile } from "../../serf/config.ts";
 import type { ExpectedMember, Member } from "../../serf/members.ts";
 import { agentIn } from "../../serf/stackAgent.ts";
 import { agentContainers, logsOfExited, reloadAgent } from "../containers/lifecycle.ts";
@@ -113,8 +113,8 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
   const [seed] = views as [View];
   const synchronizeSeed = async (sufficient: "all" | "some") => {
     const running = await runningMembers(input);
-    const endpoints = running.filter(({ name }) => name !== seed.name).map(gossipEndpoint);
-    const answers = await synchronize(seed, endpoints, deadline - Date.now());
+    const others = running.filter(({ name }) => name !== seed.name);
+    const answers = await synchronize(seed, others, deadline - Date.now());
     if (running.length < expected.length) return false;
     const isDone = answers === "all" || answers === sufficient;
     // A member can still see another member as leaving, until that member announces itself again.

@@ -2,11 +2,13 @@ import { readFile } from "node:fs/promises";
 import type { Engine } from "../../docker/engine.ts";
 import { engineFrom, type Stored, storedEngine } from "../../docker/storedEngines.ts";
 import { agentFiles } from "../../serf/process.ts";
+import { gossipEndpoint } from "../../serf/config.ts";
 import type { Member } from "../../serf/members.ts";
 import type { Names } from "../../naming/names.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { openInContainer, connectToHostAgent } from "../../serf/open.ts";
 import { SerfRpc } from "../../serf/rpc.ts";
+import type { NamedAgent } from "./own.ts";
 
 /** An agent whose view of the cluster can be read: an agent in a container, or the host agent process. */
 export type View = ContainerView | HostView;
@@ -107,18 +109,26 @@ const maxSyncTime = 20_000;
  */
 const joinBatchSize = 10;
 
+type JoinedMember = Pick<Member, "address" | "port"> & Pick<NamedAgent, "memberName">;
+
+/** An advertised member skips the events from before its time by itself, and must get all others; see docker/member/eventclock.go. */
+function join(agent: SerfRpc, members: readonly JoinedMember[], timeout: number): Promise<number> {
+  const isAdvertised = members.some(({ memberName }) => memberName !== undefined);
+  return agent.join(members.map(gossipEndpoint), isAdvertised, timeout);
+}
+
 /**
  * Makes an agent join a few members that it should see but does not. A replaced seed knows no members, and the
  * others, which saw it leave, do not look for it. One member that answers is enough, since it tells the seed about
  * all others. And a member that has seen another fail accepts its replacement only after the replacement has heard
  * of that failure, which takes up to half a minute without a join.
  *
- * @param addresses `host:port` of the missing members. It is no error if none of them answers.
+ * @param members the missing members. It is no error if none of them answers.
  */
-export async function joinFew(view: View, addresses: readonly string[]): Promise<void> {
-  if (addresses.length === 0) return;
-  const batch = addresses.slice(0, 3);
-  await withAgent(view, (agent) => agent.join(batch, 5000), 5000).catch(() => undefined);
+export async function joinFew(view: View, members: readonly JoinedMember[]): Promise<void> {
+  if (members.length === 0) return;
+  const batch = members.slice(0, 3);
+  await withAgent(view, (agent) => join(agent, batch, 5000), 5000).catch(() => undefined);
 }
 
 /**
@@ -131,19 +141,19 @@ export async function joinFew(view: View, addresses: readonly string[]): Promise
  */
 export async function synchronize(
   seed: View,
-  addresses: readonly string[],
+  members: readonly JoinedMember[],
   timeout = maxSyncTime,
 ): Promise<"all" | "some" | "none"> {
-  if (addresses.length === 0) return "all";
+  if (members.length === 0) return "all";
   // The first round collects state, and the second one distributes it.
-  const rounds = [...addresses, ...addresses];
+  const rounds = [...members, ...members];
   const deadline = Date.now() + Math.min(timeout, maxSyncTime);
   let joined = 0;
   for (let start = 0; start < rounds.length && Date.now() < deadline; start += joinBatchSize) {
     const batch = rounds.slice(start, start + joinBatchSize);
     // Connecting may have used up the time.
-    const join = (agent: SerfRpc) => agent.join(batch, Math.max(deadline - Date.now(), 1));
-    joined += await withAgent(seed, join).catch(() => 0);
+    const request = (agent: SerfRpc) => join(agent, batch, Math.max(deadline - Date.now(), 1));
+    joined += await withAgent(seed, request).catch(() => 0);
   }
   if (joined === rounds.length) return "all";
   return joined > 0 || Date.now() >= deadline ? "some" : "none";

@@ -1,7 +1,6 @@
 /** Watches a cluster while its members are replaced. */
 import { listOnEach } from "../../docker/engine.ts";
 import { atMostEvery, poll } from "../../host/poll.ts";
-import { gossipEndpoint } from "../../serf/config.ts";
 import { agentsAmong } from "../../docker/found.ts";
 import { listOwnContainers } from "../../docker/inventory.ts";
 import { hasWorkload, whyWorkloadIsNotReady } from "../containers/readiness.ts";
@@ -90,7 +89,7 @@ async function joinMissing(
   await Promise.all(
     views
       .filter(({ viewer }) => joinable.has(viewer))
-      .map((result) => joinFew(result.view, missingFrom(result).map(gossipEndpoint))),
+      .map((result) => joinFew(result.view, missingFrom(result))),
   );
 }
 

@@ -84,7 +84,7 @@ async function announceLeaves(
       },
     });
     const informed = remaining(members).slice(0, maxInformed);
-    if (informed.length > 0) await rpc.join(informed.map(gossipEndpoint), timeout);
+    if (informed.length > 0) await rpc.join(informed.map(gossipEndpoint), true, timeout);
   } finally {
     await rpc.close();
   }

@@ -7,10 +7,9 @@ import { runningAgentContainers } from "../../../docker/found.ts";
 import { poll } from "../../../host/poll.ts";
 import { onOneLine, printNote } from "../../../host/printable.ts";
 import { groupLabel, type Labels, workloadLabel } from "../../../naming/labels.ts";
-import { gossipEndpoint } from "../../../serf/config.ts";
 import type { Member } from "../../../serf/members.ts";
 import { agentContainers } from "../../containers/lifecycle.ts";
-import { memberNameOf, namedAgent } from "../../membership/own.ts";
+import { namedAgent, ownMembers } from "../../membership/own.ts";
 import { closeViews, containerView, membersSeenBy, synchronize } from "../../membership/views.ts";
 
 /** Milliseconds. */
@@ -40,14 +39,16 @@ async function findStillFailed(engines: Engines, labels: Labels, group: string):
   );
   const resumed = running
     .filter(({ labels }) => workloadLabel in labels && labels[groupLabel] === group)
-    .map((container) => memberNameOf(namedAgent(container)));
+    .map(({ name }) => name);
   if (resumed.length === 0) return [];
   const seed = containerView(running[0]!);
   const failedAmong = (members: readonly Member[]) =>
-    members.filter(({ name, status }) => resumed.includes(name) && status === "failed");
+    ownMembers(members, running.map(namedAgent)).filter(
+      ({ name, status }) => resumed.includes(name) && status === "failed",
+    );
   const members = await poll(() => membersSeenBy(seed), {
     until: (members) => failedAmong(members).length === 0,
-    between: (members) => synchronize(seed, failedAmong(members).map(gossipEndpoint), timeout),
+    between: (members) => synchronize(seed, failedAmong(members), timeout),
     timeout,
   });
   return failedAmong(members).map(({ name }) => name);

@@ -85,9 +85,9 @@ test("joins, even if no member answers, and removes a failed member", async () =
     join: ({ answer }) => answer(joined > 0 ? "" : "dial tcp: no route to host", { Num: joined }),
   };
   const rpc = await open();
-  expect(await rpc.join(["172.31.0.2", "172.31.0.3"])).toBe(2);
+  expect(await rpc.join(["172.31.0.2", "172.31.0.3"], true)).toBe(2);
   joined = 0;
-  expect(await rpc.join(["172.31.0.4"])).toBe(0);
+  expect(await rpc.join(["172.31.0.4"], false)).toBe(0);
   await rpc.forget("b");
   expect(asked().slice(-2)).toEqual([
     { command: "join", body: { Existing: ["172.31.0.4"], Replay: false } },

@@ -57,7 +57,8 @@ test("a slow or missing agent is an error, and is queried again the next time", 
 });
 
 describe("a seed that is to exchange its state with all members", () => {
-  const members = ["10.0.0.3:7946", "10.0.0.4:7946"];
+  const members = [{ address: "10.0.0.3" }, { address: "10.0.0.4" }];
+  const endpoints = ["10.0.0.3:7946", "10.0.0.4:7946"];
 
   test.each([
     [4, "all"],
@@ -67,7 +68,7 @@ describe("a seed that is to exchange its state with all members", () => {
     agent.on = { join: ({ answer }) => answer("", { Num: joined }) };
     expect(await synchronize(view, members)).toBe(answers);
     const { body } = agent.requests.at(-1)!;
-    expect(body["Existing"]).toEqual([...members, ...members]);
+    expect(body).toEqual({ Existing: [...endpoints, ...endpoints], Replay: false });
   });
 
   test("a seed that refuses is retried, and one that times out continues by itself", async () => {
@@ -79,7 +80,7 @@ describe("a seed that is to exchange its state with all members", () => {
 
   test("a seed joins only a few members per request, since it keeps working on them after the client gives up", async () => {
     agent.on = { join: ({ answer }) => answer("", { Num: 8 }) };
-    expect(await synchronize(view, Array(12).fill(members[0]) as string[])).toBe("all");
+    expect(await synchronize(view, Array(6).fill(members).flat() as typeof members)).toBe("all");
     const asked = agent.requests.flatMap(
       ({ body }) => (body["Existing"] as string[] | undefined) ?? [],
     );
