@@ -2,6 +2,7 @@ import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import type { Engines } from "../../lib/docker/engine.ts";
 import type { RecordedResource } from "../../lib/naming/resourceTypes.ts";
+import { adviseForStack } from "../../lib/host/advice.ts";
 import { stackFileOf } from "../../lib/host/projectFiles.ts";
 import type { RegistryLogin } from "../../lib/docker/images/logins.ts";
 import { selectEngines } from "../../lib/settings/settings.ts";
@@ -51,6 +52,7 @@ export interface Cluster {
 /** The cluster of the stand-alone program, whose settings are the stack's. */
 export function stackCluster(): Cluster {
   const [project, stack] = [pulumi.getProject(), pulumi.getStack()];
+  adviseForStack(stack);
   const namespace = `${project}:`;
   const values = Object.fromEntries(
     Object.entries(pulumi.runtime.allConfig())

@@ -8,6 +8,22 @@ import { isInOtherProgram } from "./usage.ts";
 /** Names the stack of the running npm script, also for the processes that it starts. */
 export const commandStackVariable = "SERF_COMMAND_STACK";
 
+let programStack: string | undefined;
+
+/** Names the stack of the standalone program, which plain Pulumi may run with `--stack`. */
+export function adviseForStack(stack: string): void {
+  programStack = stack;
+}
+
+/** Each step names its stack: pasted without it, the command would change the default or the selected stack. */
+function stackOption(stack = process.env[commandStackVariable] ?? programStack): string {
+  return stack === undefined || isInOtherProgram() ? "" : `--stack ${stack}`;
+}
+
+function words(...parts: readonly (string | undefined)[]): string {
+  return parts.filter(Boolean).join(" ");
+}
+
 /** Chooses the wording for the standalone program, or for a program with `SerfCluster`. */
 export function byUsage(standalone: string, inProgram: string): string {
   return isInOtherProgram() ? inProgram : standalone;
@@ -18,12 +34,15 @@ export function stackTitle(name: string): string {
   return `${byUsage("Stack", "Cluster")} ${name}`;
 }
 
-/** A `pulumi config` command. After an npm script, Pulumi itself may not be on the `PATH`, and has no stack selected. */
-export function configCommand(verb: "set" | "rm", args: string): string {
-  const stack = isInOtherProgram() ? undefined : process.env[commandStackVariable];
-  return stack === undefined
-    ? `pulumi config ${verb} ${args}`
-    : scriptLine("pulumi", `config ${verb} --stack ${stack} ${args}`);
+/**
+ * A `pulumi config` command. After an npm script, Pulumi itself may not be on the `PATH`.
+ *
+ * @param stack Default: that of the running script or program.
+ */
+export function configCommand(verb: "set" | "rm", args: string, stack?: string): string {
+  const line = words("config", verb, stackOption(stack), args);
+  const isAfterScript = commandStackVariable in process.env && !isInOtherProgram();
+  return isAfterScript ? scriptLine("pulumi", line) : `pulumi ${line}`;
 }
 
 /** The command or argument that sets a value, in backticks. */
@@ -50,29 +69,26 @@ function pathOption(key: string): string {
 
 /** What the user types to run one of this project's commands: an npm script in a clone, otherwise through `npx`. */
 export function scriptLine(name: string, args?: string): string {
-  if (isInstalled) return ["npx serf-cluster", name, args].filter(Boolean).join(" ");
+  if (isInstalled) return words("npx serf-cluster", name, args);
   const script = ["start", "stop"].includes(name) ? `npm ${name}` : `npm run ${name}`;
   return args === undefined ? script : `${script} -- ${args}`;
 }
 
-/** As {@link scriptLine}, in backticks. */
-export function ownCommand(name: string, args?: string): string {
-  return `\`${scriptLine(name, args)}\``;
+/** As {@link scriptLine}, in backticks. It is for the stack of the running script or program, unless `args` name one. */
+export function ownCommand(name: string, args = ""): string {
+  const needsStack = !["pulumi", "stacks"].includes(name) && !/(^| )--stack /.test(args);
+  return `\`${scriptLine(name, words(needsStack ? stackOption() : "", args) || undefined)}\``;
 }
 
-/** @param stack omit it if the stack is clear from the context. */
+/** @param stack Default: that of the running script or program. */
 export function upCommand(stack?: string): string {
   return byUsage(ownCommand("start", stack && `--stack ${stack}`), "`pulumi up`");
 }
 
-/** Names the stack of the running npm script: pasted without it, the command would destroy the default stack. */
 export function destroyCommand(): string {
-  const stack = process.env[commandStackVariable];
-  return byUsage(ownCommand("stop", stack && `--stack ${stack}`), "`pulumi destroy`");
+  return byUsage(ownCommand("stop"), "`pulumi destroy`");
 }
 
-/** Names the stack as {@link destroyCommand} does. */
 export function rollbackCommand(apps: readonly string[]): string {
-  const stack = process.env[commandStackVariable];
-  return ownCommand("rollback", [...(stack ? ["--stack", stack] : []), ...apps].join(" "));
+  return ownCommand("rollback", apps.join(" "));
 }

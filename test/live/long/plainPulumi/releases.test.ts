@@ -153,7 +153,7 @@ describe("an interrupted release", () => {
     await killTree(child.pid!);
     await ended;
     const status = await project.exit(1, "status", "--stack", stack);
-    expect(status).toMatch(/The release of db, web has not finished\..*`npm start`/);
+    expect(status).toMatch(/The release of db, web has not finished\..*`npm start -- --stack /);
     await pulumi.succeed("cancel", "--yes");
     await restore();
     await project.succeed("status", "--stack", stack);

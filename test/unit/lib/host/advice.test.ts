@@ -87,7 +87,13 @@ describe("in a program with SerfCluster", () => {
   });
 });
 
-test("the advice to stop names the stack of the running command", () => {
+test("each step names the stack of the running command", () => {
   vi.stubEnv(advice.commandStackVariable, "prod");
   expect(advice.destroyCommand()).toBe("`npm stop -- --stack prod`");
+  expect(advice.upCommand()).toBe("`npm start -- --stack prod`");
+  expect(advice.upCommand("other")).toBe("`npm start -- --stack other`");
+  expect(advice.ownCommand("forget", "192.0.2.1")).toBe(
+    "`npm run forget -- --stack prod 192.0.2.1`",
+  );
+  expect(advice.ownCommand("stacks", "--prune")).toBe("`npm run stacks -- --prune`");
 });
