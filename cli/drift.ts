@@ -4,7 +4,7 @@ import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 import { stackTitle } from "../lib/host/advice.ts";
 import { print, printNote } from "../lib/host/printable.ts";
 import { formatTable, wrapCells } from "../lib/host/table.ts";
-import { healthRows } from "./support/drift/health.ts";
+import { healthRows, staleKeyNote } from "./support/drift/health.ts";
 import { unrecorded } from "./support/drift/inspect.ts";
 import { peerRows, plannedChanges, templateRows } from "./support/drift/rows.ts";
 import { topologyOf } from "./support/drift/topology.ts";
@@ -53,6 +53,8 @@ async function findDrift(selected: CommandStack) {
   // Preview first: Pulumi keeps the CPUs busy, so agents might time out if they were queried at the same time.
   const planned = await plannedChanges(target, await refreshOptions(engine, resources));
   const observed = await topologyOf(target).inspect(true);
+  const staleKey = await staleKeyNote(observed);
+  if (staleKey !== undefined) printNote(staleKey);
   return [
     ...planned,
     ...rows,

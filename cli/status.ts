@@ -9,6 +9,7 @@ import { labelFilters, labelsOf } from "../lib/naming/labels.ts";
 import { namesOf } from "../lib/naming/names.ts";
 import { clusterEvents } from "./support/events.ts";
 import { command, type CommandStack } from "./support/stack/arguments.ts";
+import { requireEngine } from "./support/stack/engineOfStack.ts";
 import { currentProject } from "./support/stack/state.ts";
 import { applyEvent, type PageEvent, PageServer, pageState } from "./support/status/pageServer.ts";
 import { readStatus } from "./support/status/readStatus.ts";
@@ -54,7 +55,11 @@ await command(
         return show(await read(current), current);
       });
     }
-    const status = await read(target);
+    const status = await read(target).catch(async (error: unknown) => {
+      // Says which engine is down, if that is the cause.
+      await requireEngine(target.engine);
+      throw error;
+    });
     if (serve) {
       const page = await PageServer.start();
       print(`The cluster is shown at ${page.url} until you press Ctrl-C.`);

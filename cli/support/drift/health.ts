@@ -18,7 +18,12 @@ import {
   readWorkload,
   type WorkloadState,
 } from "../../../lib/cluster/containers/workloadStates.ts";
-import { agentsAmong, type FoundContainer } from "../../../lib/docker/found.ts";
+import { findStaleKey } from "../../../lib/cluster/membership/keyChange.ts";
+import {
+  agentsAmong,
+  type FoundContainer,
+  runningAgentContainers,
+} from "../../../lib/docker/found.ts";
 import { engineTime } from "../../../lib/docker/engineInfo.ts";
 import { type DriftRow, engineRow } from "./rows.ts";
 import type { DriftObservation } from "./inspect.ts";
@@ -180,4 +185,13 @@ export async function healthRows({ containers, balancers }: DriftObservation): P
         engineRow(`certificate of ${host}`, "renewed in time", `valid until ${until.slice(0, 10)}`),
       ),
   ];
+}
+
+/** See {@link findStaleKey}. Agents that do not answer are reported as such. */
+export async function staleKeyNote({
+  containers,
+  others,
+}: DriftObservation): Promise<string | undefined> {
+  if (others === undefined) return undefined;
+  return await findStaleKey(runningAgentContainers(containers)).catch(() => undefined);
 }

@@ -8,6 +8,7 @@ import { roleLabel, schedulerRole } from "../../../lib/naming/labels.ts";
 import {
   readBalancers,
   restartedInstances,
+  staleKeyNote,
   unboundContainers,
   unhealthyInstances,
   unreadyWorkloads,
@@ -74,6 +75,7 @@ async function statusOf(observed: DriftObservation, topology: DeployedTopology):
     unready,
     unbound,
     releases,
+    staleKey,
   ] = await Promise.all([
     readBalancers(balancers),
     measureReachability(members, views),
@@ -83,6 +85,7 @@ async function statusOf(observed: DriftObservation, topology: DeployedTopology):
     unreadyWorkloads(containers),
     unboundContainers(containers),
     topology.readReleases(containers),
+    staleKeyNote(observed),
   ]);
   const withServers = { ...observed, servers, unready };
   return {
@@ -90,6 +93,7 @@ async function statusOf(observed: DriftObservation, topology: DeployedTopology):
     members: membersOf(withServers, reachability),
     otherMembers: others,
     ...(peers.length > 0 && { peers }),
+    ...(staleKey !== undefined && { staleKey }),
     templateProblems: observed.templateProblems ?? [],
     ...jobs,
     restarted,

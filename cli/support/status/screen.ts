@@ -33,6 +33,8 @@ export interface Status extends Partial<OpenReleases> {
   readonly failedOtherMembers?: readonly Member[];
   /** Default: the stack has none. */
   readonly peers?: readonly PeerStatus[];
+  /** What to do, if the cluster has a newer gossip key than the stack. Default: it does not. */
+  readonly staleKey?: string;
   /** The volumes with the groups' data that containers mount. Default: none. */
   readonly volumes?: readonly VolumeStatus[];
   /** Default: there are none. */
@@ -164,6 +166,7 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
       !status.unready?.some((workload) => workload.member === member),
   );
   for (const text of describeTemplateProblems(templateProblems)) addNote(text);
+  if (status.staleKey !== undefined) addNote(status.staleKey);
   for (const text of peerNotes(status.peers ?? [])) addNote(text);
   for (const [address, names] of namesByAddress(status.failedOtherMembers)) {
     addNote(
@@ -206,7 +209,8 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
       what,
       `${found}, ${declared.startsWith("not ") ? "" : "not "}${declared}`,
     ]);
-    addNote(`The next ${upCommand()} repairs:`, rows);
+    const condition = status.staleKey === undefined ? "" : " with the new key";
+    addNote(`The next ${upCommand()}${condition} repairs:`, rows);
   }
   return notes;
 }

@@ -91,9 +91,22 @@ async function sharedClusterRefusal(
   );
 }
 
+/**
+ * What to do if every `up` is refused because the cluster has a newer key than the one that this advertised stack has deployed.
+ *
+ * @throws Error as {@link checkKeyChange} does.
+ */
+export async function findStaleKey(
+  running: readonly FoundContainer[],
+): Promise<string | undefined> {
+  const { leader } = (await readLeadingView(running)) ?? {};
+  if (leader === undefined || undeclaredKeys(leader).length === 0) return undefined;
+  return `This stack's gossipKey is out of date, because ${staleKeyError(leader)}.`;
+}
+
 function staleKeyError(view: AgentView): string {
   const setKey = byUsage(
-    `run \`${configCommand("set", "--secret gossipKey")}\` with`,
+    `run \`${configCommand("set", "--secret gossipKey", view.labels[stackLabel])}\` with`,
     "set `gossipKey` to",
   );
   return (

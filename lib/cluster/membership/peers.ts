@@ -26,6 +26,8 @@ export interface PeerStatus {
   readonly members?: readonly string[];
   /** A defect of this stack's Docker engine that explains it, with the repair. Default: none is known. */
   readonly cause?: string;
+  /** Whether the engine only may have that defect. Default: it has. */
+  readonly isCauseUncertain?: true;
 }
 
 /** @param seed the name of its container. */
@@ -79,11 +81,15 @@ export function peerNotes(peers: readonly PeerStatus[]): string[] {
     if (status === "no UDP" || status === "own address blocked") {
       const advice = status === "no UDP" ? udpAdvice : ownAddressAdvice(peer);
       const otherwise = cause && " If that is not the cause:";
-      return `Members at ${peer} have just gone down, or UDP packets are lost: ${reason}.${cause}${otherwise} ${advice}`;
+      const causes = found.isCauseUncertain
+        ? ` ${advice}${otherwise}${cause}`
+        : `${cause}${otherwise} ${advice}`;
+      return `Members at ${peer} have just gone down, or UDP packets are lost: ${reason}.${causes}`;
     }
     const problems = {
       unreachable: `is unreachable (${reason}). The seed keeps trying, and joins it when it answers`,
-      "another key": "has another gossip key. Set the same gossipKey in all stacks of the cluster",
+      "another key":
+        "has another gossip key. Set the same gossipKey in all stacks of the cluster: after a rotation, that of the stack that ran it",
       unencrypted:
         "does not encrypt its gossip. Give its cluster a key, or set encryptGossip to false",
       encrypted: "encrypts its gossip. Remove encryptGossip, and set its key as gossipKey",

@@ -37,7 +37,12 @@ export async function checkReachability(
     found.map(async (peer) => {
       const kind = suspectedDefect(peer, seed.address);
       const defect = kind && (await findProxyDefect(engine, kind));
-      return defect ? { ...peer, cause: defect.text } : peer;
+      if (!defect) return peer;
+      return {
+        ...peer,
+        cause: defect.text,
+        ...(!defect.isCertain && { isCauseUncertain: true as const }),
+      };
     }),
   );
 }

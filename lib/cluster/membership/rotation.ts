@@ -10,7 +10,7 @@ import type { Member } from "../../serf/members.ts";
 import type { KeyCommand } from "../../serf/messages.ts";
 import { openInContainer, readAgentFile } from "../../serf/open.ts";
 import type { SerfRpc } from "../../serf/rpc.ts";
-import { type NamedAgent, ownMembers } from "./own.ts";
+import { type NamedAgent, ownMembers, withOwnership } from "./own.ts";
 
 interface Keyring {
   /** The keys in the file that agents read when they start; empty before the first deployment. */
@@ -52,7 +52,8 @@ export async function rotateTo(engine: Engine, key: string, keyring: Keyring): P
   const open = (name: string) => openInContainer(engine, name, { timeout: 30_000 });
   const rpc = (await firstAnswer(agents.slice(0, 5), open))!;
   try {
-    const required = await reachableMembers(rpc, keyring);
+    const members = await rpc.members();
+    const required = reachableMembers(members, keyring);
     const send = (command: KeyCommand, commandKey: string) =>
       sendToAll(rpc, command, commandKey, required);
     const isPrepared =
@@ -63,10 +64,25 @@ export async function rotateTo(engine: Engine, key: string, keyring: Keyring): P
     await send("use-key", key);
     for (const oldKey of oldKeys) await send("remove-key", oldKey);
     await write([key]);
+    printNote(rotatedNote(members, keyring));
   } finally {
     await rpc.close();
   }
-  printNote("The gossip key has rotated; every member uses the new one.");
+}
+
+/** A machine that was shut down in order looks like one whose stack was destroyed, so it cannot stop a rotation. */
+function rotatedNote(members: readonly Member[], { ownAgents = [] }: Keyring): string {
+  const left = withOwnership(members, ownAgents).filter(
+    ({ isOwn, status }) => isOwn === false && status === "left",
+  );
+  // The members that a running stack has removed do not return.
+  const inUse = members.filter(({ status }) => status === "alive").map(({ address }) => address);
+  const absent = new Set(left.map(({ address }) => address)).difference(new Set(inUse));
+  if (absent.size === 0) return "The gossip key has rotated; every member uses the new one.";
+  return (
+    `The gossip key has rotated; every live member uses the new one. The members at ${[...absent].join(", ")} had left, and do ` +
+    "not have it. If they return, as after a shutdown, they stay out until you set the new key in their stack and run `up`."
+  );
 }
 
 /** The keys of an agent that has the desired key, or else the keys of the first agent that responds. */
@@ -86,11 +102,7 @@ async function keysInUse(
 }
 
 /** How many members must take part. */
-async function reachableMembers(
-  rpc: SerfRpc,
-  { agents, ownAgents = [] }: Keyring,
-): Promise<number> {
-  const members = await rpc.members();
+function reachableMembers(members: readonly Member[], { agents, ownAgents = [] }: Keyring): number {
   const error = cutOffError(members, agents, ownAgents);
   if (error !== undefined) throw new Error(notRotated(error));
   return members.filter(({ status }) => status === "alive").length;

@@ -1,6 +1,6 @@
 import { parseJson } from "../../host/json.ts";
 import { unknownString } from "../../naming/resourceTypes.ts";
-import { configFile, type ReloadableConfig } from "../../serf/config.ts";
+import { configFile, gossipEndpoint, type ReloadableConfig } from "../../serf/config.ts";
 import { agentOptionsOf } from "../../settings/groups.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import { summarizeNames } from "../membership/rollout.ts";
@@ -12,8 +12,9 @@ export function firstContactWarnings(
   { files }: Pick<ObservedCluster, "files">,
 ): string[] {
   const deployed = parseJson(files?.get(configFile("seed")) ?? "") as ReloadableConfig | undefined;
+  const ownSeed = gossipEndpoint({ address: settings.advertise ?? "", port: settings.gossipPort });
   const added = settings.peers
-    .filter((peer) => !deployed?.peers?.includes(peer))
+    .filter((peer) => peer !== ownSeed && !deployed?.peers?.includes(peer))
     .map((peer) => (peer === unknownString ? "another stack's output" : peer));
   if (added.length === 0) return [];
   const handlers =
@@ -22,7 +23,7 @@ export function firstContactWarnings(
       : "skip the other side's past events, unless both sides began among plain agents";
   return [
     `peers adds ${summarizeNames(added)}. If the two sides have never met, this stack's handlers ${handlers}. Plain agents ` +
-      "and members of version 0.3.0 may run past events, and an event that is sent in the seconds of the contact may be lost; " +
+      "may run past events, and an event that is sent in the seconds of the contact may be lost; " +
       'see "The first contact" in docs/peers.md.',
   ];
 }

@@ -6,10 +6,13 @@ import type { DriftObservation } from "../../../cli/support/drift/inspect.ts";
 import { engineRow } from "../../../cli/support/drift/rows.ts";
 import { listContainers } from "../../../lib/docker/inventory.ts";
 import { workloadLabel } from "../../../lib/naming/labels.ts";
+import { keyringPath, ownKeyringPath } from "../../../lib/serf/config.ts";
+import { keyringFile } from "../../../lib/serf/keyring.ts";
 import { composeLabels } from "../lib/apps/compose/converted.ts";
 import { labels } from "../support/cluster.ts";
 import { resources } from "../support/deployed.ts";
 import { FakeEngine } from "../support/fakeEngine.ts";
+import { runAgent } from "../support/fakeMembers.ts";
 import { stateOf, types } from "../support/mocks.ts";
 
 const stack = vi.hoisted(() => ({ isComplete: true, observed: {} }));
@@ -62,6 +65,22 @@ test("a container of the imported project makes it unhealthy until it is retired
 test("a peer that is not joined makes it unhealthy", async () => {
   expect(await statusWith({ peers: [{ peer: "other:25000", status: "another key" }] })).toBe(1);
   expect(printed.join()).toContain("The peer other:25000 has another gossip key.");
+});
+
+test("a key that another stack has replaced makes it unhealthy", async () => {
+  const files = { [keyringPath]: keyringFile(["old"]), [ownKeyringPath]: keyringFile(["old"]) };
+  runAgent(
+    engine.addContainer("seed", { labels: { ...labels, "serf.role": "seed" } }),
+    () => [],
+    files,
+  );
+  const found = { containers: await listContainers(engine, labels), others: [] };
+  expect(await statusWith(found)).toBe(0);
+  files[ownKeyringPath] = keyringFile(["new"]);
+  expect(await statusWith(found)).toBe(1);
+  expect(printed.join()).toMatch(
+    /gossipKey is out of date.*config set --stack \S+ --secret gossipKey/,
+  );
 });
 
 test("a workload that is not ready makes it unhealthy, and the table counts those that are", async () => {

@@ -1,5 +1,5 @@
 // keyChange/walk.test.ts combines these cases at random, and test/live/long/peers/keys.test.ts has them on real agents.
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { newKey } from "../../../../../lib/serf/keyring.ts";
 import type { Cluster } from "../../../support/machines/cluster.ts";
 import { allKeys, type Stack, threeStacks } from "../../../support/machines/stacks.ts";
@@ -15,7 +15,8 @@ beforeEach(async () => {
 });
 
 const done = { result: "done" };
-const hasRotated = /another stack or agent has rotated .* `npm run shell -- --stack b --agent /;
+const hasRotated =
+  /another stack or agent has rotated .*config set --stack b .* `npm run shell -- --stack b --agent /;
 
 /** Expects a refusal that changes no key, and shows none. */
 async function refusalOf(stack: Stack, command: "up" | "rotate-key"): Promise<string> {
@@ -41,6 +42,15 @@ test("a rotation that would lock a machine out is refused on both sides, and `up
   );
   expect(await refusalOf(b, "rotate-key")).toContain("--stack b 192.0.2.1 192.0.2.3`");
   expect([await a.up(), await b.up()]).toMatchObject([done, done]);
+});
+
+test("a rotation names the machines whose members have left, which it locks out", async () => {
+  const notes = vi.spyOn(console, "error").mockReturnValue();
+  onTestFinished(() => notes.mockRestore());
+  await rotateWithoutB();
+  expect(notes.mock.calls.join()).toContain(
+    "The members at 192.0.2.2 had left, and do not have it",
+  );
 });
 
 test("a single failed member is named, since its machine is not gone", async () => {

@@ -3,12 +3,13 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { peerNotes } from "../../../../../lib/cluster/membership/peers.ts";
 import { checkReachability } from "../../../../../lib/cluster/membership/reachability.ts";
 import { closeViews, containerView } from "../../../../../lib/cluster/membership/views.ts";
+import { hasUserlandProxy } from "../../../../../lib/docker/userlandProxy.ts";
 import type { Member } from "../../../../../lib/serf/members.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 import { runAgent } from "../../../support/fakeMembers.ts";
 
 vi.mock("../../../../../lib/docker/userlandProxy.ts", () => ({
-  hasUserlandProxy: () => Promise.resolve(false),
+  hasUserlandProxy: vi.fn(() => Promise.resolve(false)),
 }));
 
 const [here, there] = ["192.0.2.10", "192.0.2.11"];
@@ -96,6 +97,15 @@ test.each([
   engine.version = version;
   isLost = (_, to) => to === member;
   expect(peerNotes(await check())).toEqual([expect.stringMatching(note)]);
+});
+
+test("the firewall comes before a proxy that cannot be seen", async () => {
+  engine.version = "20.10.24";
+  vi.mocked(hasUserlandProxy).mockResolvedValueOnce(undefined);
+  isLost = (_, to) => to === "seed.s2";
+  expect(peerNotes(await check()).join()).toMatch(
+    /The firewalls.*not the cause: Docker .* may run/,
+  );
 });
 
 test("only a peer on this host that does not answer at all is put down to the engine", async () => {

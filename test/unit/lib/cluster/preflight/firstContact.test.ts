@@ -26,6 +26,7 @@ test("only a peer that the seed does not have yet gets a warning, also in a new 
   expect(warningOf([unknownString])).toContain("peers adds another stack's output.");
   expect(warningOf([first], [first, second])).toBe("");
   expect(warningOf([])).toBe("");
+  expect(warningOf(["192.0.2.10:25000"])).toBe("");
 });
 
 test("with replay_on_join, the warning says that the handlers run past events", () => {
