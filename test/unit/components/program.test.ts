@@ -69,7 +69,7 @@ test.each([
     deployProgram(fiveJoiners, { config: { joiners: "3", ...config } }, declared),
   ).rejects.toThrow(
     `index.ts gives Joiners a count of 5, but joiners is 3, and the additional members would ignore ${setting}; ` +
-      "run `pulumi config set joiners 5`.",
+      "run `pulumi config set --stack test joiners 5`.",
   );
   // The SDK registers resources in the background.
   await setTimeout(100);
