@@ -136,7 +136,7 @@ export function describeChanges(key: string, current: unknown, imported: unknown
 /** The errors that a preview would report about the settings. */
 export function findErrors(stack: string, { settings, secrets }: ImportedStack): readonly string[] {
   const all = { ...settings, secrets: Object.fromEntries(secrets) };
-  const values = Object.entries(all).map(
+  const values = Object.entries<unknown>(all).map(
     ([key, value]) => [key, typeof value === "string" ? value : JSON.stringify(value)] as const,
   );
   const handlerFiles = findHandlers(join(buildContext, "handlers"), undefined).files;

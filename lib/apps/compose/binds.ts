@@ -87,7 +87,7 @@ export function isWritten(conversion: Conversion, source: string): boolean {
 /** Whether a Compose file has `:rw` or its long form for this path. Compose's output does not tell that from the default. */
 function saysWritable({ documents }: Conversion, target: string): boolean {
   return documents
-    .flatMap((document) => Object.values(field(document, "services") ?? {}))
+    .flatMap((document) => Object.values<unknown>(field(document, "services") ?? {}))
     .flatMap((service) => field(service, "volumes") ?? [])
     .some((entry: unknown) =>
       typeof entry === "string"

@@ -96,7 +96,7 @@ const protectedKeys = /^(environment|env_file|entrypoint|command|healthcheck|lab
 /** The variables of `.env` with a private value in a setting that cannot be encrypted, such as an image or a path. */
 export function exposedVariables({ documents, inputs, literals }: Conversion): string[] {
   const settings = documents
-    .flatMap((document) => Object.values(field(document, "services") ?? {}))
+    .flatMap((document) => Object.values<unknown>(field(document, "services") ?? {}))
     .flatMap((service) => Object.entries(isMap(service) ? service : {}))
     .filter(([key]) => !protectedKeys.test(key))
     .map(([key, value]) => (key === "build" && isMap(value) ? { ...value, args: [] } : value));

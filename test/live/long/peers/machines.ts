@@ -99,7 +99,10 @@ export class Machine {
     await this.host.kill();
     await this.host.start();
     if (configure !== undefined) await this.shell(configure);
-    if (addressDelay === undefined) return await this.startEngine();
+    if (addressDelay === undefined) {
+      await this.startEngine();
+      return;
+    }
     // As before a VPN is up, packets for the cluster take a default route on which they are lost.
     await this.shell(`
       ip address flush dev eth0

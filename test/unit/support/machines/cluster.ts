@@ -94,7 +94,10 @@ export class Agent {
     const { on } = runAgent(this.container, () => this.members, files);
     const serveRpc = this.container.serve!;
     this.container.serve = (command, stdio) => {
-      if (command[1] === "connect") return this.#connect(command[2]!, stdio);
+      if (command[1] === "connect") {
+        this.#connect(command[2]!, stdio);
+        return;
+      }
       for (const [file, { content }] of machine.engine.addVolume("config").files)
         files[`${configFolder}/${file}`] = content;
       files[ownKeyringPath] = keyringFile(this.keys);

@@ -68,7 +68,7 @@ export function convert(
     },
   );
   const { settings, secrets, notes } = imported;
-  const values = Object.entries({ ...settings, secrets: Object.fromEntries(secrets) }).map(
+  const values = Object.entries<unknown>({ ...settings, secrets: Object.fromEntries(secrets) }).map(
     ([key, value]) => [key, typeof value === "string" ? value : JSON.stringify(value)] as const,
   );
   expect(

@@ -3,7 +3,10 @@ import { expect, test, vi } from "vitest";
 import { checkAdvertisingHost } from "../../../../../lib/cluster/preflight/advertisingHost.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 
-const host = vi.hoisted(() => ({ hasProxy: true as boolean | undefined, interfaces: {} }));
+const host = vi.hoisted((): { hasProxy: boolean | undefined; interfaces: object } => ({
+  hasProxy: true,
+  interfaces: {},
+}));
 
 vi.mock("../../../../../lib/docker/userlandProxy.ts", () => ({
   hasUserlandProxy: () => Promise.resolve(host.hasProxy),
