@@ -154,7 +154,14 @@ function revivalOf({ project, engine }: Source, compose: string): string {
   );
   const services =
     wanted.length < all.length ? new Set(wanted.map(({ service }) => shellWord(service))) : [];
-  return [...updates, [`${compose} start`, ...services].join(" ")].join(" && ");
+  // Compose starts the services in their order, but refuses if a dependency's container has been removed.
+  const isComplete = Object.keys(project.services ?? {}).every((name) =>
+    all.some(({ service }) => service === name),
+  );
+  const start = isComplete
+    ? [`${compose} start`, ...services]
+    : ["docker start", ...wanted.map(({ name }) => shellWord(name))];
+  return [...updates, start.join(" ")].join(" && ");
 }
 
 /** What holds for several services is said once. */

@@ -6,7 +6,7 @@ import { UserError } from "../../host/errors.ts";
 import { filesBelow, sizeOf } from "../../host/localFiles.ts";
 import { isWithin, realPath } from "../../host/secretFiles.ts";
 import { type Conversion, projectPath, type Service } from "./conversion.ts";
-import { field } from "./inputs.ts";
+import { field, servicesIn } from "./inputs.ts";
 import type { ComposeMount } from "./model.ts";
 import { placeOf } from "./sources.ts";
 
@@ -87,7 +87,7 @@ export function isWritten(conversion: Conversion, source: string): boolean {
 /** Whether a Compose file has `:rw` or its long form for this path. Compose's output does not tell that from the default. */
 function saysWritable({ documents }: Conversion, target: string): boolean {
   return documents
-    .flatMap((document) => Object.values<unknown>(field(document, "services") ?? {}))
+    .flatMap(servicesIn)
     .flatMap((service) => field(service, "volumes") ?? [])
     .some((entry: unknown) =>
       typeof entry === "string"

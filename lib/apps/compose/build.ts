@@ -38,8 +38,12 @@ function localTagOf(service: Service): ImageTag | undefined {
   const { compose, build, image } = service;
   if (build || image.id === undefined || image.digest || compose.image!.includes("@"))
     return undefined;
-  const id = image.id.replace("sha256:", "").slice(0, 12);
-  return { id, name: `imported-${shortName(service)}:${id}` };
+  return tagFor(shortName(service), image.id);
+}
+
+function tagFor(name: string, imageId: string): ImageTag {
+  const id = imageId.replace("sha256:", "").slice(0, 12);
+  return { id, name: `imported-${name}:${id}` };
 }
 
 export function missingTags(service: Service): ImageTag[] {
@@ -69,9 +73,11 @@ function pinImage(conversion: Conversion, service: Service): string | undefined 
 function reportRebuild(conversion: Conversion, service: Service): void {
   const { dockerfile, containers, note, requireDecision } = service;
   if (containers[0] === undefined || /@|^scratch$/.test(dockerfile?.base ?? "")) return;
+  // The container's own name for its image may have been built again.
+  const { id, name } = tagFor(service.name.toLowerCase(), containers[0].inspected.Image);
   (hasData(conversion, [service]) ? requireDecision : note)(
     "build",
-    `runs again, and FROM may name a newer image by now. To keep the one that ran, write image: ${containers[0].imageName} instead.`,
+    `runs again, and FROM may name a newer image by now. To keep the one that ran, run \`docker tag ${id} ${name}\`, and make that the image.`,
   );
 }
 

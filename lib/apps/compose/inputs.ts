@@ -82,7 +82,7 @@ class Search {
       this.documents.push(document);
       for (const entry of listOf(field(document, "include")))
         this.#include(file, entry, folder, isIncluded);
-      for (const service of Object.values(field(document, "services") ?? {})) {
+      for (const service of servicesIn(document)) {
         const paths = listOf(field(field(service, "extends"), "file"));
         for (const base of this.#refer(file, "extends", paths, folder))
           this.follow(base, dirname(base));
@@ -176,6 +176,12 @@ function readDocuments(file: string): unknown[] | undefined {
 
 export function field(value: unknown, key: string): unknown {
   return isMap(value) ? value[key] : undefined;
+}
+
+/** The services of a Compose file as it is written. */
+export function servicesIn(document: unknown): unknown[] {
+  const services = field(document, "services");
+  return isMap(services) ? Object.values(services) : [];
 }
 
 function listOf(value: unknown): unknown[] {

@@ -5,7 +5,7 @@ import { readText, sizeOf } from "../../host/localFiles.ts";
 import { isSecretName } from "../../settings/strings.ts";
 import { secretsFolder } from "../../docker/secrets.ts";
 import { type Conversion, isStorable, projectPath, type Service } from "./conversion.ts";
-import { field, variablesIn } from "./inputs.ts";
+import { servicesIn, variablesIn } from "./inputs.ts";
 import { referencesIn } from "./literals.ts";
 import type { ComposeReference } from "./model.ts";
 import { mayFreeze } from "./mounts.ts";
@@ -96,7 +96,7 @@ const protectedKeys = /^(environment|env_file|entrypoint|command|healthcheck|lab
 /** The variables of `.env` with a private value in a setting that cannot be encrypted, such as an image or a path. */
 export function exposedVariables({ documents, inputs, literals }: Conversion): string[] {
   const settings = documents
-    .flatMap((document) => Object.values<unknown>(field(document, "services") ?? {}))
+    .flatMap(servicesIn)
     .flatMap((service) => Object.entries(isMap(service) ? service : {}))
     .filter(([key]) => !protectedKeys.test(key))
     .map(([key, value]) => (key === "build" && isMap(value) ? { ...value, args: [] } : value));

@@ -204,6 +204,11 @@ test("the way back starts the kept containers with their policies, but no tool t
   expect(printed.join()).toMatch(/- cron: is left out.* It runs now[^]*What else[^]*- restore: /);
 });
 
+test("the way back does without Compose if a service has no container, which Compose would refuse", async () => {
+  await importServices({ db: { image }, migrate: { image } });
+  expect(printed.join()).toContain("docker start shop-db-1`");
+});
+
 test("the import asks about a profile's service that would stay on the old data", async () => {
   const volumes = [volume("data", "/data")];
   await importServices({ db: { image, volumes } }, {}, { backup: { volumes } });

@@ -83,9 +83,10 @@ test("the import does not take the tag's image for one that is gone, and asks if
 });
 
 test("the import asks before it builds a service with data from a base image that may have moved", async () => {
-  run("shop-db", newer);
+  // The name has been built again since, so only the ID leads to the image that ran.
+  run("shop-db", old);
   const volumes = [volume("data", "/data")];
-  const question = /db, build: .* write image: shop-db instead/;
+  const question = /db, build: .* `docker tag 0123456789ab imported-db:0123456789ab`/;
   expect((await importDb({ ...built("FROM db"), volumes })).decisions).toMatch(question);
   const stateless = await importDb(built("FROM db"));
   expect(stateless.listed).toMatch(question);
