@@ -111,10 +111,11 @@ export function rollbackError(cause: unknown, isInterrupted: boolean, outcome: O
   if (outcome.unhealthy.length > 0) {
     lines.push("The release was rolled back, but these are down:", ...outcome.unhealthy, advice);
   } else if (outcome.hasPrevious) {
-    const others = outcome.kept.length + outcome.unfinished.length > 0 ? " of the other apps" : "";
-    lines.push(
-      `The release was rolled back. The previous version${others} is still serving. ${advice}`,
-    );
+    const serving =
+      outcome.kept.length + outcome.unfinished.length > 0
+        ? "The previous version of the other apps is still serving."
+        : "The release was rolled back. The previous version is still serving.";
+    lines.push(`${serving} ${advice}`);
   } else lines.push(advice);
   return new Error(lines.join("\n"), { cause });
 }

@@ -33,6 +33,6 @@ export function uncopiedWarnings(
   if (missing.length === 0) return [];
   return [
     `These volumes start empty, since the data of the imported Compose project has not been copied: ${missing.join(", ")}. ` +
-      `Before the first start, run the commands that ${ownCommand("import")} prints.`,
+      `Before the first start, run the commands that ${ownCommand("import")} prints; after it, see "Moving the data" in docs/repository.md.`,
   ];
 }

@@ -10,7 +10,7 @@ import { type App, type Apps, Killed, Model } from "./release/model.ts";
 function outcomeOf(error: unknown): "killed" | "interrupted" | "refused" {
   const { cause, message } = error as Error;
   if (error instanceof Killed || cause instanceof Killed) return "killed";
-  const ending = String.raw`(\S+ stays at its new version.*\n)*(The release had stopped .*\n)?(The release was rolled back\. .*)?(Fix|Run) .*$`;
+  const ending = String.raw`(\S+ stays at its new version.*\n)*(The release had stopped .*\n)?((The release was rolled back\.|The previous version of the other apps) .*)?(Fix|Run) .*$`;
   const advice = String.raw`((If \S+ needs the new version|Traffic had already switched) .*\n)*`;
   if (new RegExp(`^The release was interrupted\\.\n${ending}`).test(message)) return "interrupted";
   if (new RegExp(`^(\\S+ (is refused|cannot be prepared)\n)+${advice}${ending}`).test(message))
