@@ -4,6 +4,8 @@ import type { Socket } from "node:net";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { Duplex } from "node:stream";
+import { run } from "../host/run.ts";
+import { shellQuote } from "../host/shellQuote.ts";
 import type { EngineAddress } from "./host.ts";
 
 /**
@@ -16,13 +18,23 @@ export function connectBySsh(address: SshAddress): Duplex {
   return childStream("ssh", ["-T", ...multiplexingOptions(), ...sshCommand(address)]);
 }
 
-type SshAddress = Extract<EngineAddress, { kind: "ssh" }>;
+export type SshAddress = Extract<EngineAddress, { kind: "ssh" }>;
 
-export function sshCommand({ hostname, user, port, socket }: SshAddress): string[] {
+export function sshCommand(address: SshAddress): string[] {
+  const engine = address.socket === undefined ? [] : [`--host=unix://${address.socket}`];
+  return [...destination(address), "docker", ...engine, "system", "dial-stdio"];
+}
+
+/** Runs a program on the engine's host over the same connection, as {@link run} does here. */
+export function runBySsh(address: SshAddress, command: readonly string[]): Promise<string> {
+  const args = [...multiplexingOptions(), ...destination(address), ...command.map(shellQuote)];
+  return run("ssh", ["-T", ...args], { input: "" });
+}
+
+function destination({ hostname, user, port }: SshAddress): string[] {
   const userArgs = user === undefined ? [] : ["-l", user];
   const portArgs = port === undefined ? [] : ["-p", String(port)];
-  const engine = socket === undefined ? [] : [`--host=unix://${socket}`];
-  return [...userArgs, ...portArgs, "--", hostname, "docker", ...engine, "system", "dial-stdio"];
+  return [...userArgs, ...portArgs, "--", hostname];
 }
 
 function multiplexingOptions(): string[] {

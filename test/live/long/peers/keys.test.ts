@@ -96,6 +96,8 @@ describeUnless(whyHostsUnavailable(), "a stack for each machine, deployed from a
     await expectWhole();
     const [key] = await keysOf(south);
     expect(output + laptop.read("Pulumi.south.yaml")).not.toContain(key);
+    // An old engine gets a warning unless its option can be read over SSH.
+    expect(output).not.toContain("userland proxy");
   });
 
   test("a refused rotation changes nothing, and goes through once the machine is forgotten", async () => {

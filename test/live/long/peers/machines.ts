@@ -91,6 +91,13 @@ export class Machine {
     await this.host.run("sh", ["-c", script], { timeout: 120_000 });
   }
 
+  /** Restarts the engine with or without its userland proxy. */
+  async switchProxy(isOn: boolean): Promise<void> {
+    await this.stopEngine();
+    this.hasUserlandProxy = isOn;
+    await this.startEngine();
+  }
+
   /**
    * Kills all processes, unless `host.kill()` has, and starts the engine in new namespaces: with empty conntrack table, no firewall
    * rules and the kernel's default settings. The link is up afterwards.

@@ -48,12 +48,6 @@ describeUnless(whyHostsUnavailable(), "the reachability of a machine's members",
     await a.project.succeed("status");
   }
 
-  async function switchProxy(isOn: boolean): Promise<void> {
-    await a.stopEngine();
-    a.hasUserlandProxy = isOn;
-    await a.startEngine();
-  }
-
   test("an engine that would keep stale conntrack entries is refused in the first preview", async () => {
     a.configure(config);
     await a.setKey(key);
@@ -61,7 +55,7 @@ describeUnless(whyHostsUnavailable(), "the reachability of a machine's members",
       expect(await a.project.refuse("pulumi", "preview", "--stack", stack)).toMatch(
         new RegExp(`advertise is ${a.address}, but ${withoutProxy}stale conntrack entries`),
       );
-      await switchProxy(true);
+      await a.switchProxy(true);
     }
     expect(await a.project.succeed("start")).not.toMatch(/userland|UDP packets/);
     await laptop.start(a, { encrypt_key: key, start_join: [a.peer] });
@@ -127,7 +121,7 @@ describeUnless(whyHostsUnavailable(), "the reachability of a machine's members",
   });
 
   test("without the proxy, a killed member is reachable again, or `status` says how to repair it", async () => {
-    if (a.hasUserlandProxy) await switchProxy(false);
+    if (a.hasUserlandProxy) await a.switchProxy(false);
     await expectAlive();
     const joiner = `serf-${stack}-joiner-1`;
     await a.docker("kill", joiner);
@@ -143,7 +137,7 @@ describeUnless(whyHostsUnavailable(), "the reachability of a machine's members",
       expect(await a.deploy({ ...config, limits: { memory: 96 } })).toContain(
         `advertise is ${a.address}, but Docker`,
       );
-      await switchProxy(true);
+      await a.switchProxy(true);
     }
     await expectHealthy();
   });
@@ -161,15 +155,15 @@ describeUnless(whyHostsUnavailable(), "the reachability of a machine's members",
     const both = { ...whole, [`${a.address} alive`]: 4 };
     const isolated = new RegExp(`${withoutProxy}the members of two stacks on this host`);
     if (version < 29) {
-      await switchProxy(false);
+      await a.switchProxy(false);
       expect(await a.project.refuse("start", ...second)).toMatch(isolated);
-      await switchProxy(true);
+      await a.switchProxy(true);
     }
     await a.project.succeed("start", ...second);
     await expectAlive(both);
     await a.project.succeed("status", ...second);
     if (version < 29) {
-      await switchProxy(false);
+      await a.switchProxy(false);
       await expectAlive(both);
       expect(await a.project.exit(1, "status", ...second)).toMatch(isolated);
     }
