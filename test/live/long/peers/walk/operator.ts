@@ -44,10 +44,8 @@ export class Operator {
     const { code, output } = await this.#run(stack, "rotateKey");
     if (code === 0 || output.includes("keeps the new key's setting")) {
       const args = ["pulumi", "config", "get", "--stack", stackName, "gossipKey"] as const;
-      this.#keys.set(
-        stack,
-        (this.#latestKey = keyIn(await stack.machine.project.succeed(...args))),
-      );
+      this.#latestKey = keyIn(await stack.machine.project.succeed(...args));
+      this.#keys.set(stack, this.#latestKey);
       stack.isUnfinished = code !== 0;
       if (code !== 0) expect(output).toMatch(tryLater);
       return;
