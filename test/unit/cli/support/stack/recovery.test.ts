@@ -29,9 +29,11 @@ function stackIn(backend = pathToFileURL(join(own.ownFolder, "state")).href) {
 
 /** Starts a process that looks like Pulumi, and holds the stack's lock. */
 async function startHolder() {
-  const holder = spawn(process.execPath, ["-e", "setTimeout(() => {}, 60_000)", "pulumi"]);
+  const script = "console.log(); setTimeout(() => {}, 60_000)";
+  const holder = spawn(process.execPath, ["-e", script, "pulumi"]);
   onTestFinished(() => void holder.kill());
-  await once(holder, "spawn");
+  // At the event "spawn", the kernel may not have given the process its command line yet.
+  await once(holder.stdout, "data");
   const folder = join(own.ownFolder, "state/.pulumi/locks/organization/serf/test");
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, "lock.json"), JSON.stringify({ pid: holder.pid }));
