@@ -137,7 +137,7 @@ test("a refused replacement declares nothing, and says what can be replaced", as
       "  - lease, network, storage-config, storage-data: networks and volumes are in use, and a new volume is empty",
       "  - secrets-rpc-token: the running agents accept only their RPC token",
       "Replace containers or services instead, for example all containers with `--replace '**:Container::*'`. " +
-        "To create everything anew, run `npm stop` first.",
+        "To create everything anew, run `npm stop -- --stack test` first.",
     ].join("\n"),
   );
   expect(declared).toEqual([]);

@@ -201,7 +201,7 @@ test("a new stack is refused without encryption", async () => {
   const settings = { ...topologies.containers, ...unencrypted, joiners: 1, protect: true };
   const message = "stdin has no gossipKey: encryptGossip must be true, but is false.";
   expect(await verdict(asConfig(settings), true)).toEqual(
-    ["host", "joiners", "storage"].map((name) => `encrypted-gossip: ${message} (${name})`),
+    ["host-config", "joiners", "storage"].map((name) => `encrypted-gossip: ${message} (${name})`),
   );
 });
 

@@ -5,7 +5,7 @@ import { membersIn } from "../../support/inspect.ts";
 import { ClusterBed } from "./bed.ts";
 
 const bed = new ClusterBed("e2e-host-fallback", {
-  subnet: "172.31.187.0/24",
+  subnet: "172.31.188.0/24",
   gossipPort: 19_471,
   joiners: 0,
   hostAgent: false,

@@ -63,12 +63,12 @@ describe("the host's agent joins the seed's endpoint", () => {
   });
 
   test.each([
-    ["ip", "127.0.0.1:7999"],
-    ["dns", "127.0.0.1:7999"],
-    ["gateway", "172.30.0.1:7946"],
-  ])("in a container, unless it is the first member: %s", async (join, address) => {
+    ["ip", ["127.0.0.1:7999", "172.30.0.2:7946"]],
+    ["dns", ["127.0.0.1:7999", "172.30.0.2:7946"]],
+    ["gateway", ["172.30.0.1:7946"]],
+  ])("in a container, unless it is the first member: %s", async (join, addresses) => {
     const { declared } = await deploy({ config: { join, hostAgentIn: "container" }, reports });
-    expect(joinAddressesIn(declared, "host-config")).toEqual([["host", address]]);
+    expect(joinAddressesIn(declared, "host-config")).toEqual([["host", ...addresses]]);
   });
 });
 
