@@ -49,7 +49,7 @@ test("the page shows a killed member, and how to repair it", async (context) => 
   await docker(["kill", `serf-${stack}-web-2`]);
   await member.filter({ hasText: "exited" }).waitFor();
   await page.getByText("container-die web-2").first().waitFor();
-  await page.getByText("The next npm start repairs:").waitFor();
+  await page.getByText(`The next npm start -- --stack ${stack} repairs:`).waitFor();
   await page.getByText("member-failed web-2").first().waitFor();
   await project.succeed("start", "--stack", stack);
   await isHealthy();

@@ -101,7 +101,7 @@ export class Operator {
         () => stack.machine.switchProxy(true),
       ],
       [
-        /[Rr]un `npm start[^`]*` (?:once it has|first)|The next `npm start` repairs/,
+        /[Rr]un `npm start[^`]*` (?:once it has|first)|The next `npm start[^`]*` repairs/,
         () => this.up(stack),
       ],
     ];
