@@ -83,7 +83,10 @@ function actions(stacks: readonly WalkedStack[], operator: Operator, events: Eve
           .filter((to) => to !== from && !from.peers.has(to.machine.peer))
           .map((to) => ({ from, to })),
       );
-      if (pairs.length === 0) return await operator.up(choose());
+      if (pairs.length === 0) {
+        await operator.up(choose());
+        return;
+      }
       const { from, to } = pick(
         pairs,
         ({ from, to }) => isAlone(from) || isAlone(to) || !from.exists,
