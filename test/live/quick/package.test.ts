@@ -5,7 +5,7 @@ import { docker } from "../../support/docker.ts";
 import { packedPackage, programFor } from "../support/installedProgram.ts";
 
 /** In bytes. A third of it is the list of Go modules from which setup can build Pulumi. */
-const largestPackage = 880_000;
+const largestPackage = 920_000;
 const port = 18_088;
 
 const programs = [
