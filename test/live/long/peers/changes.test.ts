@@ -222,9 +222,10 @@ describeUnless(whyHostsUnavailable(), "changes of a cluster across machines", ()
     await expect
       .poll(() => aliveAt(b), soon)
       .toEqual({ [`${laptop.address} alive`]: 4, [`${b.address} alive`]: 3 });
-    expect(await b.serf("web-1", "reachability")).toContain(
-      "Successfully contacted all live nodes",
-    );
+    // This member can list the others later than the seed, and Serf fails for an answer from one that it does not list.
+    await expect
+      .poll(() => b.serf("web-1", "reachability").catch(String), soon)
+      .toContain("Successfully contacted all live nodes");
     expect(await (await fetch(`http://${a.address}:8080`)).text()).toBe("hello\n");
     await a.project.succeed("status");
     await a.project.expectNoChange(stack);
