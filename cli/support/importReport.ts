@@ -126,8 +126,8 @@ function stepsOf(source: Source, { moves, tags }: ImportedStack): string {
   const own = (name: string) => ownCommand(name, `--stack ${stack}`);
   const title = `Before the first start, retire Compose's containers${moves.length > 0 ? " and copy their data" : ""}, on the Docker host:`;
   const revival = revivalOf(source, compose);
-  const wayBack = ` To go back, run ${own("stop")} and \`${revival}\`.${moves.length > 0 ? " What the stack has written to its volumes stays behind." : ""}`;
-  return `${list(title, commands, "    ")}\n\nThen read the file, and run ${own("preview")}.${revival && onOneLine(wayBack)}`;
+  const rollback = ` To go back, run ${own("stop")} and \`${revival}\`.${moves.length > 0 ? " What the stack has written to its volumes stays behind." : ""}`;
+  return `${list(title, commands, "    ")}\n\nThen read the file, and run ${own("preview")}.${revival && onOneLine(rollback)}`;
 }
 
 /**

@@ -190,7 +190,7 @@ function addService(service: string, fields: Partial<FakeContainer>): void {
   engine.addContainer(`shop-${service}-1`, { image, labels, ...fields });
 }
 
-test("the way back starts the kept containers with their policies, but no tool that has exited", async () => {
+test("the rollback to Compose starts the kept containers with their policies, but no tool that has exited", async () => {
   engine.containers[0]!.restartPolicy = "always";
   addService("web", { restartPolicy: "no", state: "exited" });
   addService("cron", { restartPolicy: "always" });
@@ -204,7 +204,7 @@ test("the way back starts the kept containers with their policies, but no tool t
   expect(printed.join()).toMatch(/- cron: is left out.* It runs now[^]*What else[^]*- restore: /);
 });
 
-test("the way back does without Compose if a service has no container, which Compose would refuse", async () => {
+test("the rollback to Compose uses `docker start` if a service has no container, which Compose would refuse", async () => {
   await importServices({ db: { image }, migrate: { image } });
   expect(printed.join()).toContain("docker start shop-db-1`");
 });
