@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { labelsIn, ofType, stateOf, told, types } from "./support/mocks.ts";
+import { type Declared, labelsIn, ofType, stateOf, told, types } from "./support/mocks.ts";
 import { deploy, names } from "./support/program.ts";
 
 const engines = ["a", "b"].map((name) => ({ name, host: `tcp://${name}.example:2375` }));
@@ -108,6 +108,15 @@ test("an engine that becomes the first keeps what it has pulled", async () => {
   const images = ofType(declared, types.image);
   expect(Object.keys(images).sort()).toEqual(["image", "image-a", "image-b"]);
   expect(images["image-a"]!.provider).toBe("engine-a");
+});
+
+test("a renamed engine is refused before any Docker object is declared", async () => {
+  const state = stateOf([[types.provider, "engine-z", { host: engines[1]!.host }]]);
+  const declared: Declared[] = [];
+  await expect(deploy({ config, state }, declared)).rejects.toThrow(
+    "engines has the name b for tcp://b.example:2375, but what the stack has there is named after z;",
+  );
+  expect(declared.filter(({ type }) => type !== types.provider)).toEqual([]);
 });
 
 test("the convergence check queries members on more than one engine", async () => {

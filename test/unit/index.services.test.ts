@@ -112,6 +112,15 @@ test("the stack's owner is recorded on a config that every manager has", async (
   });
 });
 
+test("a group whose labels no node has is refused", async () => {
+  const engine = new FakeEngine();
+  engine.nodes = [{ name: "manager", labels: { disk: "hdd" } }];
+  const groups = '{"web": {"count": 2, "on": {"disk": "ssd"}}}';
+  await expect(deploy({ config: { ...config, groups }, engines: [engine] })).rejects.toThrow(
+    'groups.web.on is {"disk":"ssd"}, but no node of the Swarm has these',
+  );
+});
+
 describe("a network that a refresh has dropped from the state", () => {
   const service = (id: string) => ({
     taskSpec: { networksAdvanceds: [{ id }], containerSpec: { args: ["web", "172.30.0.0/24"] } },

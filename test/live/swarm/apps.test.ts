@@ -42,7 +42,7 @@ describeUnless(whyHostsUnavailable(), "an app", () => {
   describe("on one engine", () => {
     const stack = "e2e-one-host";
     const project = projectWith({}, { timeout: 900_000 });
-    const onBed = new BedStack(project, stack);
+    const onBed = new BedStack(bed, project, stack);
 
     // The next stack has the same engines and ports.
     afterAll(() => project.succeed("stop", "--yes", "--stack", stack));
@@ -90,10 +90,10 @@ describeUnless(whyHostsUnavailable(), "an app", () => {
   describe("on several engines", () => {
     const stack = "e2e-spread-apps";
     const project = projectWith({}, { timeout: 900_000 });
-    const onBed = new BedStack(project, stack);
+    const onBed = new BedStack(bed, project, stack);
 
     beforeAll(async () => {
-      configure({});
+      configure();
       await project.succeed("start", "--stack", stack);
     });
 
@@ -101,11 +101,7 @@ describeUnless(whyHostsUnavailable(), "an app", () => {
      * @param names of the engines, in their order.
      * @param archive a worker with data. Default: there is none.
      */
-    function configure(
-      environment: Readonly<Record<string, string>>,
-      names = ["a", "b"],
-      archive?: Readonly<Record<string, unknown>>,
-    ): void {
+    function configure(names = ["a", "b"], archive?: Readonly<Record<string, unknown>>): void {
       project.configure(stack, {
         ...common,
         balancer,
@@ -118,7 +114,7 @@ describeUnless(whyHostsUnavailable(), "an app", () => {
         startAfterPowerLoss: true,
         groups: {
           ...(archive && { archive: { count: 1, app: worker, ...archive } }),
-          web: { count: 2, app: { ...app, environment } },
+          web: { count: 2, app },
         },
       });
     }
@@ -134,47 +130,36 @@ describeUnless(whyHostsUnavailable(), "an app", () => {
       ]);
     });
 
-    test("changes on both", async () => {
-      configure({ GREETING: "Hi" });
-      await project.succeed("start", "--stack", stack);
-      expect(await answers(stack)).toEqual(["Hi from web-1", "Hi from web-2"]);
-      await onBed.expectNoChange();
-    });
-
-    test("rolls back to the previous version on both", async () => {
+    test("changes on both, and rolls back to the previous version on both", async () => {
       const label = ["--format", '{{.Label "serf.app"}}'];
       const images = async () => {
         const list = ["ps", "--filter", "label=serf.role=app", ...label];
         return await Promise.all(bed.engines.map((engine) => engine.docker(list)));
       };
       const previous = await images();
-      project.write("examples/web/serve", `${project.read("examples/web/serve")}\n# Changed.\n`);
+      project.write(
+        "examples/web/serve",
+        project.read("examples/web/serve").replace("Hello", "Hi"),
+      );
       await project.succeed("start", "--stack", stack);
       expect(await images()).not.toEqual(previous);
+      expect(await answers(stack)).toEqual(["Hi from web-1", "Hi from web-2"]);
       await project.succeed("rollback", "--stack", stack);
       expect(await images()).toEqual(previous);
-      expect(await answers(stack)).toEqual(["Hi from web-1", "Hi from web-2"]);
+      expect(await answers(stack)).toEqual(["Hello from web-1", "Hello from web-2"]);
       await project.succeed("start", "--stack", stack);
       expect(await images()).not.toEqual(previous);
       await onBed.expectNoChange();
     });
 
-    test("is not moved when its engine is renamed", async () => {
-      configure({ GREETING: "Hi" }, ["a", "z"]);
-      expect(await project.refuse("start", "--stack", stack)).toMatch(
-        /engines has the name z for tcp:\S+, but what the stack has there is named after b;/,
-      );
-      expect(await answers(stack)).toEqual(["Hi from web-1", "Hi from web-2"]);
-    });
-
     test("stops on a removed engine before it starts on another", async () => {
-      configure({ GREETING: "Hi" }, ["a", "b"], { on: { disk: "large" } });
+      configure(["a", "b"], { on: { disk: "large" } });
       await project.succeed("start", "--stack", stack);
-      configure({ GREETING: "Hi" }, ["a"], {});
+      configure(["a"], {});
       expect(await project.refuse("start", "--stack", stack)).toMatch(
         /without its data in \/data, .* on the engine b/,
       );
-      configure({ GREETING: "Hi" }, ["a"], {
+      configure(["a"], {
         app: { ...worker, detachedVolumes: { data: "/data" } },
       });
       const seen = new Set<string>();
@@ -186,7 +171,7 @@ describeUnless(whyHostsUnavailable(), "an app", () => {
       await project.succeed("start", "--stack", stack).finally(() => until.abort());
       await watch;
       expect([...seen].filter((value) => value !== "--")).toEqual(["-x", "x-"]);
-      configure({ GREETING: "Hi" });
+      configure();
       await project.succeed("start", "--stack", stack);
       await bothAnswer(stack, "Hi");
     });

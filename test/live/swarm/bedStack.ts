@@ -1,5 +1,8 @@
 import { afterAll, beforeAll, expect, inject, vi } from "vitest";
+import { throughAgent } from "../../../cli/support/agents.ts";
 import { fallbackImages } from "../../../lib/docker/images/fallbackImages.ts";
+import { listedEngine } from "../../../lib/docker/storedEngines.ts";
+import { pause } from "../../../lib/host/run.ts";
 import type { Member } from "../../../lib/serf/members.ts";
 import { stableTaskName } from "../../../lib/naming/names.ts";
 import { loadWarmImages } from "../support/hosts/warmImages.ts";
@@ -28,15 +31,17 @@ export function bedOf(size: BedSize): SwarmBed {
 export function stackOnBed(name: string, size: BedSize) {
   const bed = bedOf(size);
   const project = projectWith({}, { timeout: 900_000 });
-  return { bed, project, onBed: new BedStack(project, name) };
+  return { bed, project, onBed: new BedStack(bed, project, name) };
 }
 
 /** A stack whose members run on a bed of engines. */
 export class BedStack {
   readonly name: string;
+  readonly #bed: SwarmBed;
   readonly #project: Project;
 
-  constructor(project: Project, name: string) {
+  constructor(bed: SwarmBed, project: Project, name: string) {
+    this.#bed = bed;
     this.#project = project;
     this.name = name;
   }
@@ -69,35 +74,35 @@ export class BedStack {
     return JSON.parse(printed) as Member[];
   }
 
-  /**
-   * The numbers of live members by role, and the statuses of all others. Members that left are only counted if they
-   * were replaced: Serf keeps listing scaled-down members for a day.
-   */
+  /** What {@link members} prints, without starting the command: in a loop, that takes a whole core. */
+  async #membersOn({ name, socketHost: host }: BedEngine): Promise<Member[]> {
+    return await throughAgent(listedEngine({ name, host }), this.name, ({ rpc }) => rpc.members());
+  }
+
   async count(): Promise<Record<string, number>> {
-    const found: Record<string, number> = {};
-    const members = await this.members();
-    const taken = new Set(members.filter(({ status }) => status === "alive").map(stableTaskName));
-    for (const member of members) {
-      const { status, tags } = member;
-      if (status === "left" && !taken.has(stableTaskName(member))) continue;
-      const key = status === "alive" ? tags["role"]! : status;
-      found[key] = (found[key] ?? 0) + 1;
-    }
-    return found;
+    return countOf(await this.members());
   }
 
   /** Expects the cluster to recover in time from a failure that has just ended or just happened. */
-  async recovers(fault: HostFaultName, wanted: Record<string, number>): Promise<void> {
+  async recovers(
+    fault: HostFaultName,
+    wanted: Record<string, number>,
+    asked?: BedEngine,
+  ): Promise<void> {
     const started = Date.now();
-    await this.becomes(wanted, hostFaults[fault].bound);
+    await this.becomes(wanted, hostFaults[fault].bound, asked);
     record("hosts", fault, (Date.now() - started) / 1000);
   }
 
-  /** Waits until the members are in the desired state. */
-  async becomes(wanted: Record<string, number>, seconds: number): Promise<void> {
-    await vi.waitFor(async () => expect(await this.count()).toEqual(wanted), {
+  /** Waits until an agent on the asked engine sees the members in the desired state. */
+  async becomes(
+    wanted: Record<string, number>,
+    seconds: number,
+    asked = this.#bed.manager,
+  ): Promise<void> {
+    await vi.waitFor(async () => expect(countOf(await this.#membersOn(asked))).toEqual(wanted), {
       timeout: seconds * 1000,
-      interval: 500,
+      interval: 1000,
     });
   }
 
@@ -111,7 +116,8 @@ export class BedStack {
     let fewest = Infinity;
     const watched = (async () => {
       while (!until.signal.aborted) {
-        const members = await this.members().catch((error: unknown) => {
+        await pause(1000);
+        const members = await this.#membersOn(this.#bed.manager).catch((error: unknown) => {
           // Swarm updates the services side by side, so the manager's node can briefly have no agent to ask.
           if (role !== undefined && /No (agent|container) of stack/.test(String(error))) return [];
           throw error;
@@ -170,4 +176,20 @@ export class BedStack {
     ]);
     return all.join("");
   }
+}
+
+/**
+ * The numbers of live members by role, and the statuses of all others. Members that left are only counted if they
+ * were replaced: Serf keeps listing scaled-down members for a day.
+ */
+function countOf(members: readonly Member[]): Record<string, number> {
+  const found: Record<string, number> = {};
+  const taken = new Set(members.filter(({ status }) => status === "alive").map(stableTaskName));
+  for (const member of members) {
+    const { status, tags } = member;
+    if (status === "left" && !taken.has(stableTaskName(member))) continue;
+    const key = status === "alive" ? tags["role"]! : status;
+    found[key] = (found[key] ?? 0) + 1;
+  }
+  return found;
 }

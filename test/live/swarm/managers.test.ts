@@ -7,6 +7,7 @@ import { stackOnBed } from "./bedStack.ts";
 // The tests run in order on one stack of services, on a Swarm with three managers.
 
 const stack = "e2e-managers";
+const tags = { rack: "a7" };
 
 describeUnless(whyHostsUnavailable(), "a Swarm with three managers", () => {
   const { bed, project, onBed } = stackOnBed(stack, { engines: 3, managers: 3 });
@@ -21,13 +22,11 @@ describeUnless(whyHostsUnavailable(), "a Swarm with three managers", () => {
     configure(bed.manager, { maxUnavailable });
     await onBed.up({ seed: 1, host: 3, joiner: 4 });
     const fewestAlive = onBed.watch("joiner");
-    configure(bed.manager, { maxUnavailable, tags: { rack: "a7" } });
+    configure(bed.manager, { maxUnavailable, tags });
     await project.succeed("start", "--stack", stack);
     expect(await fewestAlive()).toBe(3);
-    const tags = (await onBed.members()).map((member) => member.tags["rack"]);
-    expect(new Set(tags)).toEqual(new Set(["a7"]));
-    configure(bed.manager);
-    await project.succeed("start", "--stack", stack);
+    const racks = (await onBed.members()).map((member) => member.tags["rack"]);
+    expect(new Set(racks)).toEqual(new Set(["a7"]));
   });
 
   test("without the manager that the stack names, the error says what to do", async () => {
@@ -39,7 +38,7 @@ describeUnless(whyHostsUnavailable(), "a Swarm with three managers", () => {
 
   test("another manager takes over the same stack, and rotates the key", async () => {
     const [, other] = bed.engines as [BedEngine, BedEngine];
-    configure(other, { joiners: 6, keyRotation: 1 });
+    configure(other, { tags, joiners: 6, keyRotation: 1 });
     // The state still names the lost manager.
     expect((await project.run("drift", "--stack", stack)).code).toBe(1);
     const output = await project.succeed("start", "--stack", stack);
@@ -63,17 +62,19 @@ describeUnless(whyHostsUnavailable(), "a Swarm with three managers", () => {
     expect(await onBed.idsOn(other)).toEqual(members);
     await third.restart();
     const wanted = { seed: 1, host: 2, joiner: 6 };
-    await expect.poll(() => onBed.count(), { timeout: 60_000 }).toMatchObject(wanted);
+    await expect
+      .poll(() => onBed.count(), { timeout: 60_000, interval: 2000 })
+      .toMatchObject(wanted);
     // Serf may still list the killed members as alive, while Swarm is replacing their tasks.
     await vi.waitFor(() => onBed.expectNoChange(), { timeout: 120_000, interval: 2000 });
   });
 
   test("the lost manager rejoins the same cluster", async () => {
     await bed.manager.restart();
-    await onBed.recovers("managerBack", { seed: 1, host: 3, joiner: 6 });
+    await onBed.recovers("managerBack", { seed: 1, host: 3, joiner: 6 }, bed.engines[1]);
     expect(await onBed.keysSeenOn(bed.manager)).toEqual(["[10/10]"]);
     // Through it again, while the state names the other one.
-    configure(bed.manager, { joiners: 6, keyRotation: 1 });
+    configure(bed.manager, { tags, joiners: 6, keyRotation: 1 });
     await project.succeed("stop", "--stack", stack, "--yes");
     for (const engine of bed.engines) expect(await onBed.remainsOn(engine)).toBe("");
   });

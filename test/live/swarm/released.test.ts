@@ -1,4 +1,4 @@
-import { beforeAll, expect, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 import { onSwarm } from "../quick/released/stacks.ts";
 import { describeUnless } from "../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../support/hosts/site.ts";
@@ -8,7 +8,8 @@ import {
   installTimeout,
   update,
 } from "../support/released.ts";
-import { stackOnBed } from "./bedStack.ts";
+import { projectWith } from "../support/stack.ts";
+import { BedStack, bedOf } from "./bedStack.ts";
 
 // A stack deployed by the released version keeps working with the current version, in the same clone. quick/released
 // has its previews. The tests run in order.
@@ -17,9 +18,12 @@ const stacks = ["released-engines", "released-services"] as const;
 
 beforeAll(() => installReleasedTools(), installTimeout);
 
-for (const stack of stacks)
-  describeUnless(whyHostsUnavailable(), stack, () => {
-    const { bed, project, onBed } = stackOnBed(stack, { engines: 2, managers: 1 });
+describeUnless(whyHostsUnavailable(), "on two engines", () => {
+  const bed = bedOf({ engines: 2, managers: 1 });
+
+  describe.each(stacks)("%s", (stack) => {
+    const project = projectWith({}, { timeout: 900_000 });
+    const onBed = new BedStack(bed, project, stack);
 
     beforeAll(async () => {
       await checkOutReleased(project);
@@ -84,3 +88,4 @@ for (const stack of stacks)
       for (const engine of bed.engines) expect(await onBed.remainsOn(engine)).toBe("");
     });
   });
+});

@@ -43,7 +43,7 @@ describeUnless(whyHostsUnavailable(), "many members on three engines", () => {
   /** Scales a stack to a number of joiners. By default, the time to converge is not recorded. */
   async function start(way: Way, joiners: number, key?: ScaleKey): Promise<string> {
     configure(way, joiners);
-    const onBed = new BedStack(project, nameOf(way));
+    const onBed = new BedStack(bed, project, nameOf(way));
     const up = async () => {
       const output = await project.succeed("start", "--stack", nameOf(way));
       // The last removed members may still be leaving.
@@ -108,7 +108,7 @@ describeUnless(whyHostsUnavailable(), "many members on three engines", () => {
   async function stop(way: Way, key?: ScaleKey): Promise<void> {
     const destroy = () => project.succeed("stop", "--stack", nameOf(way), "--yes");
     await (key === undefined ? destroy() : timed(way, key, destroy));
-    const onBed = new BedStack(project, nameOf(way));
+    const onBed = new BedStack(bed, project, nameOf(way));
     for (const engine of bed.engines) expect(await onBed.remainsOn(engine)).toBe("");
   }
 });

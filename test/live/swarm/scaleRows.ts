@@ -5,7 +5,7 @@ export interface ScaleRow {
   readonly unit?: string;
 }
 
-/** What `scale.test.ts` measures, by the first part of the keys in the recorded results. */
+/** What `scale.soak.test.ts` measures, by the first part of the keys in the recorded results. */
 export const scaleRows = {
   up: { what: "`up` of 30 joiners, with the image built" },
   deploy: { what: "`docker stack deploy` of the services, all alive" },

@@ -27,6 +27,7 @@ describeUnless(whyHostsUnavailable(), "a stack of services on three engines", ()
   }
 
   const whole = { seed: 1, host: 3, joiner: 4, web: 2 };
+  const larger = { ...whole, joiner: 7 };
 
   test("start returns when the cluster has formed on all nodes", async () => {
     expect(await onBed.count()).toEqual(whole);
@@ -49,17 +50,6 @@ describeUnless(whyHostsUnavailable(), "a stack of services on three engines", ()
     await onBed.expectNothingDiffers();
   });
 
-  test("a paused node keeps its tasks, and an `up` counts them", async () => {
-    const become = (availability: string) =>
-      bed.manager.docker(["node", "update", "--availability", availability, bed.engines[2]!.name]);
-    await become("pause");
-    configure({ joiners: 5 });
-    await onBed.up({ ...whole, joiner: 5 });
-    await become("active");
-    configure({});
-    await onBed.up(whole);
-  });
-
   test("outputs, events and queries are as on one engine", async () => {
     const printed = await project.succeed("pulumi", "stack", "output", "--json", "--stack", stack);
     const outputs = JSON.parse(printed) as Record<string, unknown>;
@@ -69,14 +59,22 @@ describeUnless(whyHostsUnavailable(), "a stack of services on three engines", ()
     await project.succeed("event", "--stack", stack, "deploy", "v2");
   });
 
-  test("scaling up restarts nothing, and members that are scaled down leave", async () => {
+  test("what was removed from the Swarm shows as drift, and is created again", async () => {
+    await bed.manager.docker(["service", "rm", `serf-${stack}-web`]);
+    expect((await project.run("drift", "--stack", stack)).code).toBe(1);
+    await onBed.up(whole);
+  });
+
+  test("scaling up restarts nothing, and counts the tasks that a paused node keeps", async () => {
+    const become = (availability: string) =>
+      bed.manager.docker(["node", "update", "--availability", availability, bed.engines[2]!.name]);
     const before = (await onBed.members()).filter(({ status }) => status === "alive");
-    configure({ joiners: 9 });
-    await onBed.up({ ...whole, joiner: 9 });
+    await become("pause");
+    configure({ joiners: larger.joiner });
+    await onBed.up(larger);
+    await become("active");
     const after = new Set((await onBed.members()).map(({ name }) => name));
     expect(before.filter(({ name }) => !after.has(name))).toEqual([]);
-    configure({});
-    await onBed.up(whole);
   });
 
   test("a group runs on the nodes with its labels, and moves with them", async () => {
@@ -89,11 +87,7 @@ describeUnless(whyHostsUnavailable(), "a stack of services on three engines", ()
         .map(({ tags }) => tags["host"]);
     const [, second, third] = bed.engines as [BedEngine, BedEngine, BedEngine];
 
-    configure(on);
-    expect(await project.refuse("start", "--stack", stack)).toContain(
-      'groups.web.on is {"disk":"ssd"}, but no node of the Swarm has these',
-    );
-
+    configure({ ...on, joiners: larger.joiner });
     await label("--label-add disk=ssd", second);
     await project.succeed("start", "--stack", stack);
     expect(await hostsOfWeb()).toEqual([second.name, second.name]);
@@ -104,20 +98,15 @@ describeUnless(whyHostsUnavailable(), "a stack of services on three engines", ()
     await label("--label-rm disk", second);
     await vi.waitFor(
       async () => {
-        expect(await onBed.count()).toMatchObject(whole);
+        expect(await onBed.count()).toMatchObject(larger);
         expect(await hostsOfWeb()).toEqual([third.name, third.name]);
       },
-      { timeout: 60_000, interval: 1000 },
+      { timeout: 60_000, interval: 3000 },
     );
-
-    configure({});
-    await onBed.up(whole);
-    await onBed.expectNoChange();
   });
 
-  test("what was removed from the Swarm shows as drift, and is created again", async () => {
-    await bed.manager.docker(["service", "rm", `serf-${stack}-web`]);
-    expect((await project.run("drift", "--stack", stack)).code).toBe(1);
+  test("members that are scaled down leave, and a group can give up its labels", async () => {
+    configure({});
     await onBed.up(whole);
   });
 
@@ -130,12 +119,11 @@ describeUnless(whyHostsUnavailable(), "a stack of services on three engines", ()
         expect(await onBed.count()).toEqual(whole);
         expect(await names()).not.toEqual(before);
       },
-      { timeout: 60_000, interval: 1000 },
+      { timeout: 60_000, interval: 3000 },
     );
     const forced = await names();
     await project.succeed("start", "--stack", stack);
     expect(await names()).toEqual(forced);
-    await onBed.expectNoChange();
   });
 
   test("a split cluster shows as drift, and the next start merges it", async () => {
@@ -154,6 +142,7 @@ describeUnless(whyHostsUnavailable(), "a stack of services on three engines", ()
     expect(drift.code).toBe(1);
     await onBed.up(whole);
     expect(await joiners()).toEqual(before);
+    // Also for the two tests before this one: no `up` since has replaced the service of web.
     await onBed.expectNoChange();
   });
 
@@ -208,7 +197,7 @@ describeUnless(whyHostsUnavailable(), "a stack of services on three engines", ()
 
   test("stop leaves nothing on any node", async () => {
     const output = await project.succeed("stop", "--stack", stack);
-    expect(output).not.toContain("leftovers");
+    expect(output).not.toContain("the state does not have");
     for (const engine of bed.engines) expect(await onBed.remainsOn(engine)).toBe("");
     for (const kind of ["service", "secret", "config"]) {
       expect(await bed.manager.docker([kind, "ls", "--quiet"])).toBe("");
