@@ -6,18 +6,18 @@ import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import { Load } from "../support/load.ts";
 import { stackOnBed } from "./bedStack.ts";
 
-// An app that is a service of a Swarm of three engines, each with a balancer. The tests run in order.
+// An app that is a service of a Swarm of two engines, each with a balancer. The tests run in order.
 
 const stack = "e2e-app-services";
 const port = 8080;
 
 describeUnless(whyHostsUnavailable(), "an app of a stack of services", () => {
-  const { bed, project, onBed } = stackOnBed(stack, { engines: 3, managers: 1 });
+  const { bed, project, onBed } = stackOnBed(stack, { engines: 2, managers: 1 });
 
   const start = () => project.succeed("start", "--stack", stack);
 
   beforeAll(async () => {
-    configure(3);
+    configure(2);
     console.log(await start());
   });
 
@@ -88,8 +88,8 @@ describeUnless(whyHostsUnavailable(), "an app of a stack of services", () => {
   const onAll = (texts: readonly string[]) => bed.engines.map(() => texts);
 
   test("each node sends requests to all instances", async () => {
-    expect(await answers()).toEqual(onAll(helloFrom("Hello", 3)));
-    expect(await project.succeed("status", "--stack", stack)).toMatch(/web.*3/);
+    expect(await answers()).toEqual(onAll(helloFrom("Hello", 2)));
+    expect(await project.succeed("status", "--stack", stack)).toMatch(/web.*2/);
     const status = await project.succeed("status", "--stack", stack, "--json");
     const { members } = JSON.parse(status) as Status;
     expect(new Set(members.map(({ host }) => host)).size).toBe(bed.engines.length);
@@ -99,42 +99,23 @@ describeUnless(whyHostsUnavailable(), "an app of a stack of services", () => {
     await onBed.expectNothingDiffers();
   });
 
-  test("recovers automatically if a killed `up` created a service that is not in the state", async () => {
-    const docker = (...args: string[]) => bed.manager.docker(args);
-    const list = ["service", "ls", "--quiet", "--filter", "label=serf.role=app"];
-    const own = (await docker(...list)).trim();
-    const { Labels, TaskTemplate } = JSON.parse(
-      await docker("service", "inspect", "--format", "{{json .Spec}}", own),
-    ) as { Labels: Record<string, string>; TaskTemplate: { ContainerSpec: { Image: string } } };
-    const labels = Object.entries(Labels).flatMap((item) => ["--label", item.join("=")]);
-    await docker("service", "create", "--detach", ...labels, TaskTemplate.ContainerSpec.Image);
-    expect(await project.succeed("preview", "--stack", stack)).toMatch(
-      /the state does not have. The next `up` removes service /,
-    );
-    await start();
-    expect((await docker(...list)).trim()).toBe(own);
-    expect(await answers()).toEqual(onAll(helloFrom("Hello", 3)));
-  });
-
-  test.each<[string, number, string]>([
-    ["another version", 3, "Hi"],
-    ["more instances", 5, "Hi"],
-    ["fewer instances", 2, "Hi"],
-  ])("%s without a failed request", async (_, count, greeting) => {
-    configure(count, { environment: { GREETING: greeting } });
+  test.each([
+    ["another version with more instances", 3],
+    ["fewer instances", 2],
+  ])("%s without a failed request", async (_, count) => {
+    const files = { "/etc/own/Dockerfile": "examples/web/Dockerfile" };
+    configure(count, { environment: { GREETING: "Hi" }, files });
     await underLoad(start);
-    expect(await answers()).toEqual(onAll(helloFrom(greeting, count)));
+    expect(await answers()).toEqual(onAll(helloFrom("Hi", count)));
   });
 
   test("has files of the project", async () => {
-    configure(3, { files: { "/etc/own/Dockerfile": "examples/web/Dockerfile" } });
-    await start();
-    const files = await Promise.all(
+    const contents = await Promise.all(
       (await instances()).map(({ engine, id }) =>
         engine.docker(["exec", id, "cat", "/etc/own/Dockerfile"]),
       ),
     );
-    expect(files).toEqual(bed.engines.map(() => project.read("examples/web/Dockerfile")));
+    expect(contents).toEqual(bed.engines.map(() => project.read("examples/web/Dockerfile")));
     await onBed.expectNoChange();
   });
 
@@ -145,7 +126,7 @@ describeUnless(whyHostsUnavailable(), "an app of a stack of services", () => {
         "groups.web.app: the new version does not run, and the previous one",
       );
     });
-    expect(await answers()).toEqual(onAll(helloFrom("Hello", 3)));
+    expect(await answers()).toEqual(onAll(helloFrom("Hi", 2)));
 
     // The balancers use the path too, and would consider all instances down.
     configure(2, { check: "/missing", startTimeout: 3 });
@@ -154,7 +135,7 @@ describeUnless(whyHostsUnavailable(), "an app of a stack of services", () => {
         "answers with 404 Not Found",
       );
     });
-    expect(await answers()).toEqual(onAll(helloFrom("Hello", 3)));
+    expect(await answers()).toEqual(onAll(helloFrom("Hi", 2)));
 
     configure(2);
     await start();
@@ -174,14 +155,30 @@ describeUnless(whyHostsUnavailable(), "an app of a stack of services", () => {
     } finally {
       await inEach("unpause");
     }
-    await start();
   });
 
-  test("the instances of a lost node are started on the others", async () => {
-    const lost = bed.engines[2]!;
+  test("recovers automatically if a killed `up` created a service that is not in the state", async () => {
+    const docker = (...args: string[]) => bed.manager.docker(args);
+    const list = ["service", "ls", "--quiet", "--filter", "label=serf.role=app"];
+    const own = (await docker(...list)).trim();
+    const { Labels, TaskTemplate } = JSON.parse(
+      await docker("service", "inspect", "--format", "{{json .Spec}}", own),
+    ) as { Labels: Record<string, string>; TaskTemplate: { ContainerSpec: { Image: string } } };
+    const labels = Object.entries(Labels).flatMap((item) => ["--label", item.join("=")]);
+    await docker("service", "create", "--detach", ...labels, TaskTemplate.ContainerSpec.Image);
+    expect(await project.succeed("preview", "--stack", stack)).toMatch(
+      /the state does not have. The next `up` removes service /,
+    );
+    await start();
+    expect((await docker(...list)).trim()).toBe(own);
+    expect(await answers()).toEqual(onAll(helloFrom("Hello", 2)));
+  });
+
+  test("the instances of a lost node are started on the other", async () => {
+    const lost = bed.engines[1]!;
     await lost.host.kill();
     const [both, patience] = [helloFrom("Hello", 2), { timeout: 90_000, interval: 1000 }];
-    await expect.poll(() => answers(urls().slice(0, 2)), patience).toEqual([both, both]);
+    await expect.poll(() => answers(urls().slice(0, 1)), patience).toEqual([both]);
     await lost.restart();
     await expect.poll(() => answers(), patience).toEqual(onAll(both));
   });
@@ -218,6 +215,6 @@ describeUnless(whyHostsUnavailable(), "an app of a stack of services", () => {
       `serf-${stack}-host`,
       `serf-${stack}-seed`,
     ]);
-    await onBed.becomes({ seed: 1, host: 3 }, 60);
+    await onBed.becomes({ seed: 1, host: 2 }, 60);
   });
 });

@@ -6,7 +6,8 @@ import { describeUnless } from "../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import { stackOnBed } from "./bedStack.ts";
 
-// The container settings that are not refused on several hosts; test/live/long/apps has them on one.
+// The container settings that are not refused on several hosts; test/live/long/apps has them on one. The tests
+// run in order.
 
 /** Long enough to exceed Swarm's limit of 63 characters if a service's name contained it twice. */
 const stack = "e2e-host-settings";
@@ -46,12 +47,29 @@ describeUnless(whyHostsUnavailable(), "container settings on two hosts", () => {
     project.write("app.env", "GREETING=hello\n");
   });
 
-  test("work as Swarm services", async () => {
-    const groups = { worker: scriptedGroup("", everywhere, 2) };
+  const longestKey = "k".repeat(64 - `serf-${stack}-app-secrets--1234567`.length);
+  const secretsInSwarm = () => bed.manager.docker(["secret", "ls", "--format={{.Name}}"]);
+
+  async function configureServices(key: string): Promise<void> {
+    const groups = { worker: scriptedGroup("", { ...everywhere, secrets: [key] }, 2) };
     project.configure(stack, { ...bed.serviceSettings, joiners: 0, groups });
+    await run("pulumi", "config", "set", "--secret", "--path", `secrets.${key}`, "value");
+  }
+
+  test("a name that is too long for Swarm is refused before anything is created", async () => {
+    await configureServices(`${longestKey}k`);
+    expect(
+      await project.refuse("pulumi", "up", "--yes", "--skip-preview", "--stack", stack),
+    ).toContain("would have 65 characters, but must have at most 64");
+    expect(await secretsInSwarm()).toBe("");
+  });
+
+  test("work as Swarm services, with the longest name that is allowed", async () => {
+    await configureServices(longestKey);
     await site.start();
+    const name = (await secretsInSwarm()).split("\n").find((name) => name.includes(longestKey));
+    expect(name).toHaveLength(64);
     expect(await inInstances(report)).toEqual([reported, reported]);
-    await onBed.expectNoChange();
     // Version 0.2.0 named services with this pattern. A change of the pattern must not replace a running service.
     const pattern = `pulumi:autonaming.providers.docker.resources["${serviceType}"].pattern`;
     await run(
@@ -63,28 +81,6 @@ describeUnless(whyHostsUnavailable(), "container settings on two hosts", () => {
       "${project}-${stack}-${name}-${hex(7)}",
     );
     await onBed.expectNoChange();
-    await run("stop", "--yes");
-  });
-
-  test("a name that is too long for Swarm is refused before anything is created, and the longest allowed one works", async () => {
-    const useSecret = async (key: string) => {
-      const groups = { worker: scriptedGroup(idle, { secrets: [key], startTimeout: 60 }) };
-      project.configure(stack, { ...bed.serviceSettings, joiners: 0, groups });
-      await run("pulumi", "config", "set", "--secret", "--path", `secrets.${key}`, "value");
-    };
-    const secretsInSwarm = () => bed.engines[0]!.docker(["secret", "ls", "--format={{.Name}}"]);
-    const longest = "k".repeat(64 - `serf-${stack}-app-secrets--1234567`.length);
-
-    await useSecret(`${longest}k`);
-    expect(
-      await project.refuse("pulumi", "up", "--yes", "--skip-preview", "--stack", stack),
-    ).toContain("would have 65 characters, but must have at most 64");
-    expect(await secretsInSwarm()).toBe("");
-
-    await useSecret(longest);
-    await site.start();
-    const name = (await secretsInSwarm()).split("\n").find((name) => name.includes(longest));
-    expect(name).toHaveLength(64);
     await run("stop", "--yes");
   });
 
@@ -115,6 +111,5 @@ describeUnless(whyHostsUnavailable(), "container settings on two hosts", () => {
     await run("restore", "db", file);
     await site.start();
     expect((await inInstances("[ -f /started ] || cat /data/rows")).join("")).toBe("rows\n");
-    await run("stop", "--yes", "--volumes");
   });
 });

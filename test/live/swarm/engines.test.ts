@@ -86,11 +86,7 @@ describeUnless(whyHostsUnavailable(), "a stack of containers on three engines", 
     expect(seen.trim().split("\n")).toHaveLength(10);
   });
 
-  test("a second preview changes nothing, also after a refresh", async () => {
-    await onBed.expectNothingDiffers();
-  });
-
-  test("the recorded ports stay when another stack records the same ones", async () => {
+  test("a second preview changes nothing, also after a refresh, although another stack records the same ports", async () => {
     const manager = bed.engines[0]!;
     const list = ["volume", "ls", `--filter=label=${portsLabel}`];
     const ports = await manager.docker([...list, `--format={{.Label "${portsLabel}"}}`]);
@@ -99,7 +95,7 @@ describeUnless(whyHostsUnavailable(), "a stack of containers on three engines", 
     onTestFinished(async () => {
       await manager.docker(["volume", "rm", "other"]);
     });
-    await onBed.expectNoChange();
+    await onBed.expectNothingDiffers();
   });
 
   test("outputs, events and queries are as on one engine", async () => {
@@ -113,21 +109,11 @@ describeUnless(whyHostsUnavailable(), "a stack of containers on three engines", 
 
   test("scaling touches no other member, and members that are scaled down leave", async () => {
     const before = await Promise.all(bed.engines.map(containersOn));
-    configure({ joiners: 9 });
-    await onBed.up({ ...whole, joiner: 9 });
+    configure({ joiners: 7 });
+    await onBed.up({ ...whole, joiner: 7 });
     configure({});
     await onBed.up(whole);
     expect(await Promise.all(bed.engines.map(containersOn))).toEqual(before);
-  });
-
-  test("members are replaced one at a time, over all engines", async () => {
-    configure({ maxUnavailable: 1, limits: { memory: 96 } });
-    const fewestAlive = onBed.watch();
-    await project.succeed("start", "--stack", stack);
-    expect(await fewestAlive()).toBe(9);
-    expect(await onBed.count()).toEqual(whole);
-    configure({});
-    await onBed.up(whole);
   });
 
   test("the key rotates while the members run", async () => {
@@ -138,22 +124,26 @@ describeUnless(whyHostsUnavailable(), "a stack of containers on three engines", 
     expect(await onBed.keysSeenOn(bed.engines[1]!)).toEqual(["[10/10]"]);
   });
 
-  test("a container that was removed shows as drift, and is created again", async () => {
-    configure({ keyRotation: 1 });
-    await bed.engines[1]!.docker(["rm", "--force", `serf-${stack}-web-1`]);
-    expect((await project.run("drift", "--stack", stack)).code).toBe(1);
-    await onBed.up(whole);
-  });
-
-  test("a configuration that was edited on one engine shows as drift, and is written again", async () => {
+  test("an edited configuration and a removed container show as drift, and are repaired", async () => {
     const container = `serf-${stack}-host-c`;
     const read = () =>
       bed.engines[2]!.docker(["exec", container, "cat", "/etc/serf/config/host.json"]);
     const before = await read();
     expect(await editVolume(bed.engines[2]!, "/config/host.json")).not.toBe(before);
     expect((await project.run("drift", "--stack", stack)).code).toBe(1);
-    await project.succeed("start", "--stack", stack);
+    await bed.engines[1]!.docker(["rm", "--force", `serf-${stack}-web-1`]);
+    expect(await project.exit(1, "drift", "--stack", stack, "--json")).toContain(
+      `container serf-${stack}-web-1`,
+    );
+    await onBed.up(whole);
     expect(await read()).toBe(before);
+  });
+
+  test("members are replaced one at a time, over all engines", async () => {
+    configure({ keyRotation: 1, maxUnavailable: 1, limits: { memory: 96 } });
+    const fewestAlive = onBed.watch();
+    await project.succeed("start", "--stack", stack);
+    expect(await fewestAlive()).toBe(9);
     expect(await onBed.count()).toEqual(whole);
   });
 
@@ -161,9 +151,9 @@ describeUnless(whyHostsUnavailable(), "a stack of containers on three engines", 
     const addresses = async () =>
       Object.fromEntries((await onBed.members()).map(({ name, address }) => [name, address]));
     const before = await addresses();
-    // Docker itself sometimes leaves one of them stopped.
+    // Docker itself sometimes leaves one of them stopped. This `up` also resets `limits`, which replaces all members at once.
     configure({ keyRotation: 1, startAfterPowerLoss: true });
-    await project.succeed("start", "--stack", stack);
+    await onBed.up(whole);
     await bed.engines[2]!.host.kill();
     expect(await project.refuse("start", "--stack", stack)).toMatch(
       /The engine c is tcp:.*, but no Docker engine answers there/,

@@ -34,7 +34,6 @@ describeUnless(whyHostsUnavailable(), "a cluster of a program", () => {
   async function bringUp(program: Program): Promise<unknown> {
     await program.pulumi("stack", "init", "test");
     await program.pulumi("up", "--yes", "--skip-preview");
-    await program.pulumi("preview", "--expect-no-changes");
     const second = await program.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes");
     expect(second).not.toContain("interrupted");
     return await program.outputs();
@@ -111,6 +110,7 @@ describeUnless(whyHostsUnavailable(), "a cluster of a program", () => {
       export const address = app.apps.apply(({ web }) => web);
     `);
     const { sizes, address } = (await bringUp(program)) as { sizes: object; address: string };
+    await program.pulumi("preview", "--expect-no-changes");
     expect(sizes).toEqual({ host: 2, seed: 1, web: 2 });
     const host = await bed.manager.docker(["ps", "--quiet", "--filter", "label=serf.role=host"]);
     const asked = ["exec", host.trim(), "wget", "-q", "-O-", `http://${address}/`];

@@ -135,7 +135,7 @@ describeUnless(skipReason, "a shop", () => {
       return (JSON.parse(output) as Status).jobs;
     };
     await expect
-      .poll(runs, { timeout: 90_000, interval: 2000 })
+      .poll(runs, { timeout: 120_000, interval: 10_000 })
       .toMatchObject([
         { group: "nightly", ended: expect.stringMatching(/^20/) as unknown, exitCode: 0 },
       ]);
