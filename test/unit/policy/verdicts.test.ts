@@ -1,110 +1,10 @@
 // The policies on the resources that the program declares for random configurations.
-import { MockMonitor } from "@pulumi/pulumi/runtime/mocks.js";
-import { createRequire } from "node:module";
-import type { ResourceValidationArgs } from "@pulumi/policy";
-import { expect, test, vi } from "vitest";
-import { registryImageType } from "../../../lib/naming/resourceTypes.ts";
-import { noted, noteInputs } from "../../../policy/pack.ts";
-import { stackRules } from "../../../policy/rules/all.ts";
-import type { StackResource } from "../../../policy/rules/rule.ts";
+import { expect, test } from "vitest";
 import { randomNumbers } from "../../support/random.ts";
-import { FakeEngine, startable } from "../support/fakeEngine.ts";
-import { type Declared, types } from "../support/mocks.ts";
-import { deploy } from "../support/program.ts";
-import { broken } from "../support/resources.ts";
+import { asConfig, gossipKey, verdict } from "../support/verdict.ts";
 
-type Props = ResourceValidationArgs["props"];
-
-// The SDK's own, which its types do not show.
-const require = createRequire(import.meta.url);
-const { deserializeProperties } = require("@pulumi/policy/deserialize.js") as {
-  readonly deserializeProperties: (struct: object, keepsSecrets: boolean) => Props;
-};
-const { unknownCheckingProxy } = require("@pulumi/policy/proxy.js") as {
-  readonly unknownCheckingProxy: (props: Props) => Props;
-};
-
-type Request = Parameters<MockMonitor["registerResource"]>[0];
-
-/** The part of Pulumi's `RegisterResourceRequest` that policies get. */
-interface Registration {
-  getType(): string;
-  getName(): string;
-  getParent(): string;
-  getObject(): { toJavaScript(): object; constructor: { fromJavaScript(value: object): object } };
-  setObject(struct: object): void;
-  getProtect(): boolean;
-  getIgnorechangesList(): string[];
-  getAdditionalsecretoutputsList(): string[];
-  getDependenciesList(): string[];
-  getPropertydependenciesMap(): { getEntryList(): [string, [string[]?]][] };
-}
-
-function asPoliciesSee(request: Registration, urn: string): StackResource {
-  noteInputs.remediateResource({
-    type: request.getType(),
-    name: request.getName(),
-    urn,
-    props: unknownCheckingProxy(deserializeProperties(request.getObject(), true)),
-    opts: {
-      protect: request.getProtect(),
-      ignoreChanges: request.getIgnorechangesList(),
-      additionalSecretOutputs: request.getAdditionalsecretoutputsList(),
-    },
-  } as ResourceValidationArgs);
-  const sources = request.getPropertydependenciesMap().getEntryList();
-  return {
-    ...noted(urn),
-    dependencies: request.getDependenciesList(),
-    sources: Object.fromEntries(sources.map(([input, [urns = []]]) => [input, urns])),
-  };
-}
-
-const digest = `sha256:${"0".repeat(64)}`;
-const gossipKey = Buffer.alloc(32).toString("base64");
-
-/** Outputs in the form that the policies require, which the mocks shorten. */
-function realisticOutputs({ type, name, inputs }: Declared, fakes: readonly FakeEngine[]): object {
-  if (type === types.network) return { id: "n".repeat(25) };
-  if (type === registryImageType) return { sha256Digest: digest };
-  if (type !== types.image) return name === "secrets-gossip-key" ? { stdout: gossipKey } : {};
-  for (const fake of fakes)
-    fake.addImage(digest, { ...startable, names: [String(inputs["name"])] });
-  return { imageId: digest };
-}
-
-/** The violations of a new stack, as `policy (resource): message`. */
-async function verdict(config: Record<string, string>, preview: boolean): Promise<string[]> {
-  vi.stubEnv("PULUMI_CONFIG_SECRET_KEYS", '["serf:gossipKey", "serf:secrets"]');
-  const resources: StackResource[] = [];
-  const register = Reflect.get(MockMonitor.prototype, "registerResource");
-  const spy = vi.spyOn(MockMonitor.prototype, "registerResource");
-  spy.mockImplementation(function (this: MockMonitor, received: Request, callback) {
-    const request = received as Registration;
-    const [type, name] = [request.getType(), request.getName()];
-    if (type === types.secret) {
-      // The provider names it before the policies see it.
-      const inputs = request.getObject();
-      const named = { ...inputs.toJavaScript(), name: `${name}-named` };
-      request.setObject(inputs.constructor.fromJavaScript(named));
-    }
-    const { newUrn } = this as unknown as { newUrn: (...parts: string[]) => string };
-    const urn = newUrn(request.getParent(), type, name);
-    if (!type.startsWith("pulumi:")) resources.push(asPoliciesSee(request, urn));
-    return register.call(this, received, callback);
-  });
-  const fakes = [new FakeEngine(), new FakeEngine()];
-  const outputsOf = (resource: Declared) => realisticOutputs(resource, fakes);
-  await deploy({ config, preview, engines: fakes, outputsOf }).finally(() => spy.mockRestore());
-  const settings = { maxMembers: 7, entries: 30 };
-  const ofStack = stackRules.flatMap(({ name, check }) =>
-    check(resources, settings).map(({ urn = "", message }) => [urn, `${name}: ${message}`]),
-  );
-  const ofResources = resources.flatMap((one) => broken(one).map((text) => [one.urn, text]));
-  return [...ofStack, ...ofResources]
-    .map(([urn, text]) => `${text!} (${urn!.split("::").at(-1)!})`)
-    .sort();
-}
+/** Limits that some of the random stacks exceed. */
+const small = { maxMembers: 7, entries: 30 };
 
 const registry = { registry: "registry.example:5000/serf", gossipPort: "auto", rpcPort: "auto" };
 const engines = ["a", "b"].map((name) => ({ name, host: `tcp://${name}.example:2375` }));
@@ -117,14 +17,6 @@ const topologies = {
 const unencrypted = { advertise: "192.0.2.10", encryptGossip: false };
 
 type Topology = keyof typeof topologies;
-
-function asConfig(settings: object): Record<string, string> {
-  const entries = Object.entries(settings).map(([key, value]: [string, unknown]) => [
-    key,
-    typeof value === "string" ? value : JSON.stringify(value),
-  ]);
-  return Object.fromEntries(entries) as Record<string, string>;
-}
 
 /** Valid settings, with names that look like those of secrets wherever users choose a name. */
 function randomSettings(topology: Topology, seed: number): object {
@@ -191,8 +83,8 @@ test.for(
   "the first preview has the verdict of the deployed stack: %s, seed %d",
   async ([topology, seed]) => {
     const config = asConfig(randomSettings(topology, seed));
-    expect(await verdict(config, true), JSON.stringify(config)).toEqual(
-      await verdict(config, false),
+    expect(await verdict(config, true, small), JSON.stringify(config)).toEqual(
+      await verdict(config, false, small),
     );
   },
 );
@@ -200,7 +92,7 @@ test.for(
 test("a new stack is refused without encryption", async () => {
   const settings = { ...topologies.containers, ...unencrypted, joiners: 1, protect: true };
   const message = "stdin has no gossipKey: encryptGossip must be true, but is false.";
-  expect(await verdict(asConfig(settings), true)).toEqual(
+  expect(await verdict(asConfig(settings), true, small)).toEqual(
     ["host-config", "joiners", "storage"].map((name) => `encrypted-gossip: ${message} (${name})`),
   );
 });
@@ -211,6 +103,6 @@ test.for(Object.entries(topologies))(
     const app = { image: "site:1", secretEnvironment: { PASSWORD: "password" } };
     const groups = { site: { count: 1, app, tags: { auth: "oidc" } } };
     const settings = { ...topology, groups, secrets: { password: "hunter2" }, protect: true };
-    expect(await verdict(asConfig(settings), true)).toEqual([]);
+    expect(await verdict(asConfig(settings), true, small)).toEqual([]);
   },
 );

@@ -1,77 +1,50 @@
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
-import { isMap } from "../../../../lib/host/json.ts";
+import { newKey } from "../../../../lib/serf/keyring.ts";
+import { exampleSecrets, findExamples, writeExampleFiles } from "../../../unit/support/examples.ts";
 import { deadEnd } from "../../support/deadEnd.ts";
 import { projectWith } from "../../support/stack.ts";
-import { findExamples } from "./examples.ts";
 
-// Real previews with the default policies. They need no engine.
+// Real previews with the default policies. They need no engine. `test/unit/examples.test.ts` checks all examples on mocks.
 
 const stack = "e2e-documents";
 const stackFile = `Pulumi.${stack}.yaml`;
 const project = projectWith({ [stack]: { joiners: 1 } }, { isUp: false });
-const examples = findExamples();
 
-/** The secrets that the examples refer to. */
-const secrets = {
-  "secrets.password": "hunter2",
-  "secrets.database": "hunter3",
-  "secrets.npm": "hunter4",
-  "secrets.site": readFileSync("test/unit/lib/apps/balancer/site.pem", "utf8"),
-  gossipKey: Buffer.alloc(32, 1).toString("base64"),
-};
+/** The whole stacks, those that a policy refuses, and those with options that only the provider checks. */
+const examples = findExamples().filter(
+  ({ place, relaxed, config }) =>
+    place.startsWith("examples/") ||
+    relaxed.length > 0 ||
+    JSON.stringify(config).includes('"containerOptions"'),
+);
 
-/** The stack file with those secrets. */
+/** The stack file with the secrets. */
 let base: { readonly config: object };
 
 beforeAll(async () => {
   project.write(stackFile, "config: {}\n");
   await project.succeed("pulumi", "stack", "init", stack);
+  const secrets = { "secrets.password": exampleSecrets.password, gossipKey: newKey() };
   for (const [key, value] of Object.entries(secrets)) {
     const set = ["config", "set", "--stack", stack, "--secret", "--path"];
     await project.succeed("pulumi", ...set, "--", key, value);
   }
   base = parse(project.read(stackFile)) as typeof base;
-  for (const file of ["site.conf", ".env", ".env.production"])
-    project.write(file, "# An example.\n");
-  // One name must not be in both folders.
-  mkdirSync(project.path("handlers"));
-  for (const file of ["docker/handlers/deploy", "handlers/other"])
-    writeFileSync(project.path(file), "#!/bin/sh\n", { mode: 0o755 });
 });
 
-/** Replaces what an example names outside the copy of the project: other engines and the home folder. */
+/** Replaces the other engines that an example names. */
 async function localize(config: object): Promise<object> {
-  let text = JSON.stringify(config).replaceAll('"~/', '"./');
+  let text = JSON.stringify(config);
   for (const host of new Set(text.match(/(?<=(?:ssh|tcp):\/\/(?:\w+@)?)[\w.]+\.example(:\d+)?/g))) {
     text = text.replaceAll(host, await deadEnd());
   }
   return JSON.parse(text) as object;
 }
 
-/** Writes the build contexts that a configuration names, unless they are in the repository. */
-function writeBuildContexts(value: unknown): void {
-  if (!isMap(value)) return;
-  const { build } = value;
-  const {
-    context,
-    dockerfile = "Dockerfile",
-    target = "site",
-  } = (isMap(build) ? build : { context: build }) as Readonly<Record<string, string | undefined>>;
-  if (context?.startsWith("./")) {
-    project.writeImage(context, [], { [dockerfile]: `FROM busybox:1.37 AS ${target}\n` });
-  }
-  for (const inner of Object.values(value)) writeBuildContexts(inner);
-}
-
-test("the examples are found", () => {
-  expect(examples.length).toBeGreaterThan(40);
-});
-
 test.each(examples)("$place violates only the policies that it names", async (example) => {
+  writeExampleFiles(project.dir, example);
   const config = await localize(example.config);
-  writeBuildContexts(config);
   project.write(stackFile, stringify({ ...base, config: { ...base.config, ...config } }));
   const code = example.relaxed.length === 0 ? 0 : 1;
   const output = await project.exit(code, "preview", "--offline", "--summary", "--stack", stack);

@@ -1,8 +1,9 @@
 /** Finds the examples of a stack's configuration in the documents, and completes each excerpt to a whole stack. */
-import { globSync, readFileSync } from "node:fs";
+import { globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { Document, parse } from "yaml";
-import { isMap } from "../../../../lib/host/json.ts";
-import { codeBlocksIn } from "../../../unit/support/documents.ts";
+import { isMap } from "../../../lib/host/json.ts";
+import { codeBlocksIn } from "./documents.ts";
 
 type Values = Readonly<Record<string, unknown>>;
 
@@ -17,6 +18,14 @@ export interface Example {
 
 const database = { count: 1, app: { image: "postgres:18", port: 5432 } };
 const site = { count: 1, app: { image: "nginx:1.29", port: 80, host: "shop.example" } };
+
+/** The secrets that the examples refer to. */
+export const exampleSecrets = {
+  password: "hunter2",
+  database: "hunter3",
+  npm: "hunter4",
+  site: readFileSync("test/unit/lib/apps/balancer/site.pem", "utf8"),
+};
 
 export function findExamples(): Example[] {
   const files = globSync(["Pulumi.*.yaml", "examples/stacks/*.yaml"]).flatMap((file) => {
@@ -36,7 +45,9 @@ export function findExamples(): Example[] {
 function exampleOf(place: string, text: string, config: Values | undefined): Example[] {
   if (config === undefined) return [];
   const relaxed = [...text.matchAll(/# Relax the policy ([\w-]+)/g)].map(([, name]) => name!);
-  return [{ place, config: withPrerequisites(config), relaxed }];
+  // The project's folder stands for the home folder.
+  const local = JSON.stringify(withPrerequisites(config)).replaceAll('"~/', '"./');
+  return [{ place, config: JSON.parse(local) as Values, relaxed }];
 }
 
 /** An excerpt starts at any level, from the whole file down to an app's settings. Undefined for a program in YAML. */
@@ -47,7 +58,8 @@ function configOfExcerpt(excerpt: Values): Values | undefined {
   if (Object.values(excerpt).every((group) => isMap(group) && "count" in group)) {
     return { "serf:groups": excerpt };
   }
-  return { "serf:groups": { web: { count: 1, app: excerpt["app"] ?? excerpt } } };
+  const group = "app" in excerpt || "workload" in excerpt ? excerpt : { app: excerpt };
+  return { "serf:groups": { web: { count: 1, ...group } } };
 }
 
 /** What the `config set` commands in a block set. Those for secrets have no value, and are left out. */
@@ -76,4 +88,27 @@ function withPrerequisites(config: Values): Values {
       "serf:balancer": { port: 8080, ...balancer, ...(tls && { tls: { port: 8443, ...tls } }) },
     }),
   };
+}
+
+/** Writes the files that an example names, apart from those in the repository, into a copy of the project. */
+export function writeExampleFiles(folder: string, { config }: Example): void {
+  const write = (path: string, text: string, mode = 0o644) => {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), text, { mode });
+  };
+  for (const file of ["site.conf", ".env", ".env.production"]) write(file, "# An example.\n");
+  // One name must not be in both folders.
+  for (const file of ["docker/handlers/deploy", "handlers/other"])
+    write(file, "#!/bin/sh\n", 0o755);
+  for (const { context, dockerfile = "Dockerfile", target = "site" } of buildsIn(config)) {
+    if (context?.startsWith("./"))
+      write(join(context, dockerfile), `FROM busybox:1.37 AS ${target}\n`);
+  }
+}
+
+function buildsIn(value: unknown): Readonly<Record<string, string | undefined>>[] {
+  if (!isMap(value)) return [];
+  const { build } = value;
+  const own = (isMap(build) ? build : { context: build }) as Record<string, string | undefined>;
+  return [own, ...Object.values(value).flatMap(buildsIn)];
 }
