@@ -7,15 +7,17 @@ import { docker } from "../../../support/docker.ts";
 import { packedPackage, programFor } from "../../support/installedProgram.ts";
 import { remainsOf } from "../../support/inspect.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
-import { dockerBy, hostName, SecondEngine, type Way } from "./secondEngine.ts";
+import { dockerBy, SecondEngine, type Way } from "./secondEngine.ts";
 import { whyHostsUnavailable } from "../../support/hosts/site.ts";
+import { loadWarmImages } from "../../support/hosts/warmImages.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 
 // A stack on an engine on another host, with each way to name the engine.
 
+const network = { name: "serf-second", prefix: "10.213.77" };
 const stack = "e2e-remote";
-const config = { subnet: "172.31.161.0/24", gossipPort: 18046, rpcPort: 18047, joiners: 2 };
-const names = ["host", "joiner-1", "joiner-2", "seed"].map((part) => `serf-${stack}-${part}`);
+const config = { subnet: "172.31.161.0/24", gossipPort: 18046, rpcPort: 18047, joiners: 1 };
+const names = ["host", "joiner-1", "seed"].map((part) => `serf-${stack}-${part}`);
 
 /** Forwards a socket on this machine to the engine's, over SSH. */
 async function forwarded(socket: string, way: Way): Promise<ChildProcess> {
@@ -38,10 +40,11 @@ describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
   const folder = temporaryFolder();
 
   beforeAll(async () => {
-    engine = await SecondEngine.start();
+    engine = await SecondEngine.start(network);
     stub({ DOCKER_HOST: engine.tls.host, ...engine.tls.env });
     await project.succeed("setup");
     vi.unstubAllEnvs();
+    await loadWarmImages((args, timeout) => engine.docker(args, timeout));
   });
 
   afterEach(() => {
@@ -83,8 +86,7 @@ describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
     expect(await remainsOf(stack)).toEqual([]);
   }
 
-  // The first test also compiles Serf on that engine.
-  test("named over SSH by dockerHost, with its socket", async () => {
+  test("named over SSH by dockerHost, with its socket; the server refuses no connection for many members", async () => {
     stub(engine.ssh.env);
     const dockerHost = `${engine.ssh.host}/var/run/docker.sock`;
     project.configure(stack, { ...config, dockerHost });
@@ -93,15 +95,9 @@ describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
       expect(await project.refuse("start", "--stack", stack)).toContain(
         `the cluster runs on the engine ${dockerHost}`,
       );
-      project.configure(stack, { ...config, dockerHost });
+      project.configure(stack, { ...config, joiners: 24, dockerHost });
+      await project.succeed("start", "--stack", stack);
     });
-  });
-
-  test("the SSH server refuses no connection while many members are created", async () => {
-    stub(engine.ssh.env);
-    project.configure(stack, { ...config, joiners: 24, dockerHost: engine.ssh.host });
-    await project.succeed("start", "--stack", stack);
-    await project.succeed("stop", "--stack", stack);
     expect(engine.sshLog).toContain("Accepted publickey");
     expect(engine.sshLog).not.toMatch(/MaxStartups|drop connection/);
   });
@@ -120,7 +116,7 @@ describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
       expect(await containersOn(engine.tls)).toEqual([]);
       project.configure(stack, { ...forwarding, hostAgentPort: 7950, hostAgentIn: "process" });
       expect((await project.run("start", "--stack", stack)).output).toContain(
-        `hostAgentIn is process, but the engine at unix://${socket} runs on another host, ${hostName} (`,
+        `hostAgentIn is process, but the engine at unix://${socket} runs on another host, ${network.name} (`,
       );
       project.configure(stack, { ...forwarding, hostAgentPort: 7950 });
       await comesUpAndGoes();
@@ -157,15 +153,6 @@ describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
     await run("docker", ["context", "use", "elsewhere"]);
     project.configure(stack, config);
     await comesUpAndGoes();
-  });
-
-  test("the host's agent cannot be a process on this machine", async () => {
-    const { host: dockerHost, certPath: dockerCertPath } = engine.tls;
-    project.configure(stack, { ...config, dockerHost, dockerCertPath, hostAgentIn: "process" });
-    expect(await project.refuse("start", "--stack", stack)).toContain(
-      `hostAgentIn is process, but the engine is at ${dockerHost}, where no process can be started`,
-    );
-    expect(await containersOn(engine.tls)).toEqual([]);
   });
 
   test("a program's cluster runs on its provider's engine, alongside a local cluster", async () => {

@@ -6,7 +6,7 @@ import { installPackages, whyPackagesUnavailable } from "../../../../cli/setup/t
 import { makeCertificates, makeSshKeys } from "./credentials.ts";
 import { startDockerd } from "../../support/hosts/dockerd.ts";
 import type { SimulatedHost } from "../../support/hosts/host.ts";
-import { addressOf } from "../../support/hosts/network.ts";
+import type { NetworkPlan } from "../../support/hosts/network.ts";
 import { startService } from "../../support/hosts/service.ts";
 import { Site, siteFolder } from "../../support/hosts/site.ts";
 
@@ -18,18 +18,8 @@ export interface Way {
   readonly env: Readonly<Record<string, string>>;
 }
 
-const network = { name: "serf-second", prefix: "10.213.77" };
 const number = 2;
-const address = addressOf(network, number);
-
-/** The name of the host and of its network. Only one such host can exist at a time on a machine. */
-export const hostName = network.name;
-
-const hostFolder = siteFolder(network);
 const server = "/usr/sbin/sshd";
-const serverLog = join(hostFolder, "sshd.log");
-const ssh = join(hostFolder, "ssh");
-const tls = join(hostFolder, "tls");
 
 /**
  * A separate engine on a simulated host, with its own containers, images and networks. Needs root. Installs an SSH server
@@ -42,13 +32,16 @@ export class SecondEngine {
   readonly tls: Way & { readonly certPath: string };
   readonly #site: Site;
   readonly #host: SimulatedHost;
+  readonly #folder: string;
 
-  private constructor(site: Site, host: SimulatedHost) {
+  private constructor(site: Site, host: SimulatedHost, folder: string) {
+    const { address } = host;
     this.#site = site;
     this.#host = host;
-    const path = [join(ssh, "bin"), process.env["PATH"]].join(delimiter);
+    this.#folder = folder;
+    const path = [join(folder, "ssh", "bin"), process.env["PATH"]].join(delimiter);
     this.ssh = { host: `ssh://root@${address}:22`, env: { PATH: path } };
-    const certPath = join(tls, "client");
+    const certPath = join(folder, "tls", "client");
     const env = { DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: certPath };
     this.tls = { host: `tcp://${address}:2376`, certPath, env };
   }
@@ -56,14 +49,16 @@ export class SecondEngine {
   /**
    * Starts the engine and its SSH server, and returns when both are ready.
    *
+   * @param network one that no other test file uses. The host has its name.
    * @throws Error with the reason when that is not possible on this machine.
    */
-  static async start(): Promise<SecondEngine> {
+  static async start(network: NetworkPlan): Promise<SecondEngine> {
     const site = await Site.open(network);
     try {
-      const engine = new SecondEngine(site, await site.host(hostName, number));
-      await makeCertificates(tls, address);
-      await makeSshKeys(ssh, address);
+      const [folder, host] = [siteFolder(network), await site.host(network.name, number)];
+      const engine = new SecondEngine(site, host, folder);
+      await makeCertificates(join(folder, "tls"), host.address);
+      await makeSshKeys(join(folder, "ssh"), host.address);
       await engine.#startEngine();
       await engine.#startServer();
       return engine;
@@ -84,7 +79,7 @@ export class SecondEngine {
 
   /** What the SSH server has logged. */
   get sshLog(): string {
-    return readFileSync(serverLog, "utf8");
+    return readFileSync(join(this.#folder, "sshd.log"), "utf8");
   }
 
   /** Removes the engine and its host with everything on them. May be called again. */
@@ -93,7 +88,7 @@ export class SecondEngine {
   }
 
   async #startEngine(): Promise<void> {
-    const certificate = (name: string) => join(tls, "server", `${name}.pem`);
+    const certificate = (name: string) => join(this.#folder, "tls", "server", `${name}.pem`);
     const config = {
       hosts: ["unix:///var/run/docker.sock", this.tls.host],
       tlsverify: true,
@@ -102,12 +97,17 @@ export class SecondEngine {
       tlskey: certificate("key"),
     };
     const answers = () => this.docker(["version"], 15_000);
-    await startDockerd(this.#host, join(hostFolder, "docker"), config, answers);
+    await startDockerd(this.#host, join(this.#folder, "docker"), config, answers);
   }
 
   async #startServer(): Promise<void> {
     const answers = () => dockerBy(this.ssh, ["version"], 15_000);
-    await startSshServer(this.#host, ssh, serverLog, answers);
+    await startSshServer(
+      this.#host,
+      join(this.#folder, "ssh"),
+      join(this.#folder, "sshd.log"),
+      answers,
+    );
   }
 }
 

@@ -25,7 +25,11 @@ describe("settings that contradict each other", () => {
     expect(settingsErrorsOf({ ...process, dockerHost: "ssh://me@there" })[0]).toMatch(
       /hostAgentIn is process, but the engine is at ssh:\/\/me@there, where no process can/,
     );
-    expect(settingsErrorsOf(process, { engine: { host: "tcp://there:2376" } })).toHaveLength(1);
+    expect(settingsErrorsOf(process, { engine: { host: "tcp://there:2376" } })).toEqual([
+      expect.stringContaining(
+        "hostAgentIn is process, but the engine is at tcp://there:2376, where no process can be started",
+      ),
+    ]);
     expect(settingsErrorsOf(process, { elsewhere: "runs on another host" })[0]).toMatch(
       /hostAgentIn is process, but the engine at unix:\S+ runs on another host, where no process can/,
     );

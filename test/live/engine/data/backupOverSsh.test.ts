@@ -12,8 +12,6 @@ import { whyHostsUnavailable } from "../../support/hosts/site.ts";
 import { removeRemains } from "../../support/project.ts";
 import { temporaryFolder } from "../../support/stack.ts";
 
-// Runs alone, because a machine can have only one second engine.
-
 const stack = "e2e-remote-backup";
 const volume = `serf-${stack}-db-1-data`;
 const groups = { db: { count: 1, app: { image: "db:1", volumes: { data: "/data" } } } };
@@ -36,7 +34,7 @@ describeUnless(whyHostsUnavailable(), "an engine behind SSH", () => {
 
   beforeAll(async () => {
     await removeRemains(stack);
-    second = await SecondEngine.start();
+    second = await SecondEngine.start({ name: "serf-backup", prefix: "10.213.78" });
   });
 
   afterAll(async () => {
