@@ -17,7 +17,7 @@ import { busyboxImage } from "../../support/baseImages.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
 import { packedPackage, programFor } from "../../support/installedProgram.ts";
 import { PlainPulumi } from "../../support/plainPulumi.ts";
-import { containersWith, remainsOf } from "../../support/inspect.ts";
+import { addressesOf, containersWith, remainsOf } from "../../support/inspect.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 import { registryConfig, registryProgram } from "../../swarm/bed/registry.ts";
 
@@ -28,7 +28,6 @@ const registry = "127.0.0.1:18132";
 const repository = `${registry}/team/greeter`;
 const image = `${repository}:latest`;
 const own = `${repository}:good`;
-const port = 18_133;
 const password = "open sesame";
 /** As `htpasswd -B` writes it. */
 const account = "team:$2b$05$abcdefghijklmnopqrstuupx2xBUC4954936wVIjyyPHmUBFu0wCW";
@@ -67,8 +66,7 @@ afterAll(async () => {
 const config = {
   hostAgent: false,
   joiners: 0,
-  groups: { greeters: { count: 1, app: { image, port: 80, tcp: port, stopTimeout: 1 } } },
-  balancer: { port: 18_136 },
+  groups: { greeters: { count: 1, app: { image, port: 80, stopTimeout: 1 } } },
 };
 const project = projectWith({ [stack]: config }, { isUp: false, timeout: 600_000 });
 const program = programFor("registry-login");
@@ -124,7 +122,14 @@ async function push(greeting: string): Promise<string> {
   return id;
 }
 
-const greeting = () => text(connect(port, "127.0.0.1"));
+const instances = () => containersWith(stack, { role: "app" });
+
+async function greeting(): Promise<string> {
+  const running = await instances();
+  expect(running).toHaveLength(1);
+  const [address] = await addressesOf(running[0]!);
+  return await text(connect(80, address));
+}
 
 async function release(name: string): Promise<string> {
   const id = await push(name);
@@ -194,7 +199,6 @@ test("a saved plan deploys the image that was reviewed, wherever its tag has mov
 });
 
 test("a tag that moves to another index with the same image replaces nothing", async () => {
-  const instances = () => containersWith(stack, { role: "app" });
   const before = await instances();
   // The classic image store sorts an image's digests alphabetically.
   for (const beginning of ["ff", "00"]) {
@@ -217,7 +221,7 @@ test("images pulled for older versions are removed, unless the user has also tag
 });
 
 test("an image that was removed with its container is pulled again", async () => {
-  await docker(["rm", "--force", ...(await containersWith(stack, { role: "app" }))]);
+  await docker(["rm", "--force", ...(await instances())]);
   const format = ["images", "--quiet", "--no-trunc", repository];
   const ids = new Set((await docker(format)).split("\n").filter(Boolean));
   await docker(["rmi", "--force", ...ids]);

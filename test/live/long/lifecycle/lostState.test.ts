@@ -10,18 +10,32 @@ import { containersOf, fieldOf, remainsOf } from "../../support/inspect.ts";
 import { Project } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 
-// The tests run in order: the state is damaged, cannot be decrypted, and is lost.
+// The tests run in order: the state is deleted with its project, is damaged, cannot be decrypted, and is lost.
 
 const stack = "e2e-drift-state";
 const config = { subnet: "172.31.211.0/24", gossipPort: 18101, rpcPort: 18111, joiners: 1 };
 const named = (part: string) => `serf-${stack}-${part}`;
 const [seed, joiner] = ["seed", "joiner-1"].map(named) as [string, string];
 
-const project = projectWith({ [stack]: config });
+const project = projectWith({ [stack]: config }, { isUp: false });
 
 /** Pulumi's file with the stack's state. */
 const stateFile = () =>
   project.path(".serf", "state", ".pulumi", "stacks", "serf", `${stack}.json`);
+
+test("after the project's folder is deleted, a stop from another one ends the host's agent too, and the stack starts again", async () => {
+  const deleted = new Project();
+  onTestFinished(() => rmSync(deleted.dir, { recursive: true, force: true }));
+  deleted.configure(stack, config);
+  await deleted.succeed("start", "--stack", stack);
+  const agent = deleted.hostAgentPid(stack)!;
+  const state = await fieldOf(seed, "Config.Labels | json");
+  const identity = (JSON.parse(state) as Record<string, string>)["serf.state"]!;
+  rmSync(deleted.dir, { recursive: true });
+  await project.succeed("stop", "--yes", "--state", identity, "--stack", stack);
+  expect([await remainsOf(stack), startTimeOf(agent)]).toEqual([[], undefined]);
+  await project.succeed("start", "--stack", stack);
+});
 
 let intact: Record<string, string>;
 
@@ -147,18 +161,4 @@ test("a stack with a damaged state is removed by its labels, and the state is mo
   const [, folder] = /The unreadable state was moved to (\S+)\./.exec(output)!;
   expect(readFileSync(project.path(folder!, `${stack}.json`), "utf8")).toBe(damaged);
   expect(await project.succeed("stop", "--stack", stack)).toContain("there is nothing to remove");
-});
-
-test("after the project's folder is deleted, a stop from another one ends the host's agent too", async () => {
-  const deleted = new Project();
-  onTestFinished(() => rmSync(deleted.dir, { recursive: true, force: true }));
-  deleted.configure(stack, config);
-  await deleted.succeed("start", "--stack", stack);
-  const agent = deleted.hostAgentPid(stack)!;
-  const state = await fieldOf(seed, "Config.Labels | json");
-  const identity = (JSON.parse(state) as Record<string, string>)["serf.state"]!;
-  rmSync(deleted.dir, { recursive: true });
-  await project.succeed("stop", "--yes", "--state", identity, "--stack", stack);
-  expect([await remainsOf(stack), startTimeOf(agent)]).toEqual([[], undefined]);
-  await project.succeed("start", "--stack", stack);
 });

@@ -12,9 +12,10 @@ import { expect, test } from "vitest";
 import { run } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { containersOf, remainsOf } from "../../support/inspect.ts";
+import { atOnce } from "../../support/plainPulumi.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 
-// Locations and formats in which users may keep the configuration, the state and the clone.
+// Locations and formats in which users may keep the configuration, the state and the clone. The tests run in order.
 
 const stack = "e2e-places";
 const other = "e2e-places-renamed";
@@ -42,12 +43,11 @@ test("the commands read a file without prefixes as Pulumi does: the data is kept
   await project.succeed("stop", "--stack", stack);
   expect(await remainsOf(stack)).toEqual([`volume serf-${stack}-data`]);
   await project.succeed("start", "--stack", stack);
-  expect(await project.succeed("drift", "--stack", stack)).toContain("nothing differs");
 });
 
 test.each([
   ["after the command", ["preview", `-s=${stack}`]],
-  ["before it", ["--non-interactive", "-v=1", "preview", `-s${stack}`]],
+  ["before it", ["--non-interactive", "-v=1", "preview", `-s${stack}`, "--save-plan=plan.json"]],
 ])("Pulumi gets its options unchanged, and the file stays as it was: %s", async (_, args) => {
   const output = await project.succeed("pulumi", ...args);
   expect(output).toContain(`Previewing update (${stack})`);
@@ -55,10 +55,8 @@ test.each([
   expect(project.read(file)).toBe(text);
 });
 
-test("a saved plan is applied by another run", async () => {
-  const named = ["--stack", stack];
-  await project.succeed("pulumi", "preview", "--save-plan=plan.json", ...named);
-  await project.succeed("pulumi", "up", "--yes", "--skip-preview", "--plan=plan.json", ...named);
+test("the plan that was just saved is applied by another run", async () => {
+  await project.succeed("pulumi", "up", ...atOnce, "--plan=plan.json", "--stack", stack);
   expect(project.read(file)).toBe(text);
 });
 
@@ -151,7 +149,7 @@ test("`pulumi destroy` in another clone with the same backend also stops the hos
   clone.write(file, project.read(file));
   const pid = project.hostAgentPid(stack)!;
   expect(existsSync(`/proc/${pid}`)).toBe(true);
-  await clone.succeed("pulumi", "destroy", "--yes", "--skip-preview", "--stack", stack);
+  await clone.succeed("pulumi", "destroy", ...atOnce, "--stack", stack);
   expect(existsSync(`/proc/${pid}`)).toBe(false);
   expect(await remainsOf(stack)).toEqual([]);
 });

@@ -40,11 +40,15 @@ describe("an unreachable engine", () => {
     expect(warn).not.toHaveBeenCalled();
   });
 
-  test("is a single warning in a preview", async () => {
+  test.each([
+    ["unix:///nonexistent/docker.sock", "ENOENT"],
+    ["tcp://127.0.0.1:9", "ECONNREFUSED"],
+  ])("is a single warning in a preview: %s", async (host, reason) => {
+    vi.stubEnv("DOCKER_HOST", host);
     expect(await isReachable(true)).toBe(false);
     expect(warn).toHaveBeenCalledExactlyOnceWith(
       expect.stringMatching(
-        /^DOCKER_HOST is unix:.*ENOENT.*\nThe configuration is compared with the state alone/,
+        `^DOCKER_HOST is ${host}, but no Docker engine answers there: .*${reason}.*\nThe configuration is compared with the state alone`,
       ),
     );
   });
