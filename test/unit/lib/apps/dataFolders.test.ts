@@ -92,6 +92,16 @@ test("a volume with the name of its folder leaves that folder when it moves or i
   expect((await folders("new", {}, before, { x: "/x" })).mounts).toEqual([]);
 });
 
+test.each([{ x: "/earlier" }, { earlier: "/x" }])(
+  "a volume stays in its folder despite the entry %j, which is about other data",
+  async (detached) => {
+    setImage();
+    const name = `${prefix}-x`;
+    const { mounts } = await folders("new", {}, { "/x": name }, detached);
+    expect(mounts).toEqual([{ path: "/x", name }]);
+  },
+);
+
 test("a volume that was removed from the settings stays in use, but a later state would not find it", async () => {
   const own = `${prefix}-data`;
   expect(await folders("new", {}, { [data]: own })).toEqual({

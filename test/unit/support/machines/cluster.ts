@@ -72,6 +72,8 @@ export class Agent {
   readonly port: number;
   keys: readonly string[] = [];
   isIsolated = false;
+  /** Whether it reaches no other agent, not even on its own machine. */
+  isCut = false;
   /** The members that it has met, with the status that each has while it is not live. */
   readonly known = new Map<Agent, "failed" | "left">();
   /** See docker/member/keyring.go. */
@@ -152,7 +154,9 @@ export class Agent {
     this.container.state = "exited";
   }
 
-  #reaches({ isRunning, machine }: Agent): boolean {
+  #reaches(other: Agent): boolean {
+    const { isRunning, machine } = other;
+    if (other !== this && (other.isCut || this.isCut)) return false;
     const isConnected = machine === this.machine || !(machine.isCut || this.machine.isCut);
     return this.isRunning && isRunning && isConnected;
   }

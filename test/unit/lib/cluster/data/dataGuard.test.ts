@@ -48,6 +48,7 @@ test("after a stop, an older version's volume must not be skipped in favour of a
   const image = { folders: ["/data"], mounts: mountsOf({ data: "/data" }) };
   expect(dataLosses(stopped, image).join()).toContain("`volumes: { db: /data }`");
   expect(dataLosses({ ...stopped, detached: { db: "/data" } }, image)).toEqual([]);
+  expect(dataLosses({ ...stopped, detached: { earlier: "/data" } }, image)).toHaveLength(1);
   const named = { ...stopped, declared: mountsOf({ db: "/data", more: "/more" }) };
   expect(dataLosses(named, { ...image, mounts: [] })).toEqual([]);
 });
@@ -81,6 +82,37 @@ test("a renamed group is told to take its name back, and not to set what it has"
   };
   expect(dataLosses(renamed)).toEqual([expect.stringContaining("the group db-2")]);
   expect(dataLosses(renamed).join()).not.toContain("`volumes:");
+});
+
+const rows = { path: "/data", name: nameOf("data") };
+
+test.each<[string, Partial<InstanceData>]>([
+  ["of its last container", { previous: [{ ...rows, isDeclared: true }] }],
+  ["of a stopped instance", { stored: [rows] }],
+  ["on another engine", { declared: [rows], stored: [{ ...rows, otherEngine: "b" }] }],
+  ["of a renamed group", { orphaned: [{ ...orphan, isReplaced: true }] }],
+])("only an entry with its key and its folder gives up the data %s", (_, facts) => {
+  const losses = (detached: InstanceData["detached"]) =>
+    dataLosses({ ...instance, ...facts, detached });
+  expect(losses({ data: "/data" })).toEqual([]);
+  expect(losses({ data: "/earlier" })).toHaveLength(1);
+  expect(losses({ earlier: "/data" })).toHaveLength(1);
+});
+
+test("no entry gives up an unnamed volume, which Docker would delete", () => {
+  const name = "f".repeat(64);
+  const previous = [{ path: "/data", name, isDeclared: true }];
+  expect(dataLosses({ ...instance, previous, detached: { [name]: "/data" } })).toHaveLength(1);
+});
+
+test.each([
+  ["/tmp", 0],
+  ["/var/cache/apt", 0],
+  ["/runner", 1],
+  ["/srv/tmp", 1],
+])("only temporary folders may be lost without an entry: %s", (path, losses) => {
+  const previous = [{ ...rows, path, isDeclared: true }];
+  expect(dataLosses({ ...instance, previous })).toHaveLength(losses);
 });
 
 test("the data of a group that was removed earlier gives a warning only", () => {

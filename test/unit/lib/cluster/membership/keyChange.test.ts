@@ -60,6 +60,16 @@ test("a single failed member is named, since its machine is not gone", async () 
   expect(await refusalOf(a, "up")).toContain(`forget -- --stack a ${joiner!.memberName}\``);
 });
 
+test("a new key is refused before the `up` begins while an own member runs but is cut off", async () => {
+  const [, joiner] = a.machine.agents;
+  joiner!.isCut = true;
+  a.key = newKey();
+  expect(await refusalOf(a, "up")).toMatch(/^serf-a-joiner-1 is running but the cluster cannot/);
+  joiner!.stop("kill");
+  joiner!.isCut = false;
+  expect(await a.up()).toMatchObject(done);
+});
+
 test("the new key is withdrawn if a machine fails after the checks", async () => {
   a.afterPreflight = () => (b.machine.isCut = true);
   expect(await refusalOf(a, "rotate-key")).toContain("cannot reach serf-b-joiner-1");
