@@ -3,6 +3,7 @@
  * makes them, while it holds the backend's lock. A preview lists them, and a refresh does nothing.
  */
 import * as pulumi from "@pulumi/pulumi";
+import { withCrashLoopsDown } from "../../lib/cluster/observe/crashLoops.ts";
 import { describeObjects, removeObjects } from "../../lib/cluster/observe/leftovers.ts";
 import { retryUnstarted, findUnstarted } from "../../lib/cluster/containers/lifecycle.ts";
 import { readUsedAddresses, reserve } from "../../lib/cluster/observe/taken.ts";
@@ -34,7 +35,7 @@ export async function reconcile(
     mayChange,
     isDestroy: false,
   });
-  const inventory = await topology.repair(cleaned, mayChange);
+  const inventory = await withCrashLoopsDown(await topology.repair(cleaned, mayChange));
   if (cluster.mayHaveProcess) await stopUnrecordedAgent(wanted, mayChange);
   await layer.reconcile(wanted.agents, mayChange);
   return inventory;

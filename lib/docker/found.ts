@@ -18,6 +18,8 @@ export interface FoundContainer extends FoundVolume {
   readonly isRunning: boolean;
   /** The engine's name for its state, for example `exited`. */
   readonly state?: string;
+  /** Whether it has been running for less than ten seconds. Default: no. */
+  readonly hasJustStarted?: boolean;
   /** The configured address on the first network. Default: none. */
   readonly address?: string | undefined;
   /** The IDs of its networks. */

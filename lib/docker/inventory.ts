@@ -127,6 +127,9 @@ export function listContainers(engine: Engine, labels: FoundLabels): Promise<Fou
   return findContainers(engine, filters(labels));
 }
 
+/** A list of containers has their uptime only as text; see `HumanDuration` in https://github.com/docker/go-units. */
+const shortUptime = /^Up (Less than a|\d) second/;
+
 /**
  * The containers that match all of these Docker API filters.
  *
@@ -139,27 +142,30 @@ export async function findContainers(
 ): Promise<FoundContainer[]> {
   const path = `/containers/json?${query({ ...(includeStopped && { all: "1" }), filters })}`;
   const listed = (await engine.client.request({ method: "GET", path })) as ApiContainer[];
-  return listed.map(({ Id, Names, State, Labels, Ports, NetworkSettings, Created, Mounts }) => ({
-    engine,
-    id: Id,
-    name: (Names[0] ?? "").replace(/^\//, ""),
-    isRunning: State === "running",
-    state: State,
-    labels: Labels,
-    address: Object.values(NetworkSettings.Networks)[0]?.IPAMConfig?.IPv4Address,
-    networks: Object.values(NetworkSettings.Networks).map(({ NetworkID }) => NetworkID),
-    addresses: Object.fromEntries(
-      Object.entries(NetworkSettings.Networks).map(([name, { IPAddress }]) => [name, IPAddress]),
-    ),
-    volumes: Object.fromEntries(
-      (Mounts ?? []).flatMap(({ Destination, Name }) => (Name ? [[Destination, Name]] : [])),
-    ),
-    data: reportedData(Mounts ?? []),
-    published: (Ports ?? [])
-      .filter(({ PublicPort }) => PublicPort !== undefined)
-      .map(({ IP, PublicPort, Type }) => `${IP ?? ""}:${String(PublicPort)}/${Type}`),
-    created: Created * 1000,
-  }));
+  return listed.map(
+    ({ Id, Names, State, Status, Labels, Ports, NetworkSettings, Created, Mounts }) => ({
+      engine,
+      id: Id,
+      name: (Names[0] ?? "").replace(/^\//, ""),
+      isRunning: State === "running",
+      state: State,
+      ...(State === "running" && shortUptime.test(Status) && { hasJustStarted: true }),
+      labels: Labels,
+      address: Object.values(NetworkSettings.Networks)[0]?.IPAMConfig?.IPv4Address,
+      networks: Object.values(NetworkSettings.Networks).map(({ NetworkID }) => NetworkID),
+      addresses: Object.fromEntries(
+        Object.entries(NetworkSettings.Networks).map(([name, { IPAddress }]) => [name, IPAddress]),
+      ),
+      volumes: Object.fromEntries(
+        (Mounts ?? []).flatMap(({ Destination, Name }) => (Name ? [[Destination, Name]] : [])),
+      ),
+      data: reportedData(Mounts ?? []),
+      published: (Ports ?? [])
+        .filter(({ PublicPort }) => PublicPort !== undefined)
+        .map(({ IP, PublicPort, Type }) => `${IP ?? ""}:${String(PublicPort)}/${Type}`),
+      created: Created * 1000,
+    }),
+  );
 }
 
 /** @throws EngineError when the container does not exist. */
@@ -172,6 +178,8 @@ interface ApiContainer {
   readonly Id: string;
   readonly Names: readonly string[];
   readonly State: string;
+  /** The state for people, as `docker ps` prints it. */
+  readonly Status: string;
   /** In seconds. */
   readonly Created: number;
   readonly Labels: FoundLabels;

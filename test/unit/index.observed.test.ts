@@ -1,6 +1,6 @@
 // What the whole program does with what it finds on its engine.
-import { expect, test } from "vitest";
-import { FakeEngine } from "./support/fakeEngine.ts";
+import { describe, expect, test } from "vitest";
+import { type FakeContainer, FakeEngine } from "./support/fakeEngine.ts";
 import { type Declared, ofType, stateOf, types } from "./support/mocks.ts";
 import { addMember, deploy, generationsIn, ownLabels } from "./support/program.ts";
 
@@ -51,5 +51,46 @@ test("only the members that have stopped, or whose agent does not answer, are re
     "joiner-1": "4",
     "joiner-2": "5",
     "joiner-3": "5",
+  });
+});
+
+describe("a member that Docker has restarted", () => {
+  async function declaredWith(found: Partial<FakeContainer>) {
+    const engine = new FakeEngine();
+    const state = stateOf([
+      provider,
+      addMember(engine, "seed", "seed", "172.30.0.2"),
+      addMember(engine, "joiner", "joiner-1", "172.30.0.3"),
+    ]);
+    Object.assign(engine.containers[1]!, found);
+    const config = { joiners: "1", maxUnavailable: "1" };
+    return (await deploy({ config, state, engines: [engine], preview: true })).declared;
+  }
+
+  /** A container that runs, after Docker has delayed its start by some seconds. */
+  const restarted = (restarts: number, delay: number, uptime: string) => ({
+    restarts,
+    uptime,
+    finishedAt: new Date(0).toISOString(),
+    startedAt: new Date(delay * 1000).toISOString(),
+  });
+
+  test.each(["Less than a second", "1 second", "9 seconds (health: starting)"])(
+    "is planned alike between two exits and after a run of %s, so that a saved plan applies",
+    async (uptime) => {
+      const inputsIn = (declared: readonly Declared[]) =>
+        Object.fromEntries(declared.map(({ type, name, inputs }) => [`${type} ${name}`, inputs]));
+      const waiting = await declaredWith({ state: "restarting", restarts: 6 });
+      expect(generationsIn(waiting)).toMatchObject({ "joiner-1": "5" });
+      expect(inputsIn(await declaredWith(restarted(7, 6.4, uptime)))).toEqual(inputsIn(waiting));
+    },
+  );
+
+  test.each([
+    ["has recovered", restarted(7, 6.4, "10 seconds")],
+    ["has exited once, on a slow host", restarted(1, 2, "1 second")],
+    ["exits only after long runs", restarted(7, 0.3, "1 second")],
+  ])("is kept if it %s", async (_, found) => {
+    expect(generationsIn(await declaredWith(found))).toMatchObject({ "joiner-1": "4" });
   });
 });

@@ -32,6 +32,10 @@ export interface FakeContainer {
   restarts: number;
   /** Default: long ago. */
   startedAt?: string;
+  /** The end of its previous run. Default: long ago if it has exited, else never. */
+  finishedAt?: string;
+  /** As `docker ps` prints it. Default: years. */
+  uptime?: string;
   env?: readonly string[];
   restartPolicy: string;
   /** Its address on each network, by the network's name. */

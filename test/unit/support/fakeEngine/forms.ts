@@ -41,6 +41,7 @@ export function listedContainer(engine: FakeEngine, container: FakeContainer) {
     Names: [Name],
     ImageID: Image,
     State,
+    Status: State === "running" ? `Up ${container.uptime ?? "7 years"}` : State,
     Labels,
     Created,
     Ports: (container.udpPorts ?? []).map((port) => ({
@@ -71,7 +72,7 @@ export function inspectedContainer({ networks, images }: FakeEngine, container: 
       Error: container.error,
       ExitCode: container.exitCode,
       StartedAt: state === "created" ? never : (container.startedAt ?? longAgo),
-      FinishedAt: state === "exited" ? longAgo : never,
+      FinishedAt: container.finishedAt ?? (state === "exited" ? longAgo : never),
     },
     RestartCount: container.restarts,
     Config: {

@@ -1,0 +1,35 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import { withCrashLoopsDown } from "../../../../lib/cluster/observe/crashLoops.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
+import { inspect, readInventories } from "../../../../lib/docker/inventory.ts";
+import { labelsOf, roleLabel } from "../../../../lib/naming/labels.ts";
+import { docker } from "../../../support/docker.ts";
+import { busyboxImage } from "../../support/baseImages.ts";
+import { removeRemains } from "../../support/project.ts";
+
+const stack = "e2e-crash-loops";
+
+test("a container that keeps exiting counts as restarting while it runs", async () => {
+  const engine = clientEngine();
+  const labels = labelsOf("serf", stack);
+  await removeRemains(stack);
+  onTestFinished(() => removeRemains(stack));
+  const flags = Object.entries({ ...labels, [roleLabel]: "joiner" }).map(
+    ([key, value]) => `--label=${key}=${value}`,
+  );
+  // The first runs end at once, so that Docker backs off soon. Later ones are long enough to be seen.
+  const script = 'echo >> /runs; [ "$(wc -l < /runs)" -le 5 ] || sleep 5';
+  const run = ["run", "--detach", "--network=none", "--restart=always", ...flags];
+  const id = (await docker([...run, await busyboxImage(), "sh", "-c", script])).trim();
+  await vi.waitUntil(async () => (await inspect(engine, id)).RestartCount >= 5, 120_000);
+
+  const inventory = await vi.waitUntil(
+    async () => {
+      const found = await readInventories([engine], { labels, recorded: new Set([id]) });
+      return found.containers[0]!.isRunning && found;
+    },
+    { timeout: 120_000, interval: 300 },
+  );
+  const { containers } = await withCrashLoopsDown(inventory);
+  expect(containers).toMatchObject([{ id, isRunning: false, state: "restarting" }]);
+});
