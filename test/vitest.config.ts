@@ -1,7 +1,7 @@
 import { availableParallelism } from "node:os";
 import { defineConfig, type TestUserConfig } from "vitest/config";
 
-/** The live files of `npm test`: the main job, and what guards users' stacks. */
+/** The live files of `npm test`: the core of the product, and what guards users' stacks. */
 const mainFiles = [
   "cluster",
   "apps",

@@ -8,7 +8,7 @@ import { UserError } from "../../lib/host/errors.ts";
 import { foreground } from "../../lib/host/foreground.mjs";
 import { main } from "../setup/main.ts";
 import { toolchain } from "../setup/toolchain.ts";
-import { planRun, type SuiteName } from "./testSuites.ts";
+import { planRun, type SuiteName, vitestCommand } from "./testSuites.ts";
 
 await main(async () => {
   const [suite, ...rawArgs] = process.argv.slice(2) as [SuiteName, ...string[]];
@@ -23,6 +23,5 @@ await main(async () => {
   const { vitestArgs, needsTools } = await planRun(suite, args);
   // The environment it returns is not needed: the commands that the tests run set up their own.
   if (needsTools) await toolchain(clientEngine());
-  const vitest = ["node_modules/vitest/vitest.mjs", "run", "--config=test/vitest.config.ts"];
-  return await foreground(process.execPath, [...vitest, ...vitestArgs]);
+  return await foreground(process.execPath, [...vitestCommand("run"), ...vitestArgs]);
 });

@@ -1,7 +1,10 @@
 /** What each test command runs, and how it tells vitest. */
+import { relative } from "node:path";
 import { parseCLI } from "vitest/node";
 import { UserError } from "../../lib/host/errors.ts";
+import { printNote } from "../../lib/host/printable.ts";
 import { run } from "../../lib/host/run.ts";
+import { reportName, requireAllShards, shardFolder } from "./testShards.ts";
 
 interface Suite {
   /** Its projects in test/vitest.config.ts. */
@@ -76,26 +79,54 @@ export async function planRun(name: SuiteName, typed: readonly string[]): Promis
     ...inProjects([...projects, ...(files.length > 0 ? alsoNamed : [])]),
     ...reporters,
   ];
+  const { project, testNamePattern, exclude, changed, shard } = options;
+  const isWhole = files.length === 0 && !(project ?? testNamePattern ?? exclude ?? changed);
   if (args.includes("--merge-reports")) {
-    const folder = await shardFolder(name);
-    if (folder === undefined) {
-      throw new UserError("--merge-reports needs a commit without uncommitted changes.");
-    }
+    const folder = isWhole ? await shardFolder(name) : undefined;
+    if (folder === undefined) throw new UserError(`--merge-reports needs ${wholeCommit}.`);
+    requireAllShards(folder);
     const merge = args.map((arg) => (arg === "--merge-reports" ? `${arg}=${folder}` : arg));
     return { vitestArgs: [...common, ...merge], needsTools: false };
   }
 
-  const folder = options.shard && (await shardFolder(name));
-  const report = folder
-    ? ["--reporter=blob", `--outputFile.blob=${folder}/${options.shard!.replace("/", "-of-")}.json`]
-    : [];
+  if (files.length > 1)
+    await requireMatches(
+      files,
+      project === undefined ? common : [project].flat().map((name) => `--project=${name}`),
+    );
+  const report = shard === undefined ? [] : await keepingResults(name, shard, isWhole);
   return { vitestArgs: [...common, ...report, ...args], needsTools: true };
 }
 
-/** Where the shards of this commit keep their results. Undefined if the files are not exactly those of a commit. */
-async function shardFolder(suite: SuiteName): Promise<string | undefined> {
-  const git = (...args: string[]) => run("git", args, { timeout: 60_000 }).catch(() => undefined);
-  const [commit, changes] = [await git("rev-parse", "HEAD"), await git("status", "--porcelain")];
-  if (commit === undefined || changes !== "") return undefined;
-  return `node_modules/.cache/test-shards/${commit.trim()}/${suite}`;
+const wholeCommit = "the whole suite, in a clone without changed or untracked files";
+
+/** The arguments with which a shard keeps its results. A part of a shard must not overwrite those of the whole one. */
+async function keepingResults(
+  suite: SuiteName,
+  shard: string,
+  isWhole: boolean,
+): Promise<string[]> {
+  const folder = isWhole ? await shardFolder(suite) : undefined;
+  if (folder !== undefined)
+    return ["--reporter=blob", `--outputFile.blob=${folder}/${reportName(shard)}`];
+  printNote(`warning: This shard's results are not kept. --merge-reports needs ${wholeCommit}.`);
+  return [];
+}
+
+/** vitest fails only if none of the names matches a file. */
+async function requireMatches(names: readonly string[], args: readonly string[]): Promise<void> {
+  const projects = args.filter((arg) => arg.startsWith("--project="));
+  const list = [...vitestCommand("list"), "--filesOnly", ...projects];
+  const files = (await run(process.execPath, list, { timeout: 120_000 })).toLowerCase();
+  // A name may be any part of a path, and may end with a line number.
+  const asListed = (name: string) => relative(".", name.replace(/:\d+$/, "")).toLowerCase();
+  const unknown = names.filter((name) => !files.includes(asListed(name)));
+  if (unknown.length > 0) {
+    throw new UserError(`No test file of this suite matches ${unknown.join(", ")}.`);
+  }
+}
+
+/** The arguments for Node.js. */
+export function vitestCommand(command: "run" | "list"): string[] {
+  return ["node_modules/vitest/vitest.mjs", command, "--config=test/vitest.config.ts"];
 }

@@ -1,12 +1,18 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { planRun, type SuiteName } from "../../../../cli/development/testSuites.ts";
+
+// As in a clone without changes.
+vi.mock(import("../../../../cli/development/testShards.ts"), async (original) => ({
+  ...(await original()),
+  shardFolder: () => Promise.resolve("shards"),
+}));
 
 async function projectsOf(suite: SuiteName, ...typed: string[]) {
   const { vitestArgs } = await planRun(suite, typed);
   return vitestArgs.flatMap((arg) => /^--project=(.*)/.exec(arg)?.[1] ?? []);
 }
 
-test("`npm test` runs the unit tests and the main job, also with an option that has a value", async () => {
+test("`npm test` runs the unit tests and the core live tests, also with an option that has a value", async () => {
   expect(await projectsOf("main")).toEqual(["unit", "main"]);
   expect(await projectsOf("main", "-t", "a title")).toEqual(["unit", "main"]);
 });
@@ -32,3 +38,21 @@ test("--record is refused where nothing is measured", async () => {
     "--record is an option of `test:failures` and `test:swarm` only.",
   );
 });
+
+test("a name that matches no file of the suite is refused, also beside one that does", async () => {
+  const names = ["./test/unit/lib/host/table.test.ts:3", "subnett", "test/live/swarm"];
+  await expect(planRun("main", names)).rejects.toThrow(
+    "No test file of this suite matches subnett, test/live/swarm.",
+  );
+});
+
+test.each([["table"], ["-t", "a title"], ["--project=unit"]])(
+  "a part of the suite (%s) neither keeps a shard's results nor merges them",
+  async (...part) => {
+    const note = vi.spyOn(console, "error").mockReturnValue();
+    const { vitestArgs } = await planRun("all", [...part, "--shard=1/2"]);
+    expect(vitestArgs).not.toContain("--reporter=blob");
+    expect(String(note.mock.lastCall)).toContain("results are not kept");
+    await expect(planRun("all", [...part, "--merge-reports"])).rejects.toThrow("the whole suite");
+  },
+);
