@@ -78,8 +78,8 @@ await command(commandLine, async ({ options, isNamed, ...selected }) => {
     for (const lock of await staleLocks(stack)) await rm(lock);
     print(`The unreadable state was moved to ${await archiveState(stack)}.`);
   }
-  if (exists && (await forget(target)) && isUp) {
-    // Pulumi has just advised that command, which would also delete the stack's file.
+  if (exists && (await forget(target))) {
+    // After a destroy, Pulumi advises that command, which would also delete the stack's file.
     print(`Stack ${stack} is removed, and so is its state; \`pulumi stack rm\` is not needed.`);
   }
   await finish(stack);

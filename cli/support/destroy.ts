@@ -235,7 +235,11 @@ export async function removeLost(
   const agents = await hostAgentsOf(stack, objects.containers);
   const unlabelled = await unlabelledData(target);
   if (states.length + agents.length === 0 && stateError === undefined) {
-    print(`Stack ${stack} does not exist here; there is nothing to remove.`);
+    print(
+      target.exists
+        ? `Stack ${stack} has no resources; there is nothing to remove from the Docker engine.`
+        : `Stack ${stack} does not exist here; there is nothing to remove.`,
+    );
     printKeptVolumes(all, isKept, unlabelled);
     return [];
   }

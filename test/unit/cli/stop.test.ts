@@ -97,6 +97,12 @@ test("what Pulumi has left of the state is removed, and nothing of another state
   expect(printed.at(-1)).toContain("Stack test is removed, and so is its state");
 });
 
+test("the removal of a stack without resources is reported", async () => {
+  engine = new FakeEngine();
+  expect(await stop({ resources: [] })).toBe(0);
+  expect(printed.join("\n")).toMatch(/^Stack test has no resources;.*\nStack test is removed/);
+});
+
 test("a destroy that fails keeps the state, and nothing is removed behind its back", async () => {
   vi.mocked(deploy).mockResolvedValue(255);
   expect(await stop()).toBe(255);
