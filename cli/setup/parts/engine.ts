@@ -16,6 +16,9 @@ const engineLog = "/var/log/dockerd.log";
 
 const noClient = "A Docker engine answers, but its client, the program docker, is not installed";
 
+const isDenied = (message: string) => message.includes("EACCES");
+const accessAdvice = "Run as a member of the group docker.";
+
 /** A running Docker engine: the user's, or Debian's package where it can be installed and started. */
 export function engineProvider(engine: Engine): Provider {
   return {
@@ -49,9 +52,10 @@ async function findRunningEngine(engine: Engine, source: string): Promise<Part |
     return version === undefined ? undefined : { tools: [{ name, version, source }] };
   }
   const version = await pingEngine(engine, 6000).catch((error: unknown) => {
+    const { message } = error as Error;
+    const advice = isDenied(message) ? accessAdvice : "Start that engine, or choose another.";
     throw new UserError(
-      `${choice} is ${host}, but no Docker engine answers there: ${(error as Error).message}. ` +
-        "Start that engine, or choose another.",
+      `${choice} is ${host}, but no Docker engine answers there: ${message}. ${advice}`,
     );
   });
   return { tools: [{ name, version, source: `${choice}, ${host}` }] };
@@ -104,9 +108,7 @@ async function whyNotInstallable(engine: Engine): Promise<string | undefined> {
   const versionOrError = await localVersion(engine).catch(
     (error: unknown) => (error as Error).message,
   );
-  if (versionOrError.includes("EACCES")) {
-    return "this user has no access to it. Run as a member of the group docker.";
-  }
+  if (isDenied(versionOrError)) return `this user has no access to it. ${accessAdvice}`;
   const packagesProblem = whyPackagesUnavailable();
   return packagesProblem && `installing or starting one ${packagesProblem}.`;
 }

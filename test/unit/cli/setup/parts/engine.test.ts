@@ -20,3 +20,12 @@ test("an engine is missing, unless the program docker is Podman", async () => {
     "The program docker on this machine is Podman, which is not supported",
   );
 });
+
+test("a user without access to the chosen engine is not told to start it", async () => {
+  const request = () => Promise.reject(new Error("connect EACCES /srv/docker.sock"));
+  const address = { host: "unix:///srv/docker.sock" };
+  const engine = Object.assign(new FakeEngine(), { address, source: "DOCKER_HOST" });
+  engine.client.request = request;
+  const found = engineProvider(engine).find();
+  await expect(found).rejects.toThrow(/docker\.sock\. Run as a member of the group docker\.$/);
+});
