@@ -13,12 +13,12 @@ export async function createToConfigure(
   env: NodeJS.ProcessEnv,
 ): Promise<void> {
   if (args[0] !== "config") return;
-  // `config cp` has two.
+  // `config cp` has two stacks. Its destination is not selected, or the next plain `up` would deploy that one.
   const { stack: source, dest } = parse(args);
   for (const stack of [source, dest]) {
     if (typeof stack !== "string" || !existsSync(stackFileOf(stack))) continue;
     await runPulumi(["stack", "tag", "ls", "--stack", stack], env).catch(async (error: unknown) => {
-      if (isNoStack(error)) await createStack(stack, env);
+      if (isNoStack(error)) await createStack(stack, env, stack !== dest);
     });
   }
 }

@@ -74,10 +74,15 @@ export function parallelism(env: NodeJS.ProcessEnv): string[] {
   return env["PULUMI_PARALLEL"] ? [] : ["--parallel", "32"];
 }
 
-export async function createStack(stack: string, env: NodeJS.ProcessEnv): Promise<void> {
+/** @param select whether later Pulumi commands without `--stack` use this stack. */
+export async function createStack(
+  stack: string,
+  env: NodeJS.ProcessEnv,
+  select = true,
+): Promise<void> {
   requirePassphrase(env);
-  // Without --no-select: later Pulumi commands without `--stack` then use this stack.
-  await withoutSalts(() => runPulumi(["stack", "init", stack], env));
+  const flags = select ? [] : ["--no-select"];
+  await withoutSalts(() => runPulumi(["stack", "init", stack, ...flags], env));
 }
 
 export function isNoStack(error: unknown): boolean {
