@@ -28,7 +28,7 @@ function describe(config: Config, conjunction: string): string {
   const [largest] = Object.keys(config).toSorted((a, b) => config[b]!.length - config[a]!.length);
   const inKB = (bytes: number) => `${Math.ceil(bytes / 1024)} kB`;
   return (
-    `The stack's configuration takes ${inKB(variableSize(config))}, most of all ${onOneLine(largest!.replace(/^serf:/, ""))}, ` +
+    `The stack's configuration takes ${inKB(variableSize(config))} (its largest setting is ${onOneLine(largest!.replace(/^serf:/, ""))}), ` +
     `${conjunction} on Linux Pulumi can pass at most ${inKB(maxExecBytes)} to a program; move large values that need no encryption ` +
     "into files, and name those in files or envFile of their app or workload."
   );

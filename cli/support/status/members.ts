@@ -206,7 +206,7 @@ export function groupRows(groups: readonly GroupStatus[]): string[][] {
     ...[app?.running, app?.up, app?.rate].map((count) => String(count ?? "")),
   ]);
   return [
-    ["GROUP", "MEMBERS", ...ifWorkloads("READY"), "APP", "RUNNING", "GET REQUESTS", "REQUESTS/S"],
+    ["GROUP", "MEMBERS", ...ifWorkloads("READY"), "APP", "RUNNING", "SERVING", "REQUESTS/S"],
     ...rows,
   ];
 }

@@ -16,13 +16,13 @@ test.runIf(process.platform === "linux").each([
   const count = Math.floor(room / bytes);
   expect(configSizeError(withSecrets(character.repeat(count)))).toBeUndefined();
   expect(configSizeError(withSecrets(character.repeat(count + 1)))).toMatch(
-    /^The stack's configuration takes 12[89] kB, most of all secrets, but on Linux Pulumi can pass at most 128 kB/,
+    /^The stack's configuration takes 12[89] kB \(its largest setting is secrets\), but on Linux Pulumi can pass at most 128 kB/,
   );
 });
 
 test("a configuration near the limit gets a warning", () => {
   expect(configSizeWarning(withSecrets("x".repeat(100 * 1024)))).toBeUndefined();
   expect(configSizeWarning(withSecrets("x".repeat(120 * 1024)))).toMatch(
-    /takes 121 kB, most of all secrets, .*"argument list too long"/,
+    /takes 121 kB \(its largest setting is secrets\), .*"argument list too long"/,
   );
 });
