@@ -147,7 +147,7 @@ config:
     description: "The Serf version in the image: one of 0.11.0, 0.10.4."
     default: 0.11.0
   builderImage:
-    description: "The image that Serf is compiled in, instead of the one pinned in docker/Dockerfile: an image reference, for example registry.example/busybox:1.37. Default: the pinned image."
+    description: "The image that Serf is compiled in, instead of the one pinned in docker/Dockerfile: an image reference, for example registry.example/golang:1.26-alpine. Default: the pinned image."
     default: ""
   runtimeImage:
     description: "The image that Serf runs in, instead of the one pinned in docker/Dockerfile: an image reference, for example registry.example/busybox:1.37. Default: the pinned image."

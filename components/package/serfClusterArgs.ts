@@ -167,7 +167,7 @@ export interface SerfClusterArgs {
   readonly serfVersion?: "0.11.0" | "0.10.4";
   /**
    * The image that Serf is compiled in, instead of the one pinned in docker/Dockerfile: an image reference, for
-   * example registry.example/busybox:1.37. Default: the pinned image.
+   * example registry.example/golang:1.26-alpine. Default: the pinned image.
    */
   readonly builderImage?: string;
   /**
@@ -208,7 +208,7 @@ export interface SerfGroupArgs {
   readonly serfVersion?: "0.11.0" | "0.10.4";
   /**
    * The image that Serf is compiled in, instead of the one pinned in docker/Dockerfile: an image reference, for
-   * example registry.example/busybox:1.37. Default: the pinned image.
+   * example registry.example/golang:1.26-alpine. Default: the pinned image.
    */
   readonly builderImage?: string;
   /**
@@ -418,8 +418,8 @@ export interface SerfAppArgs {
   /** Whether the app is reachable only by other apps, even though it has a health check. Default: false. */
   readonly internal?: boolean;
   /**
-   * Further names, in addition to the group's, by which other containers reach the app: a list of up to 63 letters,
-   * digits, dots, dashes and underscores. Default: none.
+   * Further names, in addition to the group's, by which other containers reach the app: a list of names, each of up
+   * to 63 letters, digits, dots, dashes and underscores. Default: none.
    */
   readonly aliases?: readonly string[];
   /** The groups whose apps or workloads must be ready before this app starts: a list of names. Default: none. */
@@ -610,7 +610,7 @@ export interface SerfBalancerArgs {
   readonly stats?: number;
   /**
    * The HAProxy image, instead of the one pinned in components/apps/images/balancer/Dockerfile: an image reference,
-   * for example registry.example/busybox:1.37. Default: the pinned image.
+   * for example registry.example/haproxy:3.2-alpine. Default: the pinned image.
    */
   readonly image?: string;
   /** Whether to respond to every request with a maintenance page and status 503. Default: false. */

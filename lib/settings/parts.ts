@@ -71,11 +71,13 @@ export const imageSettings = {
   ),
   builderImage: optionalText({
     ...baseImage,
+    allowed: "an image reference, for example registry.example/golang:1.26-alpine",
     description:
       "The image that Serf is compiled in, instead of the one pinned in docker/Dockerfile",
   }),
   runtimeImage: optionalText({
     ...baseImage,
+    allowed: "an image reference, for example registry.example/busybox:1.37",
     description: "The image that Serf runs in, instead of the one pinned in docker/Dockerfile",
   }),
 };

@@ -37,7 +37,6 @@ import { type Form, matching } from "./values/reader.ts";
 
 const reloaded = "running agents reload the setting without a restart";
 const rotates = "the key is rotated without a restart";
-const added = "joiners are added or removed; other members are not affected";
 const hostAgentOnly = "the host agent is restarted";
 const seedOnly = "the seed's container is replaced";
 const movesToAnotherEngine =
@@ -62,14 +61,15 @@ export const table = {
     ...wholeNumber(0, maxJoiners),
     description: "The number of joiners, in addition to those in groups",
     meaning: "3, or 0 if there are groups",
-    change: added,
+    change: "joiners are added or removed; other members are not affected",
   }),
   groups: json("object", {
     argument: "Readonly<Record<string, SerfGroupArgs>>",
     description: "Named groups of joiners",
     allowed:
       "a map from names to count, tags, handlers, agent, workload, app, on, serfVersion, builderImage and runtimeImage",
-    change: added,
+    change:
+      "a new count adds or removes joiners, and the first group removes the default ones; for other changes, see the individual settings",
     read: readGroups,
   }),
   join: oneOf(["ip", "dns", "gateway"], {

@@ -96,7 +96,7 @@ export const appSettings = {
     argument: "readonly string[]",
     description:
       "Further names, in addition to the group's, by which other containers reach the app",
-    allowed: `a list of ${alias.allowed}`,
+    allowed: `a list of names, each of ${alias.allowed}`,
     change: "a proxy for the name is added or removed, without downtime",
     read: (reader, key) => reader.readEach(key, alias.allowed, alias.parse),
   }),

@@ -85,6 +85,7 @@ export const balancerSettings = {
   }),
   image: optionalText({
     ...baseImage,
+    allowed: "an image reference, for example registry.example/haproxy:3.2-alpine",
     description:
       "The HAProxy image, instead of the one pinned in components/apps/images/balancer/Dockerfile",
     change: changesContainer,

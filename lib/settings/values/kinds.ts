@@ -73,7 +73,6 @@ export function wholeNumber(min: number, max: number) {
 }
 
 export const baseImage = {
-  allowed: "an image reference, for example registry.example/busybox:1.37",
   parse: matching(/^[a-z0-9][\w./:@-]*$/),
   meaning: "the pinned image",
   change: "all containers that use the image are replaced",
