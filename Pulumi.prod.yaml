@@ -3,10 +3,10 @@ config:
   serf:subnet: 172.28.0.0/24
   serf:gossipPort: 7966
   serf:rpcPort: 7393
-  # The team holds the key, not the state alone.
+  # You must set gossipKey yourself: a generated key would exist only in the state, and be lost with it.
   serf:requireGossipKey: true
   serf:protect: true
   serf:retainData: true
   serf:maxUnavailable: 1
-  # A busy host is no reason to call an update failed.
+  # Seconds to wait for the members. Longer than the default, so that a busy host does not fail an update.
   serf:convergenceTimeout: 180

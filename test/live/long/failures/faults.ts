@@ -24,10 +24,10 @@ const oneUp = 90;
 
 /** The failures, by their keys in the recorded results. */
 export const faults = {
-  joinerKilled: { what: "a joiner is killed", bound: byItself },
-  seedKilled: { what: "the seed is killed", bound: byItself },
+  joinerKilled: { what: "a joiner crashes", bound: byItself },
+  seedKilled: { what: "the seed crashes", bound: byItself },
   seedGone: { what: "the seed is removed for good", takesUp: true, bound: oneUp },
-  hostAgentKilled: { what: "the host's agent is killed", takesUp: true, bound: oneUp },
+  hostAgentKilled: { what: "the host agent crashes", takesUp: true, bound: oneUp },
   agentPaused: { what: "an agent hangs for 30 s", bound: byItself },
   halfCutOff: { what: "half of the members are cut off for a minute", bound: oneReconnect },
   packetLoss: {
@@ -38,12 +38,12 @@ export const faults = {
   engineRestarted: { what: "the engine is restarted", bound: 60 },
   hostRebooted: { what: "the host is rebooted: the containers", bound: 60 },
   hostRebootedAgent: {
-    what: "the host is rebooted: the host's agent",
+    what: "the host is rebooted: the host agent",
     takesUp: true,
     bound: oneUp,
   },
   upKilled: { what: "`up` is killed at ten random moments", takesUp: true, bound: 120 },
-  diskFull: { what: "a joiner is killed while its disk is full", bound: byItself },
+  diskFull: { what: "a joiner crashes while its disk is full", bound: byItself },
   nameTaken: {
     what: "a new joiner's name is taken, until the other container is renamed",
     takesUp: true,
