@@ -1,4 +1,4 @@
-# The tests that take long by nature, once a week.
+# The soak (idle clusters, 100 joiners, fresh machines, full random walks), once a week.
 name: soak
 
 on:
