@@ -3,10 +3,9 @@ import { createHmac } from "node:crypto";
 import { withAgent, membersSeenBy, type View } from "../cluster/membership/views.ts";
 import { type SwarmTasksInput, waitForTasks } from "../cluster/swarm/convergence.ts";
 import { localViews } from "../cluster/swarm/members.ts";
-import { query } from "../docker/api.ts";
 import type { Engine } from "../docker/engine.ts";
 import { taskLog } from "../docker/logs.ts";
-import { listSwarmObjects, readSwarm, type SwarmTask } from "../docker/swarm.ts";
+import { listSwarmObjects, readSwarm, scaleService, type SwarmTask } from "../docker/swarm.ts";
 import { poll } from "../host/poll.ts";
 import { quoted } from "../host/printable.ts";
 import { appRole, groupLabel, roleLabel } from "../naming/labels.ts";
@@ -73,7 +72,7 @@ async function runningInstances(engine: Engine, input: ServiceTraffic): Promise<
 /** @throws Error with the reason of Swarm or of a balancer, and the end of a task's log. */
 export async function waitForTraffic(engine: Engine, input: ServiceTraffic): Promise<void> {
   const { group, isBalanced, stopTimeout } = input;
-  const failure = await findServiceFailure(engine, input);
+  const failure = await (isBalanced ? findServiceFailure : tryService)(engine, input);
   if (failure !== undefined) {
     throw new Error(
       `groups.${group}.app: the new version does not run, and the previous one was not stopped. ${failure}`,
@@ -98,25 +97,34 @@ export async function waitForTraffic(engine: Engine, input: ServiceTraffic): Pro
  */
 export async function replacePreviousService(engine: Engine, input: ServiceTraffic): Promise<void> {
   await waitForTraffic(engine, input);
-  const current = input.services.map(({ name }) => name);
-  const serviceLabels = { ...input.labels, [roleLabel]: appRole, [groupLabel]: input.group };
-  const services = await listSwarmObjects(engine, "service", serviceLabels);
-  for (const { id } of services.filter(({ name }) => !current.includes(name))) {
-    const { Version, Spec } = (await engine.client.request({
-      method: "GET",
-      path: `/services/${id}`,
-    })) as {
-      readonly Version: { readonly Index: number };
-      readonly Spec: object;
-    };
-    const parameters = { version: String(Version.Index), registryAuthFrom: "spec" };
-    const body = { ...Spec, Mode: { Replicated: { Replicas: 0 } } };
-    await engine.client.request({
-      method: "POST",
-      path: `/services/${id}/update?${query(parameters)}`,
-      body,
-    });
-  }
+  for (const { id } of (await servicesOf(engine, input)).previous)
+    await scaleService(engine, id, 0);
+}
+
+/** The group's services in the Swarm: the declared one with its number of replicas, and those that it replaces. */
+async function servicesOf(engine: Engine, { labels, group, services }: ServiceTraffic) {
+  const serviceLabels = { ...labels, [roleLabel]: appRole, [groupLabel]: group };
+  const found = await listSwarmObjects(engine, "service", serviceLabels);
+  const { name, replicas } = services[0]!;
+  const current = found.find((service) => service.name === name);
+  const previous = found.filter((service) => service !== current);
+  return { current: current && { id: current.id, replicas: replicas! }, previous };
+}
+
+/**
+ * Checks the instances of the declared service, and stops them if they fail while a previous version runs. All services
+ * of a group share its names, so the balancers would send requests to any instance that passes their previous check.
+ */
+async function tryService(engine: Engine, input: ServiceTraffic): Promise<string | undefined> {
+  const { current } = await servicesOf(engine, input);
+  // An `up` without a refresh does not know that an earlier failure has stopped it.
+  if (current) await scaleService(engine, current.id, current.replicas);
+  const failure = await findServiceFailure(engine, input);
+  if (failure === undefined || current === undefined) return failure;
+  const running = await runningInstances(engine, input);
+  if (running.some(({ service, isWanted }) => isWanted && service !== current.id))
+    await scaleService(engine, current.id, 0);
+  return failure;
 }
 
 /** The health check failures that remain at the timeout, by instance address. */

@@ -107,6 +107,27 @@ export async function removeSwarmObjects(
   for (const { kind, id } of objects) await removeIfExists(engine, `${paths[kind]}/${id}`);
 }
 
+/** @param service the ID or name of a replicated service. It is not updated if it has that many replicas. */
+export async function scaleService(
+  engine: Engine,
+  service: string,
+  replicas: number,
+): Promise<void> {
+  const path = `/services/${service}`;
+  const { Version, Spec } = (await engine.client.request({ method: "GET", path })) as {
+    readonly Version: { readonly Index: number };
+    readonly Spec: { readonly Mode: { readonly Replicated?: { readonly Replicas?: number } } };
+  };
+  if (Spec.Mode.Replicated?.Replicas === replicas) return;
+  const parameters = { version: String(Version.Index), registryAuthFrom: "spec" };
+  const body = { ...Spec, Mode: { Replicated: { Replicas: replicas } } };
+  await engine.client.request({
+    method: "POST",
+    path: `${path}/update?${query(parameters)}`,
+    body,
+  });
+}
+
 export async function listNodes(engine: Engine): Promise<SwarmNode[]> {
   const listed = (await list(engine, "/nodes")) as {
     readonly ID: string;

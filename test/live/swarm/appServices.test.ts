@@ -135,7 +135,8 @@ describeUnless(whyHostsUnavailable(), "an app of a stack of services", () => {
         "answers with 404 Not Found",
       );
     });
-    expect(await answers()).toEqual(onAll(helloFrom("Hi", 2)));
+    // The failed version passes the previous check, so it must be stopped to get no requests.
+    await expect.poll(() => answers(), { timeout: 30_000 }).toEqual(onAll(helloFrom("Hi", 2)));
 
     configure(2);
     await start();
