@@ -71,7 +71,7 @@ async function runningInstances(engine: Engine, input: ServiceTraffic): Promise<
 
 /** @throws Error with the reason of Swarm or of a balancer, and the end of a task's log. */
 export async function waitForTraffic(engine: Engine, input: ServiceTraffic): Promise<void> {
-  const { group, isBalanced, stopTimeout } = input;
+  const { group, isBalanced } = input;
   const failure = await (isBalanced ? findServiceFailure : tryService)(engine, input);
   if (failure !== undefined) {
     throw new Error(
@@ -80,15 +80,23 @@ export async function waitForTraffic(engine: Engine, input: ServiceTraffic): Pro
   }
   if (!isBalanced) return;
   const current = (await waitForTasks(engine, input)).expected.map(({ address }) => address);
-  const addresses = (await runningInstances(engine, input)).map(({ address }) => address!);
-  const previous = addresses.filter((address) => !current.includes(address));
-  const [view] = (await localViews(engine, input.labels)) as [View];
-  // Requests that are still open at the deadline fail when Pulumi deletes the service.
-  await commandBalancers(engine, view, {
-    command: "drain",
-    addresses: previous,
-    timeout: stopTimeout,
-  });
+  const running = await runningInstances(engine, input);
+  await drain(
+    engine,
+    input,
+    running.filter(({ address }) => !current.includes(address!)),
+  );
+}
+
+/** Makes the balancers send no more requests to these instances. Those that are open at the deadline fail when they stop. */
+async function drain(
+  engine: Engine,
+  { labels, stopTimeout }: ServiceTraffic,
+  instances: readonly SwarmTask[],
+): Promise<void> {
+  const [view] = (await localViews(engine, labels)) as [View];
+  const addresses = instances.map(({ address }) => address!);
+  await commandBalancers(engine, view, { command: "drain", addresses, timeout: stopTimeout });
 }
 
 /**
@@ -122,8 +130,11 @@ async function tryService(engine: Engine, input: ServiceTraffic): Promise<string
   const failure = await findServiceFailure(engine, input);
   if (failure === undefined || current === undefined) return failure;
   const running = await runningInstances(engine, input);
-  if (running.some(({ service, isWanted }) => isWanted && service !== current.id))
-    await scaleService(engine, current.id, 0);
+  if (!running.some(({ service, isWanted }) => isWanted && service !== current.id)) return failure;
+  const failed = running.filter(({ service }) => service === current.id);
+  // They have to stop even if no agent can reach the balancers.
+  await drain(engine, input, failed).catch(() => undefined);
+  await scaleService(engine, current.id, 0);
   return failure;
 }
 
