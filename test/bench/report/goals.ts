@@ -21,30 +21,27 @@ function relativeTo(contender: ContenderName, metric: Metric, joiners = 100): Go
     );
 }
 
+/** The same goal for each size. */
+function relativeToPlain(operation: string, metric: Metric, atMost: number): Goal[] {
+  return [3, 20, 100].map((joiners) => ({
+    what: `${operation}, N = ${joiners}, relative to a plain Pulumi program`,
+    atMost,
+    figure: relativeTo("plain Pulumi", metric, joiners),
+  }));
+}
+
 /**
  * Operations dominated by Pulumi's own overhead are compared with a plain Pulumi program, and a large `destroy` with
  * Terraform, which also declares one resource per container.
  */
 export const goals: readonly Goal[] = [
-  ...[3, 20, 100].map((joiners) => ({
-    what: `\`up\`, N = ${joiners}, relative to a plain Pulumi program`,
-    atMost: 0.9,
-    figure: relativeTo("plain Pulumi", "up", joiners),
-  })),
+  ...relativeToPlain("`up`", "up", 0.9),
+  ...relativeToPlain("preview that changes nothing", "plan", 0.6),
+  ...relativeToPlain("`destroy`", "destroy", 0.5),
   {
     what: "last container's start to all alive, N = 100, relative to a plain Pulumi program",
     atMost: 1,
     figure: relativeTo("plain Pulumi", "gap"),
-  },
-  ...[3, 20].map((joiners) => ({
-    what: `\`destroy\`, N = ${joiners}, relative to a plain Pulumi program`,
-    atMost: 0.75,
-    figure: relativeTo("plain Pulumi", "destroy", joiners),
-  })),
-  {
-    what: "preview that changes nothing, N = 100, relative to a plain Pulumi program",
-    atMost: 1,
-    figure: relativeTo("plain Pulumi", "plan"),
   },
   {
     what: "`destroy`, N = 100, relative to `terraform destroy`",
