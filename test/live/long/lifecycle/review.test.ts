@@ -157,4 +157,9 @@ test("a transform protects one joiner", async () => {
   const output = await project.refuse("pulumi", "preview", "--stack", stack);
   expect(output).toContain("joiner-2");
   expect(output).toContain("protect");
+
+  project.configure(stack, targeted);
+  writeFileSync(file, program);
+  await pulumi("up");
+  await expectNothingToDo();
 });

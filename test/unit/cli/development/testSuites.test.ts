@@ -46,6 +46,11 @@ test("a name that matches no file of the suite is refused, also beside one that 
   );
 });
 
+test("a shard of the whole suite keeps its results", async () => {
+  const { vitestArgs } = await planRun("all", ["--shard=1/2", "--maxWorkers=2"]);
+  expect(vitestArgs).toContain("--outputFile.blob=shards/1-of-2.json");
+});
+
 test.each([["table"], ["-t", "a title"], ["--project=unit"]])(
   "a part of the suite (%s) neither keeps a shard's results nor merges them",
   async (...part) => {
