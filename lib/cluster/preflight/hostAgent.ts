@@ -1,3 +1,4 @@
+import { randomInt } from "node:crypto";
 import type { Engine } from "../../docker/engine.ts";
 import type { EngineInfo } from "../../docker/engineInfo.ts";
 import { runningAgentContainers, type FoundContainer } from "../../docker/found.ts";
@@ -84,8 +85,13 @@ async function hasRemoteAgentProcess(
   return connection !== undefined;
 }
 
-/** An unused loopback address: a port is taken there only if a process listens on all addresses. */
-const anyLoopback = "127.79.46.1";
+/**
+ * An unused loopback address: a port is taken there only if a process listens on all addresses. It is random, because
+ * another stack may try the same port at the same moment.
+ */
+function unusedLoopback(): string {
+  return `127.79.${randomInt(256)}.${randomInt(1, 255)}`;
+}
 
 /** Whether another process uses the port of the host agent, which listens only on the gateway address. */
 async function isPortTaken(
@@ -95,7 +101,10 @@ async function isPortTaken(
 ): Promise<boolean> {
   // A port that the seed publishes on all addresses is freed when the seed is replaced.
   const isOwn = ownContainers.some(({ published }) => published.includes(`0.0.0.0:${port}/tcp`));
-  const addresses = [...(isOwn ? [] : [anyLoopback]), ...(isOwn || isUp ? [] : [subnet.gateway])];
+  const addresses = [
+    ...(isOwn ? [] : [unusedLoopback()]),
+    ...(isOwn || isUp ? [] : [subnet.gateway]),
+  ];
   const codes = await Promise.all(
     addresses.flatMap((address) => [tryTcp(address, port), tryUdp(address, port)]),
   );

@@ -73,6 +73,15 @@ describe("the port of the host's agent", () => {
     expect(await errors({ hostAgentPort }, { isHere: false })).toBe("");
   });
 
+  onLinux(
+    "is not taken by the check of another stack that is deployed at the same moment",
+    async () => {
+      const hostAgentPort = await listener("127.0.0.1");
+      const checks = [errors({ hostAgentPort }), errors({ hostAgentPort, rpcPort: 22198 })];
+      expect(await Promise.all(checks)).toEqual(["", ""]);
+    },
+  );
+
   onLinux("is taken by an agent of the same name, even if its network is gone", async () => {
     const hostAgentPort = await listener("127.0.0.1");
     const dir = mkdtempSync(join(tmpdir(), "serf-obstacle-"));
