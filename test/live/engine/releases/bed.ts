@@ -132,7 +132,7 @@ export class ReleaseBed extends RunningApps {
     );
     const state = stateOf(addresses);
     const engine = new FakeEngine();
-    engine.addImage(imageId, { files: { "/bin/sh": "" } });
+    engine.addImage(imageId, { config: { Cmd: ["/bin/sh"] }, files: { "/bin/sh": "" } });
     const deployment = { stack: this.stack, config: Object.fromEntries(config), state };
     return (await deploy({ ...deployment, engines: [engine] })).declared;
   }
