@@ -30,6 +30,19 @@ export function keepsExiting(restarts: number, initial = 0): boolean {
   return restarts >= 3 && restarts > initial + 1;
 }
 
+/**
+ * Whether Docker delays a container's restarts. It restarts a container at once, and doubles the delay only while the
+ * container's runs are short. Unlike {@link isCrashLooping}, this is false for a container that has exited once or twice.
+ */
+export function isBackedOff({ isRestarting, restarts, delay }: BackOff): boolean {
+  return isRestarting || (keepsExiting(restarts) && delay >= 1000);
+}
+
+interface BackOff extends Omit<Restarts, "startedAt"> {
+  /** Milliseconds from the container's last exit to its last start. */
+  readonly delay: number;
+}
+
 export function howOften(restarts: number): string {
   return restarts > 1 ? `${restarts} times` : "once";
 }

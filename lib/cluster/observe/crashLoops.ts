@@ -4,11 +4,8 @@
  */
 import type { FoundContainer, InspectedContainer, Inventory } from "../../docker/found.ts";
 import { requestIfExists } from "../../docker/requests.ts";
-import { keepsExiting } from "../../docker/restarts.ts";
+import { isBackedOff } from "../../docker/restarts.ts";
 import { forEachParallel } from "../../host/run.ts";
-
-/** Milliseconds. Docker restarts a container at once, and doubles its delay only while the container's runs are short. */
-const backOffDelay = 1000;
 
 const maxConcurrentRequests = 16;
 
@@ -17,7 +14,7 @@ export async function withCrashLoopsDown(inventory: Inventory): Promise<Inventor
   const looping = new Set<FoundContainer>();
   const young = inventory.containers.filter(({ hasJustStarted }) => hasJustStarted);
   await forEachParallel(young, maxConcurrentRequests, async (container) => {
-    if (await isBackedOff(container)) looping.add(container);
+    if (await isLooping(container)) looping.add(container);
   });
   const containers = inventory.containers.map((container) =>
     looping.has(container) ? { ...container, isRunning: false, state: "restarting" } : container,
@@ -25,10 +22,13 @@ export async function withCrashLoopsDown(inventory: Inventory): Promise<Inventor
   return { ...inventory, containers };
 }
 
-async function isBackedOff({ engine, id }: FoundContainer): Promise<boolean> {
+async function isLooping({ engine, id }: FoundContainer): Promise<boolean> {
   const found = await requestIfExists(engine, { method: "GET", path: `/containers/${id}/json` });
   if (found === undefined) return false;
   const { State, RestartCount } = found as InspectedContainer;
-  const delay = Date.parse(State.StartedAt) - Date.parse(State.FinishedAt);
-  return State.Status === "restarting" || (keepsExiting(RestartCount) && delay >= backOffDelay);
+  return isBackedOff({
+    isRestarting: State.Status === "restarting",
+    restarts: RestartCount,
+    delay: Date.parse(State.StartedAt) - Date.parse(State.FinishedAt),
+  });
 }
