@@ -198,15 +198,23 @@ export function groupsOf(observed: ObservedMembers): GroupStatus[] {
 /** The table that `npm run status` prints first. */
 export function groupRows(groups: readonly GroupStatus[]): string[][] {
   const ifWorkloads = (cell: string) => (groups.some((group) => "ready" in group) ? [cell] : []);
+  const ifApps = (...cells: string[]) => (groups.some(({ app }) => app) ? cells : []);
   const rows = groups.map(({ group, alive, ready, expected, unexpected, app }) => [
     group,
     `${alive} of ${expected}${unexpected ? `, and ${unexpected} more` : ""}`,
     ...ifWorkloads(ready === undefined ? "" : `${ready} of ${expected}`),
-    app === undefined ? "" : app.images.join(", ") || "your own",
-    ...[app?.running, app?.up, app?.rate].map((count) => String(count ?? "")),
+    ...ifApps(
+      app === undefined ? "" : app.images.join(", ") || "your own",
+      ...[app?.running, app?.up, app?.rate].map((count) => String(count ?? "")),
+    ),
   ]);
   return [
-    ["GROUP", "MEMBERS", ...ifWorkloads("READY"), "APP", "RUNNING", "SERVING", "REQUESTS/S"],
+    [
+      "GROUP",
+      "MEMBERS",
+      ...ifWorkloads("READY"),
+      ...ifApps("APP", "RUNNING", "SERVING", "REQUESTS/S"),
+    ],
     ...rows,
   ];
 }

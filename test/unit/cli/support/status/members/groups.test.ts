@@ -61,6 +61,15 @@ test("without a response no member is alive, and without a balancer no requests 
   expect(web).toMatchObject({ alive: 0, app: { running: 1, up: undefined, rate: undefined } });
 });
 
+test("the table has the columns of apps only if the stack has an app", () => {
+  const headingsWith = (containers: ReturnType<typeof instance>[]) => {
+    const groups = groupsOf({ expected, members: expected, containers, servers: undefined });
+    return /^GROUP.*/m.exec(formatStatus("dev", { ...noStatus, groups }))![0].split(/ +/);
+  };
+  expect(headingsWith([])).toEqual(["GROUP", "MEMBERS"]);
+  expect(headingsWith([instance("web-1", "nginx:1")])).toContain("RUNNING");
+});
+
 test("an app whose containers are the user's own is shown as the balancer sees it", () => {
   const servers = [server("web-1", "up")];
   const [, web] = groupsOf({ expected, members: expected, containers: [], servers });
