@@ -2,7 +2,8 @@
 import { randomUUID } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { vi } from "vitest";
-import { destroy, removeLost } from "../../../../cli/support/destroy.ts";
+import { destroy } from "../../../../cli/support/destroy.ts";
+import { removeLost } from "../../../../cli/support/lostState.ts";
 import { refuseProtected } from "../../../../cli/support/destroyChecks.ts";
 import { StackSettings } from "../../../../cli/support/stack/settings.ts";
 import { noState } from "../../../../cli/support/stack/state.ts";

@@ -1,6 +1,7 @@
 // Which data of apps `npm stop` removes, and what it says about the rest.
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { destroy, removeLost } from "../../../../../cli/support/destroy.ts";
+import { destroy } from "../../../../../cli/support/destroy.ts";
+import { removeLost } from "../../../../../cli/support/lostState.ts";
 import { runPulumi } from "../../../../../cli/support/stack/stack.ts";
 import { backendName } from "../../../../../lib/host/backend.ts";
 import { labels } from "../../../support/cluster.ts";

@@ -1,0 +1,33 @@
+/** The data that stays when a stack is removed. */
+import { migrateAnonymousVolumes } from "../../lib/apps/dataFolders.ts";
+import type { GroupVolume } from "../../lib/cluster/data/groupVolumes.ts";
+import { type DockerObjects, keptVolumeNotes } from "../../lib/cluster/observe/leftovers.ts";
+import type { Engines } from "../../lib/docker/engine.ts";
+import { print } from "../../lib/host/printable.ts";
+import { type Labels, projectLabel, stackLabel } from "../../lib/naming/labels.ts";
+import { namesOf } from "../../lib/naming/names.ts";
+
+export function printKeptVolumes(
+  { volumes }: DockerObjects,
+  isKept: (volume: string) => boolean,
+  unlabelled: readonly GroupVolume[],
+): void {
+  const spared = unlabelled.map(({ name }) => name).filter((name) => !isKept(name));
+  if (spared.length > 0) {
+    print(`Not removed, since they do not have the labels of the stack: ${spared.join(", ")}.`);
+  }
+  const kept = [...volumes.filter(({ name }) => isKept(name)), ...unlabelled];
+  for (const note of keptVolumeNotes(kept)) print(note);
+}
+
+/** If app data is kept, copies the data that Docker would delete together with the containers. */
+export async function keepAppData(
+  labels: Labels,
+  engines: Engines,
+  isKept: (volume: string) => boolean,
+): Promise<void> {
+  const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
+  // Either all data volumes are kept or none, so any such name works here.
+  if (isKept(`${prefix}-app-1-data`))
+    await Promise.all(engines.map((engine) => migrateAnonymousVolumes(engine, labels)));
+}
