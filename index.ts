@@ -6,7 +6,7 @@ import { Seed } from "./components/cluster/seed.ts";
 import { stackProgram } from "./components/program.ts";
 
 /**
- * A Serf cluster: the image, the seed, the joiners, which join the seed's address, and the host's agent, which joins
+ * A Serf cluster: the image, the seed, the joiners, which join the seed's address, and the host agent, which joins
  * the seed's published port. Pulumi runs this as the stack; `SerfCluster` declares the same in other programs.
  */
 export default stackProgram(appsLayer, (plan) => {

@@ -52,7 +52,7 @@ await command(
     if (containers.length === 0) {
       const filterText = positionals.length === 0 ? "" : ` at "${positionals.join(" ")}"`;
       const { log } = agentFiles(namesOf(currentProject(), target.stack).hostAgentDir);
-      const hostLogHint = existsSync(log) ? `, and the host's agent logs into ${log}` : "";
+      const hostLogHint = existsSync(log) ? `, and the host agent logs into ${log}` : "";
       throw new UserError(
         `Stack ${target.stack} has nothing${filterText} that logs; ${ownCommand("members")} lists its members${hostLogHint}.`,
       );

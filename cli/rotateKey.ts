@@ -47,7 +47,7 @@ await command(commandLine, async (initial) => {
   await refuseLargeConfig(stack, target.env);
   await recover(target);
   // A rotation needs a converged cluster, which a failed `up` may not have left. Also, if the project folder was moved,
-  // the host's agent cannot write its keyring.
+  // the host agent cannot write its keyring.
   const isConverged =
     !existsSync(unfinishedMark(stack)) &&
     !runsInAnotherFolder(namesOf(project, stack).hostAgentDir);

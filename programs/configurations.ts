@@ -3,7 +3,7 @@
  *
  *     SERF_CONFIGURATIONS='{…}' node programs/configurations.ts < secrets.json
  *
- * With the argument `dissolve` it removes all agents that read them, and the host's agent.
+ * With the argument `dissolve` it removes all agents that read them, and the host agent.
  */
 import { text } from "node:stream/consumers";
 import type { ConfigurationsInput, Secrets } from "../lib/cluster/membership/configurations.ts";

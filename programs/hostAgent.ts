@@ -1,4 +1,4 @@
-/** Starts the host's agent, and prints its name and address when it has joined; or stops it. */
+/** Starts the host agent, and prints its name and address when it has joined; or stops it. */
 import { clientEngine, withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/host/program.ts";
 import {

@@ -78,7 +78,7 @@ export function agentOrder(containers: readonly string[], avoid?: string): strin
   return containers.toSorted((a, b) => rank(a) - rank(b) || compareNames(a, b));
 }
 
-/** The members without event handlers: the host's agent, if it runs as a process. */
+/** The members without event handlers: the host agent, if it runs as a process. */
 export async function membersWithoutHandlers(engine: Engine, stack: string): Promise<string[]> {
   const { host } = namesOf(currentProject(), stack);
   const running = await runningAgents(engine, stack);

@@ -89,7 +89,7 @@ export async function removeLost(
         selectObjects(objects, (object) => object.labels[stateLabel] === state.identity),
       ).map((line) => `  - ${line}`),
     ]),
-    ...agents.map(({ pid }) => `The host's agent runs as process ${pid}.`),
+    ...agents.map(({ pid }) => `The host agent runs as process ${pid}.`),
   ].join("\n");
   if (settings.wants("protect")) {
     print(summary);
@@ -124,7 +124,7 @@ export async function removeLost(
   return removed;
 }
 
-/** The host's agents that this clone has started, and the one that has the RPC token of the containers, whichever folder it ran in. */
+/** The host agents that this clone has started, and the one that has the RPC token of the containers, whichever folder it ran in. */
 async function hostAgentsOf(
   stack: string,
   containers: readonly FoundContainer[],

@@ -123,7 +123,7 @@ async function locateState(
   return readRecordedState(resources).ids.isDisjointFrom(ids) ? "elsewhere" : "here";
 }
 
-/** Adds the host's agent, which the engine does not know if it is a process. */
+/** Adds the host agent, which the engine does not know if it is a process. */
 function withHostAgent(stack: EngineStack): EngineStack {
   const { hostAgentDir } = namesOf(project, stack.name);
   if (!existsSync(agentFiles(hostAgentDir).process)) return stack;

@@ -21,7 +21,7 @@ export interface ClusterBase extends MemberBase {
   /** The address that the setting `join` chooses instead of the seed's IP address; undefined by default. */
   readonly configuredJoinAddress: (seed: Seed) => pulumi.Input<string> | undefined;
   /**
-   * Declares the host's agent; undefined if the host does not join.
+   * Declares the host agent; undefined if the host does not join.
    *
    * @param joinAddress the `host:port` that it joins.
    */
@@ -42,7 +42,7 @@ export function declareBase(plan: StackPlan, images: Images): ClusterBase {
   const engines = declareEngines(plan, images, secrets, network);
   const base = memberBaseOf(plan, engines);
 
-  // With `join: gateway` the roles are swapped: the host's agent comes first, and the containers join it.
+  // With `join: gateway` the roles are swapped: the host agent comes first, and the containers join it.
   const firstHost = agents.isHostFirst
     ? declareHostAgent(plan, base, { joinAddress: agents.gateway, secrets })
     : undefined;

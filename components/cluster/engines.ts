@@ -120,7 +120,7 @@ export function declareEngines(
   return [first, ...rest];
 }
 
-/** It has the host's agent even if the settings have none: after a failed `up` the previous one may still run. */
+/** It has the host agent even if the settings have none: after a failed `up` the previous one may still run. */
 function dissolveInput(
   { agents, cluster, names, settings }: StackPlan,
   { rpcToken }: ClusterSecrets,

@@ -10,15 +10,15 @@ import type { Members } from "./member.ts";
 import { memberArgs, type MemberBase } from "./memberBase.ts";
 
 interface HostJoin {
-  /** The `host:port` that the host's agent joins. */
+  /** The `host:port` that the host agent joins. */
   readonly joinAddress: pulumi.Input<string>;
   readonly secrets: ClusterSecrets;
-  /** Default: the host's agent is the first member. */
+  /** Default: the host agent is the first member. */
   readonly joiners?: Members;
 }
 
 /**
- * Declares the host's agent as a process or in containers, as the stack requires; undefined if the host does not join.
+ * Declares the host agent as a process or in containers, as the stack requires; undefined if the host does not join.
  */
 export function declareHostAgent(
   plan: StackPlan,

@@ -17,7 +17,7 @@ export interface HostContainerArgs {
 }
 
 /**
- * The host's agent in a container, for a Docker engine on another machine, where this program cannot start a process.
+ * The host agent in a container, for a Docker engine on another machine, where this program cannot start a process.
  */
 export class HostContainer extends pulumi.ComponentResource implements Members {
   readonly incarnation: pulumi.Output<string>;

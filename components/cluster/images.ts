@@ -26,7 +26,7 @@ import { declareTemplateCheck } from "./templateCheck.ts";
 import { WorkloadImage } from "./workloadImage.ts";
 
 export interface Images {
-  /** The image of the seed, of the host's agent and of every group that does not choose its own. */
+  /** The image of the seed, of the host agent and of every group that does not choose its own. */
   readonly main: MemberImage;
   /** The name by which the engines know the main image. */
   readonly memberImage: string;

@@ -19,7 +19,7 @@ export interface Cluster {
   readonly stack: string;
   /** The prefix of the cluster's Pulumi resource names. */
   readonly resourcePrefix: string;
-  /** Whether the host's agent may be a process, or have been one. */
+  /** Whether the host agent may be a process, or have been one. */
   readonly mayHaveProcess: boolean;
   readonly options: {
     readonly parent?: pulumi.Resource;

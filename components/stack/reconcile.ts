@@ -111,7 +111,7 @@ async function stopUnrecordedAgent(
   if (settings.hostAgent || recorded.hostAgentIn === "process") return;
   if (readRunningAgent(names.hostAgentDir) !== undefined) {
     const action = mayChange ? "Stopping" : "The next `up` stops";
-    void pulumi.log.info(`${action} the host's agent, which the state does not have.`);
+    void pulumi.log.info(`${action} the host agent, which the state does not have.`);
   }
   if (mayChange) await stopStackAgent(agentIn(engines[0], names.hostAgentDir));
 }

@@ -28,7 +28,7 @@ export function planSubnet(cidr: string): SubnetPlan | undefined {
 
 export interface SubnetPlan {
   readonly cidr: string;
-  /** The address of the bridge, and of the host's agent. */
+  /** The address of the bridge, and of the host agent. */
   readonly gateway: string;
   readonly seed: string;
   /** The last eighth of the subnet, from which Docker assigns addresses to other containers. */

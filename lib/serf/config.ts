@@ -78,7 +78,7 @@ interface AgentOverrides {
   readonly keyringPath?: string;
 }
 
-/** The file in {@link configFolder} that a group's agents read. The seed and the host's agent each form a group. */
+/** The file in {@link configFolder} that a group's agents read. The seed and the host agent each form a group. */
 export function configFile(group: string): string {
   return `${group}.json`;
 }

@@ -105,7 +105,7 @@ export function runsInAnotherFolder(dir: string): boolean {
 /** The leading arguments of every host agent. The paths are relative, so that the clone can be moved. */
 const commonArguments = ["agent", "-config-file=agent.json", "-snapshot=snapshot"];
 
-/** Whether a process with this command line is a host's agent that {@link startAgent} has started. */
+/** Whether a process with this command line is a host agent that {@link startAgent} has started. */
 export function isAgentCommand([binary = "", ...args]: readonly string[]): boolean {
   const { binary: expectedBinary } = agentFiles(".");
   return (
@@ -202,7 +202,7 @@ function signal(pid: number, name: NodeJS.Signals): void {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "EPERM") {
       throw new Error(
-        `The host's agent, process ${pid}, belongs to another user. Run the command as that user or as root.`,
+        `The host agent, process ${pid}, belongs to another user. Run the command as that user or as root.`,
       );
     }
     // The process may have exited in the meantime.

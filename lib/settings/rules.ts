@@ -77,7 +77,7 @@ export function contradictions(
     ...autonamingErrors(settings, facts.autonaming),
     settings.join === "gateway" &&
       !hostAgent &&
-      "join is gateway, but hostAgent is false, and with gateway all members join the host's agent; " +
+      "join is gateway, but hostAgent is false, and with gateway all members join the host agent; " +
         `${setAdvice("hostAgent", true)} or ${assignment("join", "ip")}`,
     hostAgent &&
       hostAgentIn === "process" &&
@@ -94,18 +94,18 @@ export function contradictions(
     hostAgent &&
       hostAgentIn === "container" &&
       rpcPort < 1024 &&
-      `rpcPort is ${rpcPort}, but the host's agent in a container cannot use ports below 1024; choose ` +
+      `rpcPort is ${rpcPort}, but the host agent in a container cannot use ports below 1024; choose ` +
         `another, for example ${assignment("rpcPort", 7373)}`,
     hostAgent &&
       settings.advertise === undefined &&
       ["0.0.0.0", subnet.gateway].includes(publishAddress) &&
       gossipPort === settings.hostAgentPort &&
       `gossipPort and hostAgentPort are both ${gossipPort}, but publishAddress is ${publishAddress}, ` +
-        `which includes the host's agent at ${subnet.gateway}; ${otherPortAdvice("hostAgentPort", gossipPort)}`,
+        `which includes the host agent at ${subnet.gateway}; ${otherPortAdvice("hostAgentPort", gossipPort)}`,
   ].filter((error) => typeof error === "string");
 }
 
-/** Why the host's agent cannot be a process, as a part of a sentence. */
+/** Why the host agent cannot be a process, as a part of a sentence. */
 function whyNoProcess({ dockerHost }: Settings, facts: DeploymentFacts): string {
   const { platform, engine, elsewhere } = facts;
   if (platform !== "linux")

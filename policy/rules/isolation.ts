@@ -84,7 +84,7 @@ export const isolation = [
   containerRule({
     name: "host-namespaces",
     description:
-      "A container shares no namespace with its host or with another container. Only the host's agent is on the " +
+      "A container shares no namespace with its host or with another container. Only the host agent is on the " +
       "network of the engine's host, if it is no service.",
     container: (inputs) => {
       const isHostAgent = declaredLabels(inputs).get(roleLabel) === "host";

@@ -19,7 +19,7 @@ import {
   unknownValue,
 } from "./rule.ts";
 
-/** The settings allow 1000 joiners, a seed and the host's agent, or one on each node of a Swarm. */
+/** The settings allow 1000 joiners, a seed and the host agent, or one on each node of a Swarm. */
 const mostMembers = 1002;
 
 export const memberLimit: StackRule = {

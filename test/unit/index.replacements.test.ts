@@ -50,7 +50,7 @@ const balancer = '{"port": 8080, "address": "0.0.0.0"}';
 const stacks: Readonly<Record<string, Deployment>> = {
   "one engine": { config: onContainers },
   // Offline, because no unit test may depend on this machine's kernel.
-  "tuneKernel and a host's agent in a container": {
+  "tuneKernel and a host agent in a container": {
     config: { tuneKernel: "true", hostAgentIn: "container" },
     engines: [downEngine()],
     preview: true,

@@ -14,7 +14,7 @@ import {
 import { deploy, joinersIn, names } from "./support/program.ts";
 
 describe.each([{ preview: false }, { preview: true }])("the program, $preview", ({ preview }) => {
-  test("declares one image, one network, a seed before three joiners, the host's agent and the convergence check", async () => {
+  test("declares one image, one network, a seed before three joiners, the host agent and the convergence check", async () => {
     const { declared } = await deploy({ preview });
     expect(names(declared, types.image)).toEqual(["image"]);
     expect(names(declared, types.network)).toEqual(["network"]);
@@ -49,7 +49,7 @@ describe.each([{ preview: false }, { preview: true }])("the program, $preview", 
     expect(joinersIn(two.declared)).toEqual(joinersIn(five.declared).slice(0, 2));
   });
 
-  test("works without joiners, and leaves the host's agent out when the host does not join", async () => {
+  test("works without joiners, and leaves the host agent out when the host does not join", async () => {
     const config = { joiners: "0", hostAgent: "false" };
     const { declared, outputs } = await deploy({ preview, config });
     expect(joinersIn(declared)).toEqual([]);
@@ -169,7 +169,7 @@ test("deleting one command makes all agents leave, and deleting the convergence 
 });
 
 test.each(["true", "false"])(
-  "with hostAgent %s that command can stop the host's agent",
+  "with hostAgent %s that command can stop the host agent",
   async (hostAgent) => {
     const { declared } = await deploy({ config: { hostAgent } });
     expect(told(declared, "departure")).toMatchObject({
@@ -215,7 +215,7 @@ test("on a chosen engine, the docker client builds the image before the provider
   expect(image["triggers"]).toEqual({ built: "1" });
 });
 
-test("the host's agent is a container when the engine's socket leads to another host", async () => {
+test("the host agent is a container when the engine's socket leads to another host", async () => {
   const engine = new FakeEngine();
   engine.hostname = "elsewhere";
   const { declared } = await deploy({ config: { joiners: "0" }, engines: [engine] });
@@ -231,7 +231,7 @@ test.each([
   expect(configurationsIn(declared, "host-config").fleets).toMatchObject([{ join }]);
 });
 
-test("the host's agent has the configured port, and with join gateway it is the first, which joins itself", async () => {
+test("the host agent has the configured port, and with join gateway it is the first, which joins itself", async () => {
   const config = { hostAgentPort: "7950", join: "gateway", joiners: "1" };
   const { declared } = await deploy({ config });
   const input = revealSecret(ofType(declared, types.command)["host"]!.inputs["stdin"]);

@@ -145,7 +145,7 @@ async function awaitJoin(engine: Engine, input: HostAgentInput, view: HostView):
   const hasJoined = async () => {
     if ((await membersSeenBy(view, 2000).catch(() => [])).some(provesJoin)) return true;
     if (readRunningAgent(dir) !== undefined) return false;
-    throw new Error(`The host's agent has exited. Its log ends:\n${await logTail(dir)}`);
+    throw new Error(`The host agent has exited. Its log ends:\n${await logTail(dir)}`);
   };
   // An agent only tries to join at startup. If all other members have been recreated since, the agent must be told
   // to join again.
@@ -160,7 +160,7 @@ async function awaitJoin(engine: Engine, input: HostAgentInput, view: HostView):
   await stopAgent(dir);
   const seeds = await listContainers(engine, { ...input.labels, [roleLabel]: "seed" });
   throw new Error(
-    `The host's agent did not join through ${input.join} within ${input.timeout} s. Its log ends:\n${log}` +
+    `The host agent did not join through ${input.join} within ${input.timeout} s. Its log ends:\n${log}` +
       (await logsOfExited(
         engine,
         seeds.map(({ name }) => name),

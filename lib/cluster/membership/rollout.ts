@@ -18,7 +18,7 @@ export interface Rolling {
   /** The declared members of the groups without a workload. */
   readonly agents: readonly string[];
   readonly engines: Engines;
-  /** The host's agent, with the folder of its files if it is a process. Default: the host does not join. */
+  /** The host agent, with the folder of its files if it is a process. Default: the host does not join. */
   readonly host?: AgentIdentity & {
     readonly port: number;
     readonly dir: string;

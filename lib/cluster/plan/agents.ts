@@ -71,9 +71,9 @@ interface JoinPlan {
   readonly joinerGroups: readonly GroupSettings[];
   /** Undefined unless the hosts' agents run in containers. */
   readonly hostGroup: GroupSettings | undefined;
-  /** Whether the containers join the host's agent, which then has to start first. */
+  /** Whether the containers join the host agent, which then has to start first. */
   readonly isHostFirst: boolean;
-  /** The `host:port` of the host's agent: on the bridge's gateway, unless it is advertised. */
+  /** The `host:port` of the host agent: on the bridge's gateway, unless it is advertised. */
   readonly gateway: string;
   /** The `host:port` at which the host is going to reach the seed. */
   readonly endpoint: string;

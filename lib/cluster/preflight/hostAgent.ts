@@ -51,12 +51,12 @@ export async function hostAgentErrors(
     !isHere &&
       !isUp &&
       (await hasRemoteAgentProcess(engine, settings, names, ownContainers)) &&
-      "the host's agent is a process on the engine's host, where only a command on that machine can end it; " +
+      "the host agent is a process on the engine's host, where only a command on that machine can end it; " +
         `${setAdvice("hostAgentIn", "container")} and ${upCommand()} there, then continue here`,
     hostAgentIn === "container" &&
       info.remapsUsers &&
       "the engine remaps the users of containers (userns-remap), so it refuses containers on the host's own " +
-        `network, which the host's agent needs; ${byUsage("run", "set")} ${processAdvice}${assignment("hostAgent", false)}`,
+        `network, which the host agent needs; ${byUsage("run", "set")} ${processAdvice}${assignment("hostAgent", false)}`,
     isTaken && portUser && portError("hostAgentPort", hostAgentPort, portUser),
     code && portInUseError("rpcPort", "127.0.0.1", rpcPort, code),
   ].filter((error) => typeof error === "string");

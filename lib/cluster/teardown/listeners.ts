@@ -26,7 +26,7 @@ const unknown: Listeners = { exist: true, witnesses: [] };
 
 /**
  * @param containers all members of the stack that are containers.
- * @param host the name of the host's agent.
+ * @param host the name of the host agent.
  */
 export async function findListeners(
   engine: Engine,

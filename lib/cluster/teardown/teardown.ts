@@ -102,7 +102,7 @@ async function exportedState(stack: string): Promise<string | undefined> {
 export interface DissolveInput extends Pick<TeardownInput, "labels" | "retainData"> {
   /** The configuration volume that those members read. */
   readonly volume: string;
-  /** Identifies the host's agent, if the stack can have one that is a process. In older states a step of its own stops it. */
+  /** Identifies the host agent, if the stack can have one that is a process. In older states a step of its own stops it. */
   readonly host?: HostAgentIdentity;
 }
 

@@ -78,7 +78,7 @@ test("the stack has the documented outputs, with the members as Serf reports the
   expect(outputs["members"]).toEqual(await membersIn(seed));
 });
 
-test("in the state the joiners and the host's agent depend on the seed's container", async () => {
+test("in the state the joiners and the host agent depend on the seed's container", async () => {
   const exported = await project.succeed("pulumi", "stack", "export", "--stack", stack);
   const { resources } = (JSON.parse(exported) as { deployment: { resources: ExportedResource[] } })
     .deployment;

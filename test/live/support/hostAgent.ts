@@ -6,7 +6,7 @@ import { whyEngineIsElsewhere } from "./enginePlace.ts";
 import { containersOf, membersIn } from "./inspect.ts";
 import type { Project } from "./project.ts";
 
-/** The host's agent of a stack with the default `hostAgentIn`. */
+/** The host agent of a stack with the default `hostAgentIn`. */
 interface HostAgent {
   /** False where it is a container: the engine is on another machine, or in a virtual one. */
   readonly isProcess: boolean;
@@ -46,5 +46,5 @@ export async function hostAgentOf(
 }
 
 function fail(stack: string, kind: string): never {
-  throw new Error(`The host's agent of ${stack} has no ${kind}.`);
+  throw new Error(`The host agent of ${stack} has no ${kind}.`);
 }

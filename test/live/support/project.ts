@@ -220,14 +220,14 @@ export class Project {
     rmSync(this.dir, { recursive: true, force: true });
   }
 
-  /** The process ID of the host's agent. */
+  /** The process ID of the host agent. */
   hostAgentPid(stack: string): number | undefined {
     const file = this.path(".serf", "host", stack, "process.json");
     if (!existsSync(file)) return undefined;
     return (JSON.parse(readFileSync(file, "utf8")) as { pid: number }).pid;
   }
 
-  /** The members as the host's agent sees them. */
+  /** The members as the host agent sees them. */
   async membersOnHost(stack: string, rpcPort: number): Promise<Member[]> {
     const serf = this.path(".serf", "host", stack, "serf");
     const args = ["members", "-format=json", `-rpc-addr=127.0.0.1:${rpcPort}`];

@@ -175,7 +175,7 @@ describeUnless(whyHostsUnavailable(), "a stack of services on three engines", ()
     const [, second, third] = bed.engines as [BedEngine, BedEngine, BedEngine];
     const [onSecond, onThird] = [await onBed.idsOn(second), await onBed.idsOn(third)];
     const lost = onSecond.length > onThird.length ? second : third;
-    // Except for the host's agent, which does not move.
+    // Except for the host agent, which does not move.
     expect(Math.max(onSecond.length, onThird.length)).toBeGreaterThan(1);
     await lost.host.kill();
     // The lost node's host agent fails and stays in the list: nothing replaces it.

@@ -18,7 +18,7 @@ const program = (token: string) => `
 `;
 
 /**
- * Starts a process that imitates a host's agent and serves RPC to clients with the token. Stop it with
+ * Starts a process that imitates a host agent and serves RPC to clients with the token. Stop it with
  * `terminateAgent`.
  *
  * @param dir the folder for its files, which is created.
@@ -35,7 +35,7 @@ export async function startProcess(dir: string, start: AgentStart, token: string
   }, 10_000);
 }
 
-/** The view through a fake agent that acts as the host's agent. The agent is stopped after the test. */
+/** The view through a fake agent that acts as the host agent. The agent is stopped after the test. */
 export function viewThroughFake(agent: FakeAgent): HostView {
   const dir = temporaryFolder();
   writeFileSync(agentFiles(dir).token, "secret");

@@ -24,7 +24,7 @@ vi.mock(import("../../../lib/docker/engineInfo.ts"), async (original) => {
   };
 });
 
-// The fake engines run on a Linux host, whatever runs the tests. Elsewhere the host's agent would default to a container.
+// The fake engines run on a Linux host, whatever runs the tests. Elsewhere the host agent would default to a container.
 vi.mock(import("../../../lib/settings/settings.ts"), async (original) => {
   const real: typeof settings = await original();
   return {

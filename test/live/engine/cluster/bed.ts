@@ -1,6 +1,6 @@
 /**
  * A cluster on real containers, without Pulumi. The product's own code plans the members, writes their files, starts the
- * host's agent and waits for convergence. The bed only creates what is missing, and never replaces or removes a member.
+ * host agent and waits for convergence. The bed only creates what is missing, and never replaces or removes a member.
  */
 import { join } from "node:path";
 import { afterAll, beforeAll } from "vitest";
@@ -129,7 +129,7 @@ export class ClusterBed {
     return plan;
   }
 
-  /** The host's agent, which is a process. */
+  /** The host agent, which is a process. */
   get hostAgent(): HostAgentInput {
     const { settings, agents } = this.#plan();
     const { name, address, tags } = agents.hosts[0]!;

@@ -68,7 +68,7 @@ test("a query is answered by members with a handler, and --expect counts them", 
   const { sees } = await monitor();
   const output = await succeed("query", "load", "--expect", "3");
   for (const name of containers) expect(output).toMatch(new RegExp(`^${name} +load \\d`, "m"));
-  // The host's agent has no handler, so nobody waits for its answer.
+  // The host agent has no handler, so nobody waits for its answer.
   expect(output).toMatch(/\n3 of 3 members answered in \d\.\d\d s, \d acknowledged\.\n$/);
   await sees({ type: "query", name: "load" });
 

@@ -42,7 +42,7 @@ describe.each(["dns", "gateway", "ip"])("join %s", (join) => {
     await expectWhole();
   });
 
-  test("survives a kill and restart of the host's agent", async () => {
+  test("survives a kill and restart of the host agent", async () => {
     process.kill(readRunningAgent(hostAgentDir)!.pid, "SIGKILL");
     await expect.poll(() => readRunningAgent(hostAgentDir), { timeout: 30_000 }).toBeUndefined();
     await bed.up();

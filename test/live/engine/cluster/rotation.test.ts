@@ -9,7 +9,7 @@ import { signalAgent } from "../../support/agents.ts";
 import { containersOf, membersIn, withStatus } from "../../support/inspect.ts";
 import { ClusterBed } from "./bed.ts";
 
-// The gossip key rotates in a cluster of 20 containers and the host's agent. The tests run in order.
+// The gossip key rotates in a cluster of 20 containers and the host agent. The tests run in order.
 
 const joiners = 19;
 const members = joiners + 2;
@@ -126,7 +126,7 @@ test("containers may be restarted and killed meanwhile", async () => {
   await expectOnlyKey(gossipKey);
 });
 
-test("the host's agent gets a key that was changed while no container ran", async () => {
+test("the host agent gets a key that was changed while no container ran", async () => {
   await docker(["rm", "--force", ...Object.keys(await containersOf(bed.stack))], 120_000);
   const gossipKey = newKey();
   await bed.up({ gossipKey, joiners: 0, convergenceTimeout: 30 });

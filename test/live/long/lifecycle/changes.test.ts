@@ -20,7 +20,7 @@ async function start(changes: object): Promise<void> {
   await project.succeed("start", "--stack", stack);
 }
 
-/** Expects that the seed sees these joiners alive, and the host's agent. */
+/** Expects that the seed sees these joiners alive, and the host agent. */
 async function expectCluster(joiners: readonly string[]): Promise<void> {
   const all = ["host", "seed", ...joiners].map(named).sort();
   expect(withStatus(await membersIn(seed), "alive").sort()).toEqual(all);
@@ -38,7 +38,7 @@ test.each<[string, Record<string, unknown>, string[]]>([
   for (const name of Object.keys(after)) expect([undefined, after[name]]).toContain(before[name]);
 });
 
-test("all joiners leave, and so does the host's agent with hostAgent false", async () => {
+test("all joiners leave, and so does the host agent with hostAgent false", async () => {
   const pid = project.hostAgentPid(stack)!;
   const { [seed]: before } = await containersOf(stack);
   await start({ joiners: 0, hostAgent: false });

@@ -35,7 +35,7 @@ interface Row {
   readonly side: string;
 }
 
-/** What `drift` must not change: containers and their start times, the host's agent, the state's bytes. */
+/** What `drift` must not change: containers and their start times, the host agent, the state's bytes. */
 async function everything() {
   const containers = Object.values(await containersOf(stack));
   const format = "{{.Id}} {{.State.Status}} {{.State.StartedAt}} {{json .HostConfig}}";
@@ -100,7 +100,7 @@ test("drift finds no differences after a start, and changes nothing", async () =
   expect(await everything()).toEqual(before);
 });
 
-test("containers stopped, removed and edited, the host's agent killed, the configuration changed", async () => {
+test("containers stopped, removed and edited, the host agent killed, the configuration changed", async () => {
   process.kill(project.hostAgentPid(stack)!, "SIGKILL");
   await docker(["rm", "--force", joiner1]);
   await docker(["stop", joiner2], 20_000);

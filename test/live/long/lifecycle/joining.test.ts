@@ -135,7 +135,7 @@ test("join gateway replaces no container, and an automatic gossip port stays the
 
 test("with gateway, a new seed and host agent replace no joiner", expectRepairOfSeedAndHost);
 
-test("with gateway, the host's agent moves into a container and back", async () => {
+test("with gateway, the host agent moves into a container and back", async () => {
   const others = await containersOf(stack);
   await moveHostIntoContainer();
   await expectNoChange();
@@ -166,7 +166,7 @@ test("a group switches to another Serf release, and only its members are replace
   expect(versions.map((text) => text.split("\n")[0])).toEqual([defaultSerfVersion, "0.10.4"]);
 });
 
-test("with ip, the host's agent moves into a container and back, and leaves from there", async () => {
+test("with ip, the host agent moves into a container and back, and leaves from there", async () => {
   const others = await containersOf(stack);
   await moveHostIntoContainer();
   await expectNoChange();

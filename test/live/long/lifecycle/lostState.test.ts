@@ -23,7 +23,7 @@ const project = projectWith({ [stack]: config }, { isUp: false });
 const stateFile = () =>
   project.path(".serf", "state", ".pulumi", "stacks", "serf", `${stack}.json`);
 
-test("after the project's folder is deleted, a stop from another one ends the host's agent too, and the stack starts again", async () => {
+test("after the project's folder is deleted, a stop from another one ends the host agent too, and the stack starts again", async () => {
   const deleted = new Project();
   onTestFinished(() => rmSync(deleted.dir, { recursive: true, force: true }));
   deleted.configure(stack, config);
@@ -95,7 +95,7 @@ test("with a lost state, start lists the conflicting objects, and stop asks befo
   );
   const unasked = await project.exit(1, "stop", "--stack", stack);
   expect(unasked).toContain(`  - container ${joiner}\n`);
-  expect(unasked).toContain("The host's agent runs as process");
+  expect(unasked).toContain("The host agent runs as process");
   expect(unasked).toContain("Nothing was removed.");
   const declined = await answer("n");
   expect(declined.code).toBe(1);
@@ -105,7 +105,7 @@ test("with a lost state, start lists the conflicting objects, and stop asks befo
   const agent = project.hostAgentPid(stack)!;
   const log = promisify(execFile)("docker", ["logs", "--follow", seed]);
   expect((await answer("y")).code).toBe(0);
-  // The host's agent leaves while others can still hear it.
+  // The host agent leaves while others can still hear it.
   const { stdout, stderr } = await log;
   expect(stdout + stderr).toContain(`EventMemberLeave: ${named("host")}`);
   expect(await remainsOf(stack)).toEqual([`volume ${saved}`]);

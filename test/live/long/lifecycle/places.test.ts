@@ -140,7 +140,7 @@ test("relative paths of state and passphrase start from the folder where the com
   expect(await remainsOf(stack)).toEqual([]);
 });
 
-test("`pulumi destroy` in another clone with the same backend also stops the host's agent", async () => {
+test("`pulumi destroy` in another clone with the same backend also stops the host agent", async () => {
   for (const item of [project, clone]) {
     item.variables = { PULUMI_BACKEND_URL: `file://${backend}`, PULUMI_CONFIG_PASSPHRASE: "test" };
     item.configure(stack, config);

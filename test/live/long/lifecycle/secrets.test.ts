@@ -121,7 +121,7 @@ describe("the key and the token are only where agents read them", () => {
     await expectNoSecret("export", exported);
   });
 
-  test("not in the project's folder, except for the files of the host's agent", async () => {
+  test("not in the project's folder, except for the files of the host agent", async () => {
     const entries = readdirSync(project.path(".serf"), { recursive: true, withFileTypes: true });
     const files = entries.filter((entry) => entry.isFile());
     const own = new Set(["keyring", "rpc-token", "agent.json"]);

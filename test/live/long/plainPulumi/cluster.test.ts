@@ -20,7 +20,7 @@ async function expectNothingLeft(): Promise<void> {
   expect(runningAgents(`${prefix}-host`)).toEqual([]);
 }
 
-test("a new seed replaces no joiner, and does not restart the host's agent", async () => {
+test("a new seed replaces no joiner, and does not restart the host agent", async () => {
   await pulumi.succeed("up", ...atOnce);
   const [{ [seed]: before, ...joiners }, host] = [
     await containersOf(stack),
@@ -106,7 +106,7 @@ describe("a destroy leaves nothing of a first `up` that was killed", () => {
       await expect.poll(() => remainsOf(stack), often).toContain(`network ${prefix}`);
     }));
 
-  test("while the host's agent was joining", () =>
+  test("while the host agent was joining", () =>
     killAndDestroy(
       ":Command::host",
       async () => {

@@ -29,7 +29,7 @@ describe.each(cases)("%s", (stack, config) => {
     await update(project);
   });
 
-  /** The IDs of the stack's containers, and the process of its host's agent. */
+  /** The IDs of the stack's containers, and the process of its host agent. */
   const running = async () => ({
     containers: await containersOf(stack),
     hostAgent: project.hostAgentPid(stack),

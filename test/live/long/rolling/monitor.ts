@@ -24,7 +24,7 @@ export interface Worst {
  * Watches a cluster while something is done.
  *
  * @param names the names of all members.
- * @param rpcPort the RPC port of the host's agent, whose view is checked; undefined if that agent is restarted
+ * @param rpcPort the RPC port of the host agent, whose view is checked; undefined if that agent is restarted
  *   meanwhile.
  */
 export async function worstDuring(

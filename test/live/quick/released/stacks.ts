@@ -102,7 +102,7 @@ export const withBackups = {
 
 const site = siteWith(program.command);
 
-/** That site with 0.3.0, on one engine and with the host's agent in a container. */
+/** That site with 0.3.0, on one engine and with the host agent in a container. */
 export const besideWorkloads = {
   "released-site-030": {
     ...site,

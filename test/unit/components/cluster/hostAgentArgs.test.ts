@@ -49,7 +49,7 @@ test.each([
   ["is new", [], null, types.container],
   ["has a process", stateOf([[hostAgentType, "host", {}]]), null, types.command],
   ["is on an engine that remaps users", [], ["name=userns"], types.command],
-])("the host's agent of an advertised stack that %s", async (_, state, SecurityOptions, type) => {
+])("the host agent of an advertised stack that %s", async (_, state, SecurityOptions, type) => {
   const engine = new FakeEngine();
   engine.answers["GET /info"] = () => ({ ...info(engine), SecurityOptions });
   const config = { advertise: "192.0.2.10" };

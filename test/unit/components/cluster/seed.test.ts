@@ -53,7 +53,7 @@ test("a stopped seed reports no address, and the joiners keep the one that it is
   expect(joinAddressesIn(declared, "joiners")[0]).toEqual(["joiner", "172.30.0.2"]);
 });
 
-describe("the host's agent joins the seed's endpoint", () => {
+describe("the host agent joins the seed's endpoint", () => {
   const reports = reporting("172.30.0.2", 7999);
 
   test("as a process", async () => {

@@ -24,7 +24,7 @@ function replaced(name: string, before: object, after = before): PreviewStep {
 
 const hostAgent = "serf:cluster:HostAgent";
 
-/** The host's agent, of which the state has another image than the one that is declared. */
+/** The host agent, of which the state has another image than the one that is declared. */
 const host = (command: "same" | "update"): PreviewStep[] => [
   {
     op: "update",
@@ -73,7 +73,7 @@ test("several balancers are never down together, whatever maxUnavailable says", 
   ]);
 });
 
-test("the host's agent is replaced only if the command that starts it changes", () => {
+test("the host agent is replaced only if the command that starts it changes", () => {
   const verdict = (steps: PreviewStep[]) =>
     textReview({ steps }, { stack: "test", maxUnavailable: undefined }).split("\n")[0];
   expect(verdict(host("same"))).toBe("No member is touched.");

@@ -29,7 +29,7 @@ describe("an agent's configuration", () => {
     });
   });
 
-  test("the host's agent has its own paths", () => {
+  test("the host agent has its own paths", () => {
     const place = { rpcPort: 7380, keyringPath: "/x/keyring" };
     expect(parse(reloadable, "token", place)).toMatchObject({
       rpc_addr: "127.0.0.1:7380",

@@ -43,7 +43,7 @@ describe("settings that contradict each other", () => {
     expect(settingsErrorsOf({ ...tune, dockerHost: "ssh://there" })).toHaveLength(1);
   });
 
-  test("the seed's port on all addresses, and the same port of the host's agent", () => {
+  test("the seed's port on all addresses, and the same port of the host agent", () => {
     const all = { publishAddress: "0.0.0.0" };
     expect(settingsErrorsOf(all)[0]).toMatch(
       /^gossipPort and hostAgentPort are both 7946, but publishAddress is 0\.0\.0\.0, .*hostAgentPort 7947`$/,
@@ -97,7 +97,7 @@ describe("settings that contradict each other", () => {
     );
   });
 
-  test("join gateway without the host's agent", () => {
+  test("join gateway without the host agent", () => {
     expect(settingsErrorsOf({ join: "gateway", hostAgent: "false" })[0]).toMatch(
       /join is gateway, but hostAgent is false, .*; run `pulumi config set hostAgent true`/,
     );

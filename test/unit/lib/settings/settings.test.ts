@@ -136,7 +136,7 @@ test.each<[object, Record<string, string>, string]>([
   [{ needsHostProcess: true, platform: "darwin" }, { advertise: "192.0.2.10" }, "container"],
   [{ recordedHostAgentIn: "process" }, { advertise: "192.0.2.10" }, "process"],
   [{ recordedHostAgentIn: "container" }, { tuneKernel: "true" }, "container"],
-])("the host's agent on %j with %j is a %s", (where, values, expected) => {
+])("the host agent on %j with %j is a %s", (where, values, expected) => {
   expect(parseSettings(values, { ...place, ...where }).hostAgentIn).toBe(expected);
 });
 

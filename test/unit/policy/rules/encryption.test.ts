@@ -25,7 +25,7 @@ test.each([16, 24, 32])("a key of %d bytes encrypts gossip", (bytes) => {
 
 describe.each([
   ["the containers' agents", writer],
-  ["the host's agent", starter],
+  ["the host agent", starter],
 ])("of %s", (_, agent) => {
   test.each([
     ["{}", "stdin has no gossipKey."],
@@ -68,7 +68,7 @@ test("a command that only stops agents writes no key", () => {
   ]);
 });
 
-test("a command that only stops the host's agent needs no key", () => {
+test("a command that only stops the host agent needs no key", () => {
   const inputs = { create: undefined, delete: "stop", stdin: "{}" };
   expect(messages(command("host-cleanup", inputs, { urn: starter("").urn }))).toEqual([]);
 });

@@ -79,7 +79,7 @@ test.each(["127.0.0.1", "172.20.20.10", "::1"])("a port on %s is not open to eve
   expect(broken(container(port(ip)))).toEqual([]);
 });
 
-test("only the host's agent is on its host's network", () => {
+test("only the host agent is on its host's network", () => {
   expect(broken(container({ networkMode: "host" }))).toEqual([
     'host-namespaces: networkMode must be bridge or none, but is "host".',
   ]);

@@ -4,7 +4,7 @@ import { unknownValue } from "../../../../policy/rules/rule.ts";
 import { memberLimit, neighbourTable, protection } from "../../../../policy/rules/stack.ts";
 import { appService, container, labelled, resource, service } from "../../support/resources.ts";
 
-/** A stack with the host's agent as a process and others in containers. */
+/** A stack with the host agent as a process and others in containers. */
 function members(count: number) {
   const host = resource(hostAgentType, "host");
   const writer = container({ labels: labelled() }, { urn: "writer" });

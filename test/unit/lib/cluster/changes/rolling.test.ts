@@ -22,7 +22,7 @@ vi.mock("../../../../../lib/serf/process.ts", async (original) => ({
   runningHostAgent: vi.fn(),
 }));
 
-/** The host's agent as a process, by the generation that it was started with. */
+/** The host agent as a process, by the generation that it was started with. */
 const runs = (isAsStarted: (startup: AgentStartup) => boolean) =>
   vi.mocked(runningHostAgent).mockReturnValue({ isAsStarted });
 
@@ -96,7 +96,7 @@ test("a missing or stopped member is new, and does not wait", () => {
 });
 
 test.each([{}, { hostAgentIn: "container" }])(
-  "the host's agent is replaced last when it differs from its start, with %j",
+  "the host agent is replaced last when it differs from its start, with %j",
   (config) => {
     runs(() => false);
     const found = { "serf-test-host": other, "serf-test-seed": other };
@@ -115,7 +115,7 @@ test.each(["7946", "7979"])(
   },
 );
 
-describe("the host's agent that is a process", () => {
+describe("the host agent that is a process", () => {
   test("is compared with its recorded start", () => {
     const startups: AgentStartup[] = [];
     runs((startup) => startups.push(startup) > 0);
@@ -171,7 +171,7 @@ test("two balancers are replaced one after the other, also if all members may be
   });
 });
 
-test("the host's agent is queried where it runs, if the host joins", () => {
+test("the host agent is queried where it runs, if the host joins", () => {
   const hostOf = (config: object) => rolling({ maxUnavailable: "1", ...config }).host;
   expect(hostOf({ hostAgent: "false" })).toBeUndefined();
   expect(hostOf({ hostAgentIn: "container" })).toMatchObject({

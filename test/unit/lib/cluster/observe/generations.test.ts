@@ -108,15 +108,15 @@ describe("a generation", () => {
     ["the image is missing", { images: [] }, {}, { image: "10" }],
     ["the volume is missing", { volumes: [] }, {}, { data: "2" }],
     ["the neighbour table has become too small", {}, { table: undefined }, { table: "3" }],
-    ["the host's agent is dead", {}, { host: undefined }, { host: "5" }],
+    ["the host agent is dead", {}, { host: undefined }, { host: "5" }],
     [
-      "the host's agent has a fault",
+      "the host agent has a fault",
       {},
       { host: { name: "host", generation: "4", drift: [edit] } },
       { host: "5" },
     ],
     [
-      "the host's agent was started with another generation",
+      "the host agent was started with another generation",
       {},
       { host: { name: "host", generation: "3", drift: [] } },
       { host: "5" },

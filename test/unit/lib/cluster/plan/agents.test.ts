@@ -53,7 +53,7 @@ test("a group's tags override the common tags, and its name is its role", () => 
   ]);
 });
 
-test("without the host's agent no member expects it", () => {
+test("without the host agent no member expects it", () => {
   const names = plan({ hostAgent: "false" }).expected.map(({ name }) => name);
   expect(names).not.toContain("serf-test-host");
 });

@@ -43,7 +43,7 @@ async function errors(
   ).join("\n");
 }
 
-describe("the port of the host's agent", () => {
+describe("the port of the host agent", () => {
   const servers: Server[] = [];
 
   afterEach(() => {
@@ -131,7 +131,7 @@ describe("the port of the host's agent", () => {
   });
 });
 
-test("with remapped users, the host's agent cannot be a container", async () => {
+test("with remapped users, the host agent cannot be a container", async () => {
   const hostAgentPort = 22198;
   const inContainer = { hostAgentPort, hostAgentIn: "container" };
   const remapped = await errors(inContainer, { remapsUsers: true });
@@ -166,7 +166,7 @@ test("a process on the engine's host must be stopped there before a container re
   });
   const own = [container("seed")];
   expect(await errors({}, { isHere: false, own })).toBe(
-    "the host's agent is a process on the engine's host, where only a command on that machine can end it; run " +
+    "the host agent is a process on the engine's host, where only a command on that machine can end it; run " +
       "`pulumi config set hostAgentIn container` and `npm start` there, then continue here",
   );
   expect(await errors({}, { isHere: false, own: [...own, container("host")] })).toBe("");

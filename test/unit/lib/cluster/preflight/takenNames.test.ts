@@ -51,7 +51,7 @@ test.each(["serf-test-seed", "serf-test-joiner-3"])("a container named %s is ref
   ]);
 });
 
-test("a container with the host agent's name is refused if the host's agent is a container", () => {
+test("a container with the host agent's name is refused if the host agent is a container", () => {
   const others = { containers: ["serf-test-host"] };
   expect(settingsErrorsOf({}, others)).toEqual([]);
   expect(settingsErrorsOf({ hostAgentIn: "container" }, others)).toHaveLength(1);

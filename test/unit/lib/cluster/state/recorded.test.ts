@@ -223,7 +223,7 @@ test("of containers with the same address, the one that runs with it comes first
   expect([...addresses.keys()]).toEqual(["joiner-1", "web-1", "web-2"]);
 });
 
-test("the RPC port of a host's agent in a container is in its environment, and a workload's is not it", () => {
+test("the RPC port of a host agent in a container is in its environment, and a workload's is not it", () => {
   const container = (role: string, port: number) => ({
     name: role,
     envs: ["GOMAXPROCS=1", `SERF_RPC_ADDR=127.0.0.1:${port}`],

@@ -43,7 +43,7 @@ const needALeave: Traits = {
 };
 
 const needNone: Traits = {
-  "the host's agent": member("serf-test-host", "alive"),
+  "the host agent": member("serf-test-host", "alive"),
   "a member that has left": member("serf-test-joiner-9", "left"),
   "a handler of joins": handler("greet", "member-join", "query:member-leave"),
   "the built-in handler hosts": handler("hosts", "member-leave", "member-failed"),

@@ -29,7 +29,7 @@ test("all at once, but leaving members go last", () => {
   ]);
 });
 
-test("a few at a time: new members, joiners, the seed, the host's agent, and leaving members", () => {
+test("a few at a time: new members, joiners, the seed, the host agent, and leaving members", () => {
   expect(namesIn(1)).toEqual([
     ...[["joiner-4"], ["joiner-1"], ["joiner-2"], ["seed"], ["host"]],
     ...[["joiner-10"], ["joiner-9"]],
