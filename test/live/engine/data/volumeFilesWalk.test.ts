@@ -131,7 +131,7 @@ test("a file replaces a folder of earlier files, but not one with the app's data
   await write(member, "/data", { "used/upload": "app" });
   const before = await filesInVolume();
   await expect(release("web", { used: "2" })).rejects.toThrow(
-    /groups.web.app.files has the file \/data\/used, .*\/data\/used\/upload/,
+    /files of groups.web has the file \/data\/used, .*\/data\/used\/upload/,
   );
   expect(await filesInVolume()).toEqual(before);
   await release("web", { old: "2" });
