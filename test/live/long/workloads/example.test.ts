@@ -186,7 +186,11 @@ test("a load balancer is replaced together with a template that the old one refu
   expect(await docker(["exec", lb, "cat", renderedConfig])).toContain("$CONNECTIONS");
 });
 
-test("a member takes at most 15 MB more than its workload alone", async () => {
+test("a member takes at most 15 MB more than its workload alone, or 22 MB with huge pages", async () => {
+  // With this setting of the engine's kernel, the heaps of the agent and the first process grow in steps of 2 MB.
+  const readSetting = "cat /sys/kernel/mm/transparent_hugepage/enabled || true";
+  const setting = await docker(["exec", `serf-${stack}-seed`, "sh", "-c", readSetting]);
+  const limit = setting.includes("[always]") ? 22e6 : 15e6;
   const images = await docker(["image", "ls", `serf-${stack}:web.base-*`, "--quiet"]);
   const alone = `serf-${stack}-alone`;
   await docker(["run", "--detach", "--network=none", "--name", alone, images.trim()]);
@@ -197,7 +201,7 @@ test("a member takes at most 15 MB more than its workload alone", async () => {
       ([, size, unit]) => Number(size) * (unit === "K" ? 2 ** 10 : 2 ** 20),
     );
     console.log(`member: ${member!} bytes, workload alone: ${workload!} bytes`);
-    expect(member! - workload!).toBeLessThanOrEqual(15e6);
+    expect(member! - workload!).toBeLessThanOrEqual(limit);
   } finally {
     await docker(["rm", "--force", alone]);
   }
