@@ -117,12 +117,15 @@ export async function operate(...args: string[]): Promise<string> {
   return output;
 }
 
-/** The strings in the secrets of an exported state. */
+/** The strings in the secrets of an exported state, except the keys of a secret map, which are names of settings. */
 export function secretsIn(exported: string): string[] {
   const found = [...exported.matchAll(/"plaintext": ("(?:[^"\\]|\\.)*")/g)].map(
     ([, text]) => JSON.parse(text!) as string,
   );
-  const texts = found.flatMap((json) => [...json.matchAll(/[\w+/=-]{16,}/g)].map(([text]) => text));
+  const values = found.map((json) => json.replaceAll(/(?<=[{,])"[\w.-]+":/g, ""));
+  const texts = values.flatMap((json) =>
+    [...json.matchAll(/[\w+/=-]{16,}/g)].map(([text]) => text),
+  );
   return [...new Set(texts)];
 }
 
