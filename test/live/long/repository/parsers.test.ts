@@ -103,7 +103,7 @@ describeUnless(await findCompose().then(() => undefined, String), "an import", (
     const environment = Object.fromEntries(texts.map((text, index) => [`V${index}`, text]));
     const web = { image: "site:1", command: ["serve", ...texts], environment };
     project.write("compose.yaml", JSON.stringify({ services: { web } }));
-    // The import reads its file back through Pulumi, and exits with 1 if that differs. Here it only asks where Compose ran.
-    await project.exit(2, "import", "--stack", "e2e-strings");
+    // The import reads its file back through Pulumi, and exits with 1 if that differs.
+    await project.exit(0, "import", "--stack", "e2e-strings");
   });
 });
