@@ -154,7 +154,8 @@ export class Project {
       ...(this.hasGroups ? ["setsid"] : []),
       ...program,
     ];
-    Object.assign(env, this.compileCache, this.variables);
+    // npm's INIT_CWD is where relative file names start. The inherited one is the clone that runs the tests.
+    Object.assign(env, { INIT_CWD: this.dir }, this.compileCache, this.variables);
     const options = { cwd: this.dir, env, timeout: this.#timeout, maxBuffer: 2 ** 26 };
     const began = performance.now();
     const { promise: ended, resolve, reject } = Promise.withResolvers<Result>();

@@ -19,8 +19,6 @@ const releasedWithBackups = "bf418d41";
 
 const stack = "e2e-app-data";
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
-// File names are relative to the folder in which npm was started.
-project.variables = { INIT_CWD: project.dir };
 const site = new ScriptedStack(project, stack);
 const run = (name: string, ...args: string[]) => project.succeed(name, ...args, "--stack", stack);
 const volume = (name: string) => `serf-${stack}-${name}`;

@@ -13,8 +13,6 @@ import { ScriptedStack } from "../apps/scripted.ts";
 
 const stack = "e2e-workload-data";
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
-// File names are relative to the folder in which npm was started.
-project.variables = { INIT_CWD: project.dir };
 const site = new ScriptedStack(project, stack);
 const { pulumi } = site;
 const run = (name: string, ...args: string[]) => project.succeed(name, ...args, "--stack", stack);
