@@ -55,8 +55,10 @@ export async function planRun(name: SuiteName, typed: readonly string[]): Promis
   // vitest would add the user's projects to the suite's, and replace no reporter either.
   const inProjects = (names: readonly string[]) =>
     options.project ? [] : names.map((project) => `--project=${project}`);
+  const runsForHours = name !== "main" && name !== "quick" && !options.mergeReports;
   const reporters = [
     ...(args.some((arg) => arg.startsWith("--reporter")) ? [] : ["--reporter=default"]),
+    ...(runsForHours ? ["--reporter=./test/live/support/run/earlyErrors.ts"] : []),
     "--reporter=./test/live/support/run/summary.ts",
   ];
 

@@ -25,6 +25,11 @@ test("a project that is named replaces those of the suite", async () => {
   expect(await projectsOf("all", "--project=swarm")).toEqual(["swarm"]);
 });
 
+test("only a long suite prints its errors early as well as at the end", async () => {
+  expect((await planRun("all", [])).vitestArgs.join()).toContain("earlyErrors.ts");
+  expect((await planRun("main", [])).vitestArgs.join()).not.toContain("earlyErrors.ts");
+});
+
 test("--record runs the files that measure, one at a time", async () => {
   const { vitestArgs } = await planRun("swarm", ["--record"]);
   expect(vitestArgs).toEqual(
