@@ -4,6 +4,7 @@ import { parseCLI } from "vitest/node";
 import { UserError } from "../../lib/host/errors.ts";
 import { printNote } from "../../lib/host/printable.ts";
 import { run } from "../../lib/host/run.ts";
+import { rejectOptionsConsumedByNpm } from "../setup/npmOptions.ts";
 import { reportName, requireAllShards, shardFolder } from "./testShards.ts";
 
 interface Suite {
@@ -47,20 +48,21 @@ interface TestRun {
   readonly needsTools: boolean;
 }
 
+/** The options that decide what runs, and whether each takes a value. */
+const selectingOptions = { shard: true, project: true, "merge-reports": false, record: false };
+
 /** @param typed the user's arguments. */
 export async function planRun(name: SuiteName, typed: readonly string[]): Promise<TestRun> {
+  const command = name === "main" ? "npm test" : `npm run test:${name}`;
+  await rejectOptionsConsumedByNpm(command, selectingOptions);
   const { projects, alsoNamed = [], measuring }: Suite = suites[name];
   const args = typed.filter((arg) => arg !== "--record");
   const { filter: files, options } = parseCLI(["vitest", "run", ...args]);
-  // vitest would add the user's projects to the suite's, and replace no reporter either.
+  // vitest would add the user's projects to the suite's.
   const inProjects = (names: readonly string[]) =>
     options.project ? [] : names.map((project) => `--project=${project}`);
   const runsForHours = name !== "main" && name !== "quick" && !options.mergeReports;
-  const reporters = [
-    ...(args.some((arg) => arg.startsWith("--reporter")) ? [] : ["--reporter=default"]),
-    ...(runsForHours ? ["--reporter=./test/live/support/run/earlyErrors.ts"] : []),
-    "--reporter=./test/live/support/run/summary.ts",
-  ];
+  const reporters = reporterArgs(args, { printsErrorsEarly: runsForHours });
 
   if (args.length < typed.length) {
     if (measuring === undefined) {
@@ -98,6 +100,18 @@ export async function planRun(name: SuiteName, typed: readonly string[]): Promis
     );
   const report = shard === undefined ? [] : await keepingResults(name, shard, isWhole);
   return { vitestArgs: [...common, ...report, ...args], needsTools: true };
+}
+
+/** A reporter that the user names replaces only vitest's default one. */
+export function reporterArgs(
+  typed: readonly string[],
+  { printsErrorsEarly }: { readonly printsErrorsEarly: boolean },
+): string[] {
+  return [
+    ...(typed.some((arg) => arg.startsWith("--reporter")) ? [] : ["--reporter=default"]),
+    ...(printsErrorsEarly ? ["--reporter=./test/live/support/run/earlyErrors.ts"] : []),
+    "--reporter=./test/live/support/run/summary.ts",
+  ];
 }
 
 const wholeCommit = "the whole suite, in a clone without changed or untracked files";

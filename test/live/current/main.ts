@@ -1,12 +1,13 @@
 /**
  * `npm run test:current`: runs the quick live tests, or those that the command line names, on a simulated host that is as close
- * to a user's as packages allow. docs/contributing.md lists what it has.
+ * to a user's as packages allow. docs/contributing/tests.md lists what it has.
  */
 import { mkdir, symlink } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { clientEngine } from "../../../lib/docker/engine.ts";
 import { fallbackImages } from "../../../lib/docker/images/fallbackImages.ts";
 import { UserError } from "../../../lib/host/errors.ts";
+import { reporterArgs, vitestCommand } from "../../../cli/development/testSuites.ts";
 import { main } from "../../../cli/setup/main.ts";
 import { toolchain } from "../../../cli/setup/toolchain.ts";
 import { during, say } from "../../../cli/setup/tools/progress.ts";
@@ -41,7 +42,8 @@ await main(async () => {
       ? ["main", "quick", "engine", "long", "exclusive"]
       : ["main", "quick"];
     return await host.foreground(process.execPath, [
-      ...["node_modules/vitest/vitest.mjs", "run", "--config", "test/vitest.config.ts"],
+      ...vitestCommand("run"),
+      ...reporterArgs(typed, { printsErrorsEarly: true }),
       ...projects.map((name) => `--project=${name}`),
       ...typed,
     ]);

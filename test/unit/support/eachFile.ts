@@ -9,7 +9,7 @@ import { replaceClients, restrictConnections } from "./isolation.ts";
 
 vi.resetModules();
 
-if (process.env["SERF_TEST_MACOS"]) await import("./asMacOS.mjs");
+if (process.env["SERF_TEST_MACOS"] === "1") await import("./asMacOS.mjs");
 
 // The code under test resolves symbolic links, and on macOS the temporary folder is behind one.
 process.env["TMPDIR"] = realpathSync(tmpdir());

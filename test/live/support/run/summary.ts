@@ -1,8 +1,16 @@
 /** A reporter for vitest. It ends a run with the commit, the machine, and every file that has not fully passed. */
 import { execFileSync } from "node:child_process";
+import { writeSync } from "node:fs";
 import { availableParallelism, cpus } from "node:os";
 import { relative } from "node:path";
-import type { Reporter, TestModule, Vitest } from "vitest/node";
+import type {
+  Reporter,
+  TestCase,
+  TestModule,
+  TestRunEndReason,
+  TestSpecification,
+  Vitest,
+} from "vitest/node";
 
 /** What became of a test file. */
 interface FileResult {
@@ -18,30 +26,74 @@ export default class Summary implements Reporter {
   /** Read before the tests, since the work tree may change while they run. */
   readonly #commit = describeCommit();
   #vitest!: Vitest;
+  /** The files that should run. */
+  #expected: readonly TestSpecification[] = [];
+  readonly #ended: TestModule[] = [];
 
   onInit(vitest: Vitest): void {
     this.#vitest = vitest;
   }
 
-  async onTestRunEnd(modules: readonly TestModule[], errors: readonly unknown[]): Promise<void> {
-    const { shard, mergeReports } = this.#vitest.config;
-    const results = modules.map(resultOf);
-    if (mergeReports) results.push(...(await this.#missingFrom(results)));
-    // Shards that were merged must together be the whole.
-    if (results.some(({ outcome }) => outcome === "not run")) process.exitCode = 1;
-    const minutes = ((Date.now() - this.#start) / 60_000).toFixed(1);
-    const machine = `${availableParallelism()} cores of ${cpus()[0]?.model ?? "an unknown CPU"}`;
-    const part = shard === undefined ? "" : `, shard ${shard.index} of ${shard.count}`;
-    const run = mergeReports ? "merged from shards" : `${minutes} min on ${machine}${part}`;
-    this.#vitest.logger.log(summarize(`Tests of ${this.#commit}, ${run}`, results, errors.length));
+  async onTestRunStart(specifications: readonly TestSpecification[]): Promise<void> {
+    const vitest = this.#vitest;
+    // Shards that are merged must together be the whole.
+    this.#expected = vitest.config.mergeReports
+      ? await vitest.globTestSpecifications()
+      : specifications;
+    // After a signal, vitest exits without telling its reporters.
+    process.once("exit", this.#reportInterruption);
   }
 
-  async #missingFrom(results: readonly FileResult[]): Promise<FileResult[]> {
-    const found = new Set(results.map(({ name }) => name));
-    return (await this.#vitest.globTestSpecifications())
-      .map(nameOf)
-      .filter((name) => !found.has(name))
-      .map((name) => ({ name, outcome: "not run", details: [] }));
+  onTestModuleEnd(module: TestModule): void {
+    this.#ended.push(module);
+  }
+
+  onTestRunEnd(
+    modules: readonly TestModule[],
+    errors: readonly unknown[],
+    reason: TestRunEndReason,
+  ): void {
+    process.off("exit", this.#reportInterruption);
+    const { config, logger } = this.#vitest;
+    // When --bail cancels a run, vitest marks the remaining tests as skipped.
+    const results = this.#resultsOf(modules).map((result) =>
+      reason === "interrupted" && result.outcome === "skipped" ? notRun(result.name) : result,
+    );
+    if (results.some(({ outcome }) => outcome === "not run")) process.exitCode = 1;
+    logger.log(summarize(this.#title(), results, errors.length));
+    // The matching tests may be in another shard.
+    if (config.testNamePattern && !config.shard && results.length === 0) {
+      logger.log(`error: No test matches ${String(config.testNamePattern)}.`);
+      process.exitCode = 1;
+    }
+  }
+
+  readonly #reportInterruption = (): void => {
+    const summary = summarize(`${this.#title()}, interrupted`, this.#resultsOf(this.#ended), 0);
+    writeSync(process.stdout.fd, `${summary}\n`);
+  };
+
+  #resultsOf(modules: readonly TestModule[]): FileResult[] {
+    const { testNamePattern } = this.#vitest.config;
+    const isSelected = ({ fullName }: TestCase) => testNamePattern?.test(fullName) ?? true;
+    const found = new Set(modules.map(nameOf));
+    const missing = this.#expected.map(nameOf).filter((name) => !found.has(name));
+    return [
+      ...modules.flatMap((module) => resultOf(module, isSelected) ?? []),
+      ...missing.map(notRun),
+    ];
+  }
+
+  #title(): string {
+    const { shard, mergeReports, testNamePattern } = this.#vitest.config;
+    const minutes = ((Date.now() - this.#start) / 60_000).toFixed(1);
+    const machine = `${availableParallelism()} cores of ${cpus()[0]?.model ?? "an unknown CPU"}`;
+    return [
+      `Tests of ${this.#commit}`,
+      mergeReports ? "merged from shards" : `${minutes} min on ${machine}`,
+      ...(shard ? [`shard ${shard.index} of ${shard.count}`] : []),
+      ...(testNamePattern ? [`only ${String(testNamePattern)}`] : []),
+    ].join(", ");
   }
 }
 
@@ -65,16 +117,27 @@ function nameOf({ project, moduleId }: Pick<TestModule, "project" | "moduleId">)
   return `${relative(project.config.root, moduleId)} (${project.name})`;
 }
 
-/** A file counts as skipped if any of its tests is. */
-function resultOf(module: TestModule): FileResult {
+function notRun(name: string): FileResult {
+  return { name, outcome: "not run", details: [] };
+}
+
+/** A file counts as skipped if any of its selected tests is. It has no result if none of its tests is selected. */
+function resultOf(
+  module: TestModule,
+  isSelected: (test: TestCase) => boolean,
+): FileResult | undefined {
   const name = nameOf(module);
   const state = module.state();
   if (state === "failed") {
     const details = [...module.children.allTests("failed")].map(({ fullName }) => fullName);
     return { name, outcome: "failed", details };
   }
-  if (state !== "passed" && state !== "skipped") return { name, outcome: "not run", details: [] };
-  const skipped = [...module.children.allTests("skipped")].map((test) => {
+  if (state !== "passed" && state !== "skipped") return notRun(name);
+  const tests = [...module.children.allTests()];
+  // A file that was cancelled halfway can have the state "passed".
+  if (tests.some((test) => test.result().state === "pending")) return notRun(name);
+  if (tests.length > 0 && !tests.some(isSelected)) return undefined;
+  const skipped = [...module.children.allTests("skipped")].filter(isSelected).map((test) => {
     const result = test.result();
     const note = result.state === "skipped" ? result.note : undefined;
     return note ?? (test.parent.type === "suite" ? test.parent.fullName : test.name);

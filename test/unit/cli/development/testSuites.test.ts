@@ -1,4 +1,4 @@
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { planRun, type SuiteName } from "../../../../cli/development/testSuites.ts";
 
 // As in a clone without changes.
@@ -28,6 +28,12 @@ test("a project that is named replaces those of the suite", async () => {
 test("only a long suite prints its errors early as well as at the end", async () => {
   expect((await planRun("all", [])).vitestArgs.join()).toContain("earlyErrors.ts");
   expect((await planRun("main", [])).vitestArgs.join()).not.toContain("earlyErrors.ts");
+});
+
+test("an option that npm has taken is refused, since the whole suite would run", async () => {
+  vi.stubEnv("npm_config_shard", "1/6");
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await expect(planRun("all", [])).rejects.toThrow("`npm run test:all -- --shard 1/6`");
 });
 
 test("--record runs the files that measure, one at a time", async () => {

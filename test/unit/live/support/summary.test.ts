@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
 // The reporter in a real run of vitest, in a repository with three small test files.
 
@@ -29,6 +29,11 @@ function vitest(...args: string[]) {
   return inFolder(process.execPath, program, "run", reporter, ...args);
 }
 
+function addFile(name: string, text: string) {
+  writeFileSync(join(folder, name), text);
+  onTestFinished(() => rmSync(join(folder, name)));
+}
+
 let commit: string;
 
 beforeAll(() => {
@@ -53,7 +58,7 @@ test("names the commit, and every file that failed or skipped a test", () => {
 });
 
 test("fails merged shards that leave a file out, and names that file", () => {
-  writeFileSync(join(folder, "notes.txt"), "");
+  addFile("notes.txt", "");
   const shard = vitest("good", "--reporter=blob", "--outputFile.blob=shards/1.json");
   expect(shard.status).toBe(0);
   expect(shard.stdout).toContain(`commit ${commit} with uncommitted changes`);
@@ -61,4 +66,54 @@ test("fails merged shards that leave a file out, and names that file", () => {
   expect(merged.status).toBe(1);
   expect(merged.stdout).toContain("not run: bad.test.js (small)");
   expect(merged.stdout).toContain("Files: 1 passed, 0 failed, 0 skipped, 2 not run");
+});
+
+test("a shard answers only for its own files", () => {
+  const { status, stdout } = vitest("good", "partly", "-t", "works", "--shard=1/2");
+  expect(status).toBe(0);
+  expect(stdout).toContain("Files: 1 passed, 0 failed, 0 skipped, 0 not run");
+});
+
+test("counts only the tests that a pattern selects, and names the pattern", () => {
+  const { status, stdout } = vitest("-t", "works");
+  expect(status).toBe(0);
+  expect(stdout).toContain("only /works/:\nFiles: 3 passed, 0 failed, 0 skipped, 0 not run");
+  expect(vitest("-t", "root").stdout).toContain(
+    "Not root.\nFiles: 0 passed, 0 failed, 1 skipped, 0 not run",
+  );
+});
+
+test("fails if a pattern selects no test", () => {
+  const { status, stdout } = vitest("-t", "wroks");
+  expect(status).toBe(1);
+  expect(stdout).toContain("No test matches /wroks/.");
+});
+
+test("calls a file that --bail has cut short not run", () => {
+  // The files share a process. Whichever runs first fails, and the other waits for the cancellation.
+  const text = `
+    test("fails once", ({ signal }) => {
+      globalThis.runs = (globalThis.runs ?? 0) + 1;
+      expect(globalThis.runs).toBe(2);
+      return new Promise((resolve) => signal.addEventListener("abort", resolve));
+    });
+    test("works", () => {});`;
+  for (const name of ["bail1.test.js", "bail2.test.js"]) addFile(name, text);
+  const { stdout } = vitest("bail", "--bail=1", "--maxWorkers=1", "--testTimeout=50000");
+  expect(stdout).toContain("Files: 0 passed, 1 failed, 0 skipped, 1 not run");
+});
+
+test.each(["SIGINT", "SIGTERM"])("names the files that are left after %s", (signal) => {
+  // A thread has the process ID of vitest itself.
+  const interrupt = `() => new Promise(() => process.kill(process.pid, "${signal}"))`;
+  addFile("stopped.test.js", `test("is interrupted", ${interrupt});`);
+  const projects = ["good", "stopped"].map((name, index) => ({
+    test: { name, include: [`${name}.test.js`], sequence: { groupOrder: index + 1 } },
+  }));
+  addFile("ordered.mjs", `export default ${JSON.stringify({ test: { projects } })};`);
+  const { status, stdout } = vitest("--config=ordered.mjs", "--globals", "--pool=threads");
+  expect(status).not.toBe(0);
+  expect(stdout).toContain(
+    "interrupted:\n  not run: stopped.test.js (stopped)\nFiles: 1 passed, 0 failed, 0 skipped, 1 not run",
+  );
 });
