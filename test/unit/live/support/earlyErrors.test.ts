@@ -30,7 +30,7 @@ test("prints the errors of a test, a hook and a file while the run continues", a
     await closed;
   });
   let printed = "";
-  vitest.stderr.on("data", (text) => (printed += text));
+  vitest.stderr.setEncoding("utf8").on("data", (text: string) => (printed += text));
 
   for (const error of [
     /Failed: slow.test.js > breaks\n.*wrong result/,
