@@ -206,6 +206,7 @@ func (c *container) expectMode(path string, want os.FileMode) {
 	}
 }
 
+// log lags behind the workload and the agent, whose lines come through pipes. While they run, wait with awaitLog.
 func (c *container) log() string { return c.read("/log") }
 
 func (c *container) awaitText(path, text string) {

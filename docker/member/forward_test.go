@@ -69,7 +69,7 @@ func TestAGoProgramSurvivesAnEarlySignalThatItNeedsToBecomeReady(t *testing.T) {
 	web.settings.CheckCommand, web.settings.MinUptime = []string{"test", "-e", "/reloaded"}, 0
 	web.listen(containerAddress)
 	web.start()
-	await(t, "the signal's effect", func() bool { return web.has("/reloaded") || !web.isRunning() })
+	await(t, "the signal's effect", func() bool { return strings.Contains(web.log(), "\nreloaded\n") || !web.isRunning() })
 	expectText(t, web.log(), "\nreloaded\n")
 	web.awaitReadiness("")
 }
