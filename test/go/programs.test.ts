@@ -26,31 +26,50 @@ function whyNoNamespaces(): string | undefined {
   );
 }
 
-/** Runs a module's tests, and returns Go's list of them. */
-async function runTests(folder: string, variables: NodeJS.ProcessEnv = {}): Promise<string> {
+/** A line of `go test -json`. Those about the build or the whole package have no `Test`. */
+interface TestEvent {
+  readonly Action: string;
+  readonly Test?: string;
+  readonly Output?: string;
+}
+
+const parseEvents = (output: string): TestEvent[] =>
+  (output.match(/^\{.*/gm) ?? []).map((line) => JSON.parse(line) as TestEvent);
+
+const testsThat = (action: "pass" | "skip", events: readonly TestEvent[]): string[] =>
+  events.flatMap(({ Action, Test }) => (Action === action && Test !== undefined ? [Test] : []));
+
+/** Leaves out the logs of passing tests, which would bury the failure. */
+function failureReport({ stdout, stderr }: CommandError): string {
+  const events = parseEvents(stdout);
+  const passed = new Set<string | undefined>(testsThat("pass", events));
+  const lines = events.filter(({ Test }) => !passed.has(Test)).map(({ Output = "" }) => Output);
+  return stderr + lines.filter((line) => !line.startsWith("=== ")).join("");
+}
+
+async function runTests(folder: string, variables: NodeJS.ProcessEnv = {}): Promise<TestEvent[]> {
   // `npm run check` runs go vet, which would analyze all dependencies again for the race detector's build.
-  const flags = ["-race", "-count=1", "-vet=off", "-v"];
+  const flags = ["-race", "-count=1", "-vet=off", "-json"];
   const env = { ...goEnv(), CGO_ENABLED: "1", ...variables };
   try {
-    return await runGo(await findGo(), folder, ["test", ...flags], env);
+    return parseEvents(await runGo(await findGo(), folder, ["test", ...flags], env));
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
-    const report = error.stdout.replace(/^(=== (RUN|PAUSE|CONT)|\s*--- PASS).*\n/gm, "");
-    throw new Error(`${error.stderr}${report}`, { cause: error });
+    return expect.fail(failureReport(error));
   }
 }
 
 describeUnless(whyNoRaceTests(), "the Go programs of the apps' images", () => {
   test.each(goPrograms().filter((folder) => folder !== member))("%s", async (folder) => {
-    expect(await runTests(folder)).toContain("--- PASS");
+    expect(testsThat("pass", await runTests(folder))).not.toEqual([]);
   });
 });
 
 describeUnless(whyNoRaceTests() ?? whyNoNamespaces(), "the Go program of the members", () => {
   test(`${member}, with real Serf agents`, async () => {
     const PATH = [await provideSerf(await findGo()), process.env["PATH"]].join(delimiter);
-    const output = await runTests(member, { PATH });
-    expect(output).toContain("--- PASS");
-    expect(output).not.toContain("--- SKIP");
+    const events = await runTests(member, { PATH });
+    expect(testsThat("pass", events)).not.toEqual([]);
+    expect(testsThat("skip", events)).toEqual([]);
   });
 });
