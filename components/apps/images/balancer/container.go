@@ -47,6 +47,7 @@ func runContainer(agentPath string, arguments []string, stopTimeout func() time.
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGHUP)
 	log.SetPrefix("balancer: ")
 	log.SetFlags(log.LstdFlags | log.Lmsgprefix)
+	disableHugePages()
 	listener, err := listenForRequests()
 	if err != nil {
 		fail(err)
@@ -89,5 +90,16 @@ func runContainer(agentPath string, arguments []string, stopTimeout func() time.
 			log.Printf("HAProxy exited with code %d", code)
 			return code
 		}
+	}
+}
+
+// disableHugePages also applies to all processes that start later. HAProxy mostly uses a small part of each buffer. On a
+// host that always uses transparent huge pages, the unused parts take memory too, and a burst of requests exceeds the
+// container's limit.
+func disableHugePages() {
+	// From linux/prctl.h.
+	const prSetTHPDisable = 41
+	if _, _, err := syscall.Syscall6(syscall.SYS_PRCTL, prSetTHPDisable, 1, 0, 0, 0, 0); err != 0 {
+		log.Printf("cannot disable transparent huge pages: %s", err)
 	}
 }

@@ -182,6 +182,11 @@ test("a long URL survives the redirect to HTTPS", async () => {
   expect(answer.headers.get("location")).toBe(`https://127.0.0.1:${securePort}${path}`);
 });
 
+test("HAProxy gets no huge pages, with which the next test needs twice the memory", async () => {
+  const script = "for id in $(pidof haproxy); do grep THP_enabled /proc/$id/status; done | sort -u";
+  expect(await docker(["exec", bed.balancer, "sh", "-c", script])).toBe("THP_enabled:\t0\n");
+});
+
 test("open websockets from previous configurations do not exhaust the balancer's memory", async () => {
   const most = 2000;
   // This process is the app as well.
