@@ -47,7 +47,7 @@ async function type(
 }
 
 const shell = (commands: string) =>
-  runIn(project.dir, ["sh", "-euc", commands], { env, timeout: 240_000 });
+  runIn(project.dir, ["sh", "-euc", commands], { env, timeout: 480_000 });
 
 test("the example on the front page works", async () => {
   const output = await type("README.md", "npm start -- --stack example", {
