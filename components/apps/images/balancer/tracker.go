@@ -238,9 +238,9 @@ func (t *tracker) remove(servers []server) error {
 	return err
 }
 
-// releaseHung aborts the requests that wait for a hung server, if another one is up. HAProxy then retries those that are
-// safe to retry; otherwise they would wait until the response timeout. A server that refuses connections or reports an
-// error is left alone: it may still be sending its last responses.
+// releaseHung aborts the requests that wait for a hung server, if another one is up; otherwise they would wait until the
+// response timeout. HAProxy 3.2 closes their connections, whereas 2.6.12 retries those that are safe to retry. A server that
+// refuses connections or reports an error is left alone: it may still be sending its last responses.
 func (t *tracker) releaseHung(present map[server]serverState) error {
 	serving, isAnyDown := map[string]bool{}, false
 	for found, state := range present {

@@ -82,11 +82,18 @@ test("no request waits long for an instance that hangs", async () => {
   expect(aborted).toBeLessThanOrEqual(10);
 });
 
+/** How many connections the kernel accepts for busybox's httpd. */
+const httpdQueueLength = 10;
+
+/** Debian 12's HAProxy predates https://github.com/haproxy/haproxy/commit/51611a5b7, which was to be backported. */
+const retriesAbortedRequests = async () =>
+  (await docker(["exec", bed.balancer, "haproxy", "-v"])).includes("version 2.6.12-");
+
 // A paused server's queue fills up, so some requests wait for a response and later ones for a connection.
 test.each([
   ["kill", 115],
   ["pause", 117],
-])("after `docker %s`, another instance answers every new request", async (action, host) => {
+])("after `docker %s`, another instance gets the new requests", async (action, host) => {
   const [lost, spare] = [`${action}-lost`, `${action}-spare`];
   const instances = [await startSite(lost, host), await startSite(spare, host + 1)];
   // With the default, an instance that does not respond gets hardly any requests.
@@ -100,7 +107,10 @@ test.each([
     answers.push(answer());
     await pause(25);
   }
-  expect(new Set(await Promise.all(answers))).toEqual(new Set([spare]));
+  const failures = (await Promise.all(answers)).filter((text) => text !== spare);
+  expect(failures.filter((text) => text !== "Error: socket hang up")).toEqual([]);
+  const areAcceptedOnesCut = action === "pause" && !(await retriesAbortedRequests());
+  expect(failures.length).toBeLessThanOrEqual(areAcceptedOnesCut ? httpdQueueLength : 0);
 });
 
 test("an instance is found at its new address, and the new owner of the old one gets no requests", async () => {
