@@ -17,9 +17,8 @@ const recoveryTime = 180_000;
 export class Operator {
   readonly #stacks: readonly WalkedStack[];
   readonly #log: (text: string) => void;
-  /** The key that the last rotation has announced, and the one in each stack's file. */
+  /** The key that the last rotation has announced. */
   #latestKey = newKey();
-  readonly #keys = new Map<WalkedStack, string>();
   #commands = 0;
 
   constructor(stacks: readonly WalkedStack[], log: (text: string) => void) {
@@ -31,7 +30,7 @@ export class Operator {
   }
 
   async up(stack: WalkedStack): Promise<void> {
-    if (!this.#keys.has(stack)) await this.#setKey(stack, this.#latestKey);
+    if (stack.key === undefined) await stack.setKey(this.#latestKey);
     const { code, output } = await this.#run(stack, "start");
     stack.isUnfinished = code !== 0;
     if (code === 0) stack.exists = true;
@@ -45,7 +44,7 @@ export class Operator {
     if (code === 0 || output.includes("keeps the new key's setting")) {
       const args = ["pulumi", "config", "get", "--stack", stackName, "gossipKey"] as const;
       this.#latestKey = keyIn(await stack.machine.project.succeed(...args));
-      this.#keys.set(stack, this.#latestKey);
+      stack.key = this.#latestKey;
       stack.isUnfinished = code !== 0;
       if (code !== 0) expect(output).toMatch(tryLater);
       return;
@@ -91,7 +90,7 @@ export class Operator {
       [
         /--secret gossipKey` with the new key, which `(.*?)` prints, and then run `up`/,
         async (command) => {
-          await this.#setKey(stack, keyIn(await this.#type(stack, command)));
+          await stack.setKey(keyIn(await this.#type(stack, command)));
           await this.up(stack);
         },
       ],
@@ -116,18 +115,13 @@ export class Operator {
   }
 
   async #shareKey(): Promise<void> {
-    const others = this.#stacks.filter((stack) => this.#keys.get(stack) !== this.#latestKey);
-    for (const stack of others) await this.#setKey(stack, this.#latestKey);
+    const others = this.#stacks.filter(({ key }) => key !== this.#latestKey);
+    for (const stack of others) await stack.setKey(this.#latestKey);
     for (const stack of others) if (stack.exists) await this.up(stack);
   }
 
   async #upIfUnfinished(stack: WalkedStack): Promise<void> {
     if (stack.isUnfinished) await this.up(stack);
-  }
-
-  async #setKey(stack: WalkedStack, key: string): Promise<void> {
-    this.#keys.set(stack, key);
-    await stack.machine.setKey(key);
   }
 
   /** Runs an npm script as a message has printed it. */

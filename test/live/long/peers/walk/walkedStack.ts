@@ -21,6 +21,8 @@ export class WalkedStack {
   exists = false;
   /** Whether its last `up` has failed. */
   isUnfinished = false;
+  /** The `gossipKey` in its file. */
+  key: string | undefined;
   readonly #image: string;
 
   /** @param image of the workload. */
@@ -39,6 +41,11 @@ export class WalkedStack {
   list(peer: WalkedStack): void {
     this.peers.add(peer.machine.peer);
     this.#configure();
+  }
+
+  async setKey(key: string): Promise<void> {
+    this.key = key;
+    await this.machine.setKey(key);
   }
 
   #configure(): void {
@@ -74,7 +81,8 @@ export class WalkedStack {
 
   /**
    * The invariant: `status` reports lost packets exactly if `serf reachability` is incomplete from one of the members. That command
-   * knows only live members, so `status` is healthy exactly if each member also lists all of its stack, and the seed its peers.
+   * knows only live members, so `status` is healthy exactly if each member also lists all of its stack, and the seed lists its
+   * peers and has only the stack's own key.
    *
    * The cluster may be changing, so a verdict counts only if Serf shows the same before and after it. Gossip may reach a member by
    * chance, so it takes three verdicts that differ from Serf's.
@@ -94,9 +102,10 @@ export class WalkedStack {
         isHealthy: code === 0,
         losesPackets: output.includes("UDP packets are lost"),
       };
+      const isSound = after.listsAll && after.reachesAll && after.hasOwnKey;
       const expected = {
         // A failed `up` may have left drift that Serf does not show.
-        isHealthy: after.listsAll && after.reachesAll && (found.isHealthy || !this.isUnfinished),
+        isHealthy: isSound && (found.isHealthy || !this.isUnfinished),
         losesPackets: !after.reachesAll,
       };
       const isSteady = isDeepStrictEqual(before, after);
@@ -121,7 +130,14 @@ export class WalkedStack {
         members.every((member) => alive(member).filter(isOwn).length === members.length) &&
         [...this.peers].every((peer) => alive("seed").includes(peer)),
       reachesAll: reached.every(Boolean),
+      hasOwnKey: views.has("seed") && isDeepStrictEqual(await this.#keysOfSeed(), [this.key]),
     };
+  }
+
+  /** Serf rewrites this file when another stack rotates the key. */
+  async #keysOfSeed(): Promise<unknown> {
+    const file = "/run/serf/keyring";
+    return JSON.parse(await this.machine.docker("exec", containerOf("seed"), "cat", file));
   }
 
   /** One query may miss a member even on a healthy network. The command's exit code also counts surplus acknowledgements. */
