@@ -55,6 +55,13 @@ export async function buildImages(
   await build(demoImages.balancer, { context, args: demoArgs("first"), target: "balancer" });
 }
 
+/** The versions of HAProxy differ in which requests they retry, so the results name the one that ran. */
+export async function haproxyVersion(image: string): Promise<string> {
+  const options = ["--rm", `--label=${benchLabel}=1`, "--entrypoint=haproxy"];
+  const banner = await run("docker", ["run", ...options, image, "-v"]);
+  return /version (\S+)/.exec(banner)?.[1] ?? "unknown";
+}
+
 interface Build {
   readonly context: string;
   readonly args: Readonly<Record<string, string>>;

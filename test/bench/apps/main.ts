@@ -20,7 +20,7 @@ import { compose } from "./contenders/compose.ts";
 import { ours } from "./contenders/ours.ts";
 import { serfDemo } from "./contenders/serfDemo.ts";
 import { leaveSwarm, swarm } from "./contenders/swarm.ts";
-import { buildImages } from "./images.ts";
+import { buildImages, haproxyVersion } from "./images.ts";
 import { measureContender } from "./measure.ts";
 import { type PeerBalancer, preparePeerBalancer } from "./peerBalancer.ts";
 import { renderApps } from "./report.ts";
@@ -64,12 +64,13 @@ async function measure(options: Options, copy: ProjectCopy, setting: Setting): P
   const contenders = select("contender", allContenders(copy, haproxy), options.contender);
   const chosenScenarios = select("scenario", scenarios, options.scenario);
   await buildImages(haproxyImage, env["SERF_RUNTIME_IMAGE"]);
+  const versions = { ...setting.versions, HAProxy: await haproxyVersion(haproxyImage) };
 
   const measurements: AppMeasurement[] = [];
   await mkdir(options.out, { recursive: true });
   for (const contender of contenders) {
     measurements.push(await measureContender(contender, chosenScenarios));
-    const results = { ...setting, measurements };
+    const results = { ...setting, versions, measurements };
     await writeFile(join(options.out, "apps.json"), `${JSON.stringify(results, undefined, 2)}\n`);
     await writeFile(join(options.out, "apps.md"), renderApps(results));
   }
