@@ -11,6 +11,17 @@ export async function shardFolder(suite: string): Promise<string | undefined> {
   return `node_modules/.cache/test-shards/${commit.trim()}/${suite}`;
 }
 
+/** vitest would refuse a bad value with a stack trace, and only after the tools are set up. */
+export function requireValidShard(shard: unknown): void {
+  const [, index = 0, count = 0] =
+    /^([1-9]\d*)\/([1-9]\d*)$/.exec(String(shard))?.map(Number) ?? [];
+  if (index === 0 || index > count) {
+    throw new UserError(
+      `--shard must be a shard's number and the number of shards, such as 1/2 or 2/2, but is ${JSON.stringify(shard)}.`,
+    );
+  }
+}
+
 /** @param shard as in `--shard`, for example `1/2`. */
 export function reportName(shard: string): string {
   return `${shard.replace("/", "-of-")}.json`;

@@ -5,7 +5,7 @@ import { UserError } from "../../lib/host/errors.ts";
 import { printNote } from "../../lib/host/printable.ts";
 import { run } from "../../lib/host/run.ts";
 import { rejectOptionsConsumedByNpm } from "../setup/npmOptions.ts";
-import { reportName, requireAllShards, shardFolder } from "./testShards.ts";
+import { reportName, requireAllShards, requireValidShard, shardFolder } from "./testShards.ts";
 
 interface Suite {
   /** Its projects in test/vitest.config.ts. */
@@ -58,6 +58,7 @@ export async function planRun(name: SuiteName, typed: readonly string[]): Promis
   const { projects, alsoNamed = [], measuring }: Suite = suites[name];
   const args = typed.filter((arg) => arg !== "--record");
   const { filter: files, options } = parseCLI(["vitest", "run", ...args]);
+  if (options.shard !== undefined) requireValidShard(options.shard);
   // vitest would add the user's projects to the suite's.
   const inProjects = (names: readonly string[]) =>
     options.project ? [] : names.map((project) => `--project=${project}`);

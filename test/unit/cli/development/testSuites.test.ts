@@ -62,6 +62,15 @@ test("a shard of the whole suite keeps its results", async () => {
   expect(vitestArgs).toContain("--outputFile.blob=shards/1-of-2.json");
 });
 
+test.each(["2", "0/2", "3/2", "01/2", "1/2/3", "1-of-2"])(
+  "--shard=%s is refused",
+  async (shard) => {
+    await expect(planRun("all", [`--shard=${shard}`])).rejects.toThrow(
+      new RegExp(`such as 1/2 or 2/2, but is "?${shard}"?\\.$`),
+    );
+  },
+);
+
 test.each([["table"], ["-t", "a title"], ["--project=unit"]])(
   "a part of the suite (%s) neither keeps a shard's results nor merges them",
   async (...part) => {
