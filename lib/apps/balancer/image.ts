@@ -39,9 +39,6 @@ export function recordedHaproxyFallback(
   return outputs && { haproxyImage: outputs["standIn"] as string | undefined };
 }
 
-/** The revision of the port proxies of 0.2.0, which have no label. */
-const unlabelledRevision = "5a312db6a4fa";
-
 /**
  * The label that replaces a port proxy when a version brings another HAProxy or another `port.cfg`. A port proxy uses
  * nothing else of the balancer's image, and its replacement closes the port, so it does not follow that image.
@@ -54,5 +51,5 @@ export function portProxyLabels(context = balancerContext): Record<string, strin
   ];
   const text = lines.map((line) => line.trim()).join("\n");
   const revision = createHash("sha256").update(text).digest("hex").slice(0, 12);
-  return revision === unlabelledRevision ? {} : { "serf.revision": revision };
+  return { "serf.revision": revision };
 }

@@ -41,15 +41,21 @@ const web = {
 const config = { joiners: 1, maxUnavailable: 1, groups: { web }, balancer: { port, count: 2 } };
 
 const portProxy = `serf-${stack}-balancer-port-${port}`;
+const portProxyConfig = "components/apps/images/balancer/port.cfg";
+
+interface Failure {
+  readonly time: number;
+  readonly status: string;
+}
 
 /** Runs the work under clients that open a connection for each request and never retry, and returns their failures. */
-async function failuresDuring(work: () => Promise<unknown>): Promise<string[]> {
-  const failures: string[] = [];
+async function failuresDuring(work: () => Promise<unknown>): Promise<Failure[]> {
+  const failures: Failure[] = [];
   let [requests, isOver] = [0, false];
   const client = async () => {
     for (; !isOver; requests++) {
       const status = await ask(port).then(({ status }) => String(status), String);
-      if (status !== "200") failures.push(`${new Date().toISOString()} ${status}`);
+      if (status !== "200") failures.push({ time: Date.now(), status });
       await pause(50);
     }
   };
@@ -92,6 +98,9 @@ describe("a site of 0.2.0", () => {
 
   beforeAll(async () => {
     await checkOutReleased(project, releasedWithBackups);
+    // With HAProxy 3.2, the released port proxy fails requests itself, which would hide a moment without a balancer.
+    const released = readFileSync(project.path(portProxyConfig), "utf8");
+    project.write(portProxyConfig, released.replace("leastconn", "roundrobin"));
     await command("start");
     await inApp(stack, "echo rows > /data/table");
     updateWithImage(project);
@@ -104,20 +113,26 @@ describe("a site of 0.2.0", () => {
     expect(review).toContain("6 members are replaced; at most 1 of 6 is down at a time");
     expect(review).toContain("replaces every member once");
     expect(review).toContain("The proxy of web is replaced");
+    expect(review).toContain("The ports of the balancers are reopened");
   });
 
   test("gets new members one at a time, and keeps its app, data, key and addresses", async () => {
-    const kept = async () => ({
-      ...(await keptOf(stack)),
-      portProxy: await fieldOf(portProxy, "Id"),
-    });
-    const [before, containers] = [await kept(), await containersOf(stack)];
+    const [before, containers] = [await keptOf(stack), await containersOf(stack)];
     let output = "";
-    expect(await failuresDuring(async () => (output = await command("start")))).toEqual([]);
+    const failures = await failuresDuring(async () => (output = await command("start")));
+    // Only the replacement of the port proxy, which follows that of the balancers, may fail requests.
+    const startOf = async (name: string) => Date.parse(await fieldOf(name, "State.StartedAt"));
+    const [lastBalancer, reopened] = [
+      await startOf(`serf-${stack}-balancer-2`),
+      await startOf(portProxy),
+    ];
+    const isAllowed = ({ time }: Failure) =>
+      time > lastBalancer && Math.abs(time - reopened) < 10_000;
+    expect(failures.filter((failure) => !isAllowed(failure))).toEqual([]);
     expectRollingUpgrade(output, 6);
-    expect(await kept()).toEqual(before);
+    expect(await keptOf(stack)).toEqual(before);
     const after = await containersOf(stack);
-    for (const name of [seed, `serf-${stack}-web-proxy`])
+    for (const name of [seed, `serf-${stack}-web-proxy`, portProxy])
       expect(after[name]).not.toBe(containers[name]);
     for (const name of ["web", "my_web"]) {
       expect(await docker(["exec", seed, "wget", "-qO-", `http://${name}:8000`])).toContain(
@@ -140,8 +155,10 @@ describe("a site of 0.2.0", () => {
   });
 
   test("gets a port proxy of a later version too, as the review says", async () => {
-    const file = "components/apps/images/balancer/port.cfg";
-    project.write(file, readFileSync(file, "utf8").replace("retries 3", "retries 4"));
+    project.write(
+      portProxyConfig,
+      readFileSync(portProxyConfig, "utf8").replace("retries 3", "retries 4"),
+    );
     expect(await command("preview", "--summary")).toContain(
       "The ports of the balancers are reopened",
     );

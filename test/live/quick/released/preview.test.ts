@@ -49,11 +49,11 @@ const newImage = [
   "update storage (environment.SERF_CONFIGURATIONS)",
 ];
 
-/** The changes that a stack's preview shows. No app, job, port proxy, volume, key or address is among them. */
+/** The changes that a stack's preview shows. No app, job, volume, key or address is among them. */
 const expectedChanges: Readonly<Record<string, readonly string[]>> = {
   // The released program shows these offline as well. Each engine's provider would connect if its address were named.
   "released-engines": ["update engine-a (host)", "update engine-b (host)"],
-  // The balancer and the scheduler get the programs of this version.
+  // The balancer, its port proxies and the scheduler get the programs of this version.
   "released-apps": [
     "replace balancer-1 (image, labels[4], labels[5])",
     "replace balancer-image (build.context, build.labels, name)",
@@ -66,6 +66,8 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "replace balancer-2 (destroyGraceSeconds, image, labels[4], labels[5], stopTimeout)",
     "replace balancer-image (build.context, build.labels, name)",
     "replace balancer-image-removal (stdin, triggers[0])",
+    "replace balancer-port-18137 (labels[3])",
+    "replace balancer-port-18138 (labels[3])",
     "replace clock (image)",
     "replace clock-image (name)",
     "replace clock-image-removal (stdin, triggers[0])",

@@ -99,6 +99,7 @@ test.each([
   ["replace", "create", /change hands, .* for up to ten seconds it takes no requests/],
   ["replace", "delete", /change hands, .* for up to ten seconds it takes no requests/],
   ["same", "replace", /are reopened: requests fail for a few seconds/],
+  ["replace", "replace", [/one after the other, and requests may fail/, /are reopened/]],
 ])("of several balancers: %s, with ports: %s", (balancer, port, expected) => {
   const held = state({ "serf.role": "port", "serf.group": "balancer" });
   const ofPort = { op: port, urn: `urn:pulumi:dev::serf::${container}::balancer-port-80` };
@@ -106,9 +107,11 @@ test.each([
     step(balancer, "balancer-1", "balancer", "", ""),
     { ...ofPort, ...(port !== "create" && { oldState: held }), newState: held },
   ]);
-  expect(notes).toEqual([
-    typeof expected === "string" ? expected : expect.stringMatching(expected),
-  ]);
+  expect(notes).toEqual(
+    [expected]
+      .flat()
+      .map((note): unknown => (typeof note === "string" ? note : expect.stringMatching(note))),
+  );
 });
 
 test("app data does not count as agent data", () => {
