@@ -200,7 +200,7 @@ function balancerNotes(changes: readonly InstanceChange[]): string[] {
   return [
     portProxies.every(({ action }) => action === "create" || action === "delete")
       ? "The ports of the balancer change hands, since `balancer.count` has changed: for up to ten seconds it takes no requests."
-      : "The balancers are replaced one after the other, and no request fails.",
+      : "The balancers are replaced one after the other, so the site stays up.",
   ];
 }
 

@@ -95,7 +95,7 @@ test("a new balancer interrupts all requests", () => {
 });
 
 test.each([
-  ["replace", "same", "The balancers are replaced one after the other, and no request fails."],
+  ["replace", "same", "The balancers are replaced one after the other, so the site stays up."],
   ["replace", "create", /change hands, .* for up to ten seconds it takes no requests/],
   ["replace", "delete", /change hands, .* for up to ten seconds it takes no requests/],
   ["same", "replace", /are reopened: requests fail for a few seconds/],
