@@ -6,7 +6,8 @@ import { engineNamed } from "../../lib/docker/engine.ts";
 import type { SubnetPlan } from "../../lib/docker/subnet.ts";
 import type { Labels } from "../../lib/naming/labels.ts";
 import type { Names } from "../../lib/naming/names.ts";
-import { type GroupSettings, memberTags } from "../../lib/serf/config.ts";
+import type { GroupSettings } from "../../lib/serf/config.ts";
+import { memberTags } from "../../lib/serf/tags.ts";
 import type { StackEngines } from "./engines.ts";
 import type { MemberArgs, MemberLifecycle } from "./member.ts";
 

@@ -1,7 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
-import { advertisedEndpoint } from "../../lib/serf/config.ts";
 import type { Member } from "../../lib/serf/members.ts";
+import { advertisedEndpoint } from "../../lib/serf/start.ts";
 
 type MemberAddress = Pick<Member, "name" | "address">;
 

@@ -1,9 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { SwarmFormationResult, SwarmTasksInput } from "../../lib/cluster/swarm/convergence.ts";
 import type { PlannedService } from "../../lib/cluster/swarm/plan.ts";
-import { gossipEndpoint } from "../../lib/serf/config.ts";
 import { imageRef } from "../../lib/serf/image.ts";
 import { compareNames } from "../../lib/serf/members.ts";
+import { gossipEndpoint } from "../../lib/serf/start.ts";
 import { declareEvents } from "../cluster/declareConvergence.ts";
 import { declareImages, type Images } from "../cluster/images.ts";
 import { declareProtection, declareSecrets } from "../cluster/wiring.ts";

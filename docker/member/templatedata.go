@@ -16,7 +16,7 @@ import (
 	"unicode"
 )
 
-// See roleTag in lib/serf/config.ts.
+// See roleTag in lib/serf/tags.ts.
 const groupTag = "role"
 
 // isPlain reports whether a value is one word without a meaning of its own in the common formats of configuration files.

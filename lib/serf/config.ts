@@ -1,4 +1,6 @@
+/** The configuration files of agents: where they are, and what they contain. */
 import { isDeepStrictEqual } from "node:util";
+import { broadcastTimeout } from "./stop.ts";
 
 /** The gossip port of every agent, except the host's if its setting differs. */
 export const gossipPort = 7946;
@@ -26,15 +28,6 @@ export const runFolder = "/run/serf";
 
 /** The agent's own copy of the gossip keys, which it updates when the key rotates. */
 export const ownKeyringPath = `${runFolder}/keyring`;
-
-/** Whether an agent leaves the cluster before it stops. */
-export type StopMode = "leave" | "kill";
-
-export interface AgentIdentity {
-  readonly name: string;
-  /** The address on which it listens. */
-  readonly address: string;
-}
 
 /** Keys of Serf's own configuration, which the setting `agent` passes through. */
 export type AgentOptions = Readonly<Record<string, string | number | boolean>>;
@@ -120,84 +113,9 @@ export function rpcConfig(rpcToken: string): string {
   return JSON.stringify({ rpc_auth: rpcToken });
 }
 
-/**
- * Serf's timing profiles: how often agents probe and gossip, and how long they wait for each other. All members of
- * a cluster should have the same one. Source:
- * https://github.com/hashicorp/serf/blob/master/docs/agent/options.html.markdown
- */
-export type Profile = (typeof profiles)[number];
-
-export const profiles = ["lan", "wan", "local"] as const;
-
-export interface AgentStart extends AgentIdentity {
-  /** The gossip port. Default: {@link gossipPort}. */
-  readonly port?: number;
-  /** Default: lan, which is also Serf's default. */
-  readonly profile?: Profile;
-  /** The {@link fixedOptions}. Default: none. */
-  readonly options?: AgentOptions;
-  /** Default: other members know the agent by its own name and address. */
-  readonly advertised?: Advertised;
-}
-
-/** How the members of a cluster across machines know an agent; see `lib/cluster/plan/advertised.ts`. */
-export interface Advertised {
-  /** The agent's name with the stack's suffix. */
-  readonly memberName: string;
-  /** The address of the Docker host. The port there is the agent's own. */
-  readonly address: string;
-  /** The host's port that leads to the workload's `port`. Default: there is none. */
-  readonly workloadPort?: number;
-}
-
-/** The tag with the `host:port` at which other machines reach a member's workload. */
-export const endpointTag = "endpoint";
-
-/** The tags in which the members of a group differ. */
-export function advertisedTags(advertised: Advertised | undefined): Tags {
-  if (advertised?.workloadPort === undefined) return {};
-  return { [endpointTag]: `${advertised.address}:${advertised.workloadPort}` };
-}
-
-/** The `host:port` at which the other members reach an agent. */
-export function advertisedEndpoint(agent: AgentStart): string {
-  return gossipEndpoint({ ...agent, address: (agent.advertised ?? agent).address });
-}
-
-export function startArguments(start: AgentStart): string[] {
-  const { advertised } = start;
-  return [
-    `-node=${advertised?.memberName ?? start.name}`,
-    `-bind=${gossipEndpoint(start)}`,
-    ...(advertised ? [`-advertise=${advertisedEndpoint(start)}`] : []),
-    ...Object.entries(advertisedTags(advertised)).map(([key, value]) => `-tag=${key}=${value}`),
-    ...profileArguments(start.profile),
-    ...optionArguments(start.options),
-  ];
-}
-
-/** The member name among an agent's {@link startArguments}; empty if there is none. */
-export function nodeNameIn(args: readonly string[]): string {
-  return args.find((argument) => argument.startsWith("-node="))?.slice("-node=".length) ?? "";
-}
-
-/** Serf overwrites `enable_compression` with the default of the command line's option. */
-export function optionArguments(options: AgentOptions = {}): string[] {
-  return options["enable_compression"] === false ? ["-disable-compression"] : [];
-}
-
 /** The options that only a restart of the agent can change. */
 export function fixedOptions(options: AgentOptions = {}): AgentOptions {
   return Object.fromEntries(Object.entries(options).filter(([key]) => key !== "log_level"));
-}
-
-/** An agent's `host:port`. Without a port, Serf assumes that the agent to join has the same one as itself. */
-export function gossipEndpoint(agent: Pick<AgentStart, "address" | "port">): string {
-  return `${agent.address}:${agent.port ?? gossipPort}`;
-}
-
-export function profileArguments(profile: Profile = "lan"): string[] {
-  return profile === "lan" ? [] : [`-profile=${profile}`];
 }
 
 /** Whether a reload is enough to change a running agent from one configuration to the other. */
@@ -249,59 +167,6 @@ export function withJoinAddress(
   // The JSON of existing stacks has the keys in this order.
   return { ...settings, join, ...(place && { place }) };
 }
-
-type Tags = Readonly<Record<string, string>>;
-
-/**
- * A member's tags after a reload. The stack owns the keys that it declares or has declared until now, and the member the
- * others. docker/member/config.go does the same in containers.
- */
-export function mergeTags(current: Tags, previouslyDeclared: Tags, declared: Tags): Tags {
-  const own = Object.entries(current).filter(([key]) => !Object.hasOwn(previouslyDeclared, key));
-  return { ...Object.fromEntries(own), ...declared };
-}
-
-export const roleTag = "role";
-
-/** Whether a workload is ready now, as `true` or `false`; docker/member sets it. */
-export const readyTag = "ready";
-
-/** @param role `seed`, `host` or the name of a group of joiners. */
-export function memberTags(
-  role: string,
-  common: Tags,
-  groupTags: Tags = {},
-): Record<string, string> {
-  return { ...common, ...groupTags, [roleTag]: role };
-}
-
-/**
- * How long a leaving agent waits for each of its two broadcasts: the intent to leave, then the leave itself. The agent
- * exits after 3 s regardless, and by default would wait up to 5 s for the first broadcast alone: when many agents leave
- * at once, the queue can lose the message whose confirmation the agent awaits (addItem and idGen in memberlist's
- * queue.go). Without the second broadcast, the other members only find out by probing.
- */
-const broadcastTimeout = "2s";
-
-/** Milliseconds after which an agent has left; Serf itself takes up to 3 s. */
-export const leaveTime = 3500;
-
-/**
- * Seconds that an agent has to leave before it is killed: Serf's own time plus a margin for a busy host. Includes
- * `defaultStopTimeout` in components/apps/images/balancer/container.go, and `drainTime` in docker/member. A
- * workload has its `stopTimeout` in addition.
- */
-export const stopGrace = 10;
-
-/**
- * {@link stopGrace} for a Swarm task. Agents leave within seconds, but the provider fails to delete a service if one of
- * its containers on the manager still exists after this time, and dozens of containers stopping at once keep an engine
- * busy. Less than a minute, since a refresh compares the duration as a string.
- *
- * Source:
- * https://github.com/kreuzwerker/terraform-provider-docker/blob/master/internal/provider/resource_docker_service_funcs.go
- */
-export const taskStopGrace = 50;
 
 export const logging = {
   driver: "json-file",

@@ -5,7 +5,8 @@ import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { poll } from "../host/poll.ts";
 import { startTimeOf } from "../host/startTime.mjs";
-import { type AgentOptions, stopGrace, type StopMode } from "./config.ts";
+import type { AgentOptions } from "./config.ts";
+import { stopGrace, type StopMode } from "./stop.ts";
 
 export interface AgentFiles {
   readonly dir: string;

@@ -13,9 +13,8 @@ import { runningAgentContainers, type FoundContainer } from "../docker/found.ts"
 import { listContainers } from "../docker/inventory.ts";
 import { firstAnswer } from "../host/run.ts";
 import { startTimeOf } from "../host/startTime.mjs";
+import { tokenPath } from "./config.ts";
 import { connectToHostAgent, readAgentFile } from "./open.ts";
-import { SerfRpc } from "./rpc.ts";
-import { nodeNameIn, type StopMode, tokenPath } from "./config.ts";
 import {
   agentFiles,
   terminateAgent,
@@ -25,6 +24,9 @@ import {
   type ProcessIdentity,
   stopAgent,
 } from "./process.ts";
+import { SerfRpc } from "./rpc.ts";
+import { nodeNameIn } from "./start.ts";
+import type { StopMode } from "./stop.ts";
 
 export interface StackAgent {
   readonly name: string;

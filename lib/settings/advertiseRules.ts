@@ -1,7 +1,8 @@
 /** How `advertise` affects the other settings. */
 import { overlaps } from "../docker/subnet.ts";
 import { byUsage, configCommand, setAdvice, unsetAdvice } from "../host/advice.ts";
-import { endpointTag, gossipPort as defaultAgentPort, memberTags } from "../serf/config.ts";
+import { gossipPort as defaultAgentPort } from "../serf/config.ts";
+import { endpointTag, memberTags } from "../serf/tags.ts";
 import { loopback } from "./advertise.ts";
 import { auto } from "./allocate.ts";
 import { maxTagBytes, tagBytes } from "./tags.ts";

@@ -1,8 +1,9 @@
 /** All settings. `npm run generate` writes their descriptions into Pulumi.yaml and the documentation. */
 import { allowedEngineHosts } from "../docker/host.ts";
 import { allowedSubnets, isAddress, planSubnet } from "../docker/subnet.ts";
-import { gossipPort as agentPort, profiles } from "../serf/config.ts";
+import { gossipPort as agentPort } from "../serf/config.ts";
 import { allowedGuests, isGuestName } from "../serf/guests.ts";
+import { profiles } from "../serf/start.ts";
 import { advertiseSettings, loopback } from "./advertise.ts";
 import { agentSetting } from "./agent.ts";
 import { auto, portPools, rangeOf, subnetPool } from "./allocate.ts";

@@ -1,5 +1,5 @@
-import { roleTag } from "../serf/config.ts";
 import { containerHead, packed, sum } from "../serf/eventLimits.ts";
+import { roleTag } from "../serf/tags.ts";
 import { matching, type SettingsReader } from "./values/reader.ts";
 import { exactString, isPlainKey, readStringMap } from "./strings.ts";
 

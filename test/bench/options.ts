@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { profiles } from "../../lib/serf/config.ts";
+import { profiles } from "../../lib/serf/start.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { contenderNames } from "./support/result.ts";
 

@@ -1,8 +1,8 @@
 /** Plans which members a rolling change replaces, and in which stages. */
 import type { Engines } from "../../docker/engine.ts";
 import { type Labels, specLabel } from "../../naming/labels.ts";
-import { startArguments } from "../../serf/config.ts";
 import { runningHostAgent } from "../../serf/process.ts";
+import { startArguments } from "../../serf/start.ts";
 import { hasEngineList } from "../../settings/engines.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import { defaultMinUptime, hasWorkload, readyTimeouts } from "../containers/readiness.ts";

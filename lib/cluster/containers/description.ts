@@ -4,7 +4,6 @@ import { type ContainerLimits, cpuPeriod, cpuQuota } from "../../docker/limits.t
 import type { VolumeNames } from "../../naming/names.ts";
 import { orUnknown, unknownString } from "../../naming/resourceTypes.ts";
 import {
-  type AgentStart,
   agentUser,
   configFile,
   configFolder,
@@ -12,9 +11,9 @@ import {
   fixedConfig,
   gossipPort,
   logging,
-  startArguments,
-  stopGrace,
 } from "../../serf/config.ts";
+import { type AgentStart, startArguments } from "../../serf/start.ts";
+import { stopGrace } from "../../serf/stop.ts";
 import type { CommonDescription } from "./userContainer.ts";
 import { type MemberWorkload, workloadOverrides } from "./workload.ts";
 

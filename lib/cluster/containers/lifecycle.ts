@@ -13,7 +13,7 @@ import {
   roleLabel,
   workloadLabel,
 } from "../../naming/labels.ts";
-import { leaveTime, stopGrace, type StopMode } from "../../serf/config.ts";
+import { leaveTime, stopGrace, type StopMode } from "../../serf/stop.ts";
 
 /**
  * The signals that make an agent leave while its container keeps running, and reload its configuration. A workload has its

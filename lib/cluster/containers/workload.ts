@@ -1,13 +1,8 @@
 /** How the container of a member with a workload differs from that of a plain agent. */
 import { secretPath } from "../../docker/secrets.ts";
-import {
-  type Advertised,
-  agentUser,
-  dataFolder,
-  rpcPort,
-  runFolder,
-  stopGrace,
-} from "../../serf/config.ts";
+import { agentUser, dataFolder, rpcPort, runFolder } from "../../serf/config.ts";
+import type { Advertised } from "../../serf/start.ts";
+import { stopGrace } from "../../serf/stop.ts";
 import type { Workload } from "../../settings/workload.ts";
 import type { UploadedFile } from "../files/uploads.ts";
 import { type Dependency, waitTimeout } from "./dependencies.ts";

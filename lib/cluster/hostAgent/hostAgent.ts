@@ -4,15 +4,7 @@ import { readFile, writeFile, mkdir, readlink, rename, rm, symlink } from "node:
 import { basename, resolve } from "node:path";
 import { type Engine, runDocker } from "../../docker/engine.ts";
 import { atMostEvery, poll } from "../../host/poll.ts";
-import {
-  type AgentOptions,
-  differsOnlyInReloadable,
-  groupConfig,
-  type AgentStart,
-  startArguments,
-  gossipEndpoint,
-  type StopMode,
-} from "../../serf/config.ts";
+import { type AgentOptions, differsOnlyInReloadable, groupConfig } from "../../serf/config.ts";
 import { keyringFile, noKey, parseKeyring } from "../../serf/keyring.ts";
 import {
   agentFiles,
@@ -29,6 +21,8 @@ import {
   agentIn,
   removeAgentFolder,
 } from "../../serf/stackAgent.ts";
+import { type AgentStart, startArguments, gossipEndpoint } from "../../serf/start.ts";
+import type { StopMode } from "../../serf/stop.ts";
 import { type Labels, roleLabel } from "../../naming/labels.ts";
 import type { Member } from "../../serf/members.ts";
 import { logsOfExited, removeContainers } from "../containers/lifecycle.ts";

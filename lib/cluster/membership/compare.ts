@@ -78,7 +78,7 @@ export interface ViewState {
   readonly error: string | undefined;
 }
 
-/** @param guests the names of external agents that may join; see `lib/serf/config.ts`. Default: none. */
+/** @param guests the names of external agents that may join; see `lib/serf/guests.ts`. Default: none. */
 export async function viewStateOf(
   view: View,
   expected: readonly ExpectedMember[],

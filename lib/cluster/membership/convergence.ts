@@ -7,9 +7,9 @@ import { assignment, byUsage } from "../../host/advice.ts";
 import { atMostEvery, poll } from "../../host/poll.ts";
 import { formatTable } from "../../host/table.ts";
 import type { Labels } from "../../naming/labels.ts";
-import type { Profile } from "../../serf/config.ts";
 import type { ExpectedMember, Member } from "../../serf/members.ts";
 import { agentIn } from "../../serf/stackAgent.ts";
+import type { Profile } from "../../serf/start.ts";
 import { agentContainers, logsOfExited, reloadAgent } from "../containers/lifecycle.ts";
 import { awaitWorkloads, hasWorkload, type ReadyTimeouts } from "../containers/readiness.ts";
 import {

@@ -1,7 +1,8 @@
 /** Reloads the host agent process, which keeps the tags that were set at run time. */
 import { readFile, writeFile } from "node:fs/promises";
-import { mergeTags, type ReloadableConfig } from "../../serf/config.ts";
+import type { ReloadableConfig } from "../../serf/config.ts";
 import { agentFiles, reloadAgentConfig } from "../../serf/process.ts";
+import { mergeTags } from "../../serf/tags.ts";
 import { hostProcessIn } from "./own.ts";
 import { type HostView, membersSeenBy } from "./views.ts";
 

@@ -6,10 +6,11 @@
  */
 import type { FoundContainer } from "../../docker/found.ts";
 import { memberNameLabel } from "../../naming/labels.ts";
-import { gossipPort, nodeNameIn } from "../../serf/config.ts";
+import { gossipPort } from "../../serf/config.ts";
 import { withoutGuests } from "../../serf/guests.ts";
 import type { ListedMember, Member } from "../../serf/members.ts";
 import { readRunningAgent } from "../../serf/process.ts";
+import { nodeNameIn } from "../../serf/start.ts";
 
 /** An agent of the stack. */
 export interface NamedAgent {

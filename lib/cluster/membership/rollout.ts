@@ -1,6 +1,6 @@
 /** The rollout order: which members are replaced next if only a limited number of members may be down at once. */
 import type { Engines } from "../../docker/engine.ts";
-import type { AgentIdentity } from "../../serf/config.ts";
+import type { AgentIdentity } from "../../serf/start.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { compareNames, type Member } from "../../serf/members.ts";
 import type { View } from "./views.ts";

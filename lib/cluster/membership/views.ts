@@ -1,9 +1,9 @@
 import { readFile } from "node:fs/promises";
 import type { Engine } from "../../docker/engine.ts";
 import { engineFrom, type Stored, storedEngine } from "../../docker/storedEngines.ts";
-import { agentFiles } from "../../serf/process.ts";
-import { gossipEndpoint } from "../../serf/config.ts";
 import type { Member } from "../../serf/members.ts";
+import { agentFiles } from "../../serf/process.ts";
+import { gossipEndpoint } from "../../serf/start.ts";
 import type { Names } from "../../naming/names.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { openInContainer, connectToHostAgent } from "../../serf/open.ts";

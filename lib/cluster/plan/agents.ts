@@ -4,17 +4,15 @@ import { registryImageName, registryOf } from "../../docker/images/registry.ts";
 import type { Names } from "../../naming/names.ts";
 import { orUnknown } from "../../naming/resourceTypes.ts";
 import {
-  advertisedEndpoint,
-  advertisedTags,
   fixedOptions,
-  gossipEndpoint,
   type GroupConfig,
   type GroupSettings,
-  memberTags,
   withJoinAddress,
 } from "../../serf/config.ts";
 import { type FallbackImages, type ImageChoice, imageChoice, imageRef } from "../../serf/image.ts";
 import type { ExpectedMember } from "../../serf/members.ts";
+import { advertisedEndpoint, advertisedTags, gossipEndpoint } from "../../serf/start.ts";
+import { memberTags } from "../../serf/tags.ts";
 import { hasEngineList } from "../../settings/engines.ts";
 import { agentOptionsOf, defaultGroup, handlersOf } from "../../settings/groups.ts";
 import { eventHandlers } from "../../settings/handlers.ts";

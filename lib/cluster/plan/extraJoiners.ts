@@ -1,7 +1,8 @@
 /** Joiners that `index.ts` declares beyond the settings. The plan is made before that, so they get plain containers. */
 import { setAdvice } from "../../host/advice.ts";
 import { UserError } from "../../host/errors.ts";
-import { type GroupSettings, memberTags } from "../../serf/config.ts";
+import type { GroupSettings } from "../../serf/config.ts";
+import { memberTags } from "../../serf/tags.ts";
 import { hasEngineList } from "../../settings/engines.ts";
 import { agentOptionsOf, defaultGroup, handlersOf } from "../../settings/groups.ts";
 import { eventHandlers } from "../../settings/handlers.ts";

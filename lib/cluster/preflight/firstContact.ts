@@ -1,6 +1,7 @@
 import { parseJson } from "../../host/json.ts";
 import { unknownString } from "../../naming/resourceTypes.ts";
-import { configFile, gossipEndpoint, type ReloadableConfig } from "../../serf/config.ts";
+import { configFile, type ReloadableConfig } from "../../serf/config.ts";
+import { gossipEndpoint } from "../../serf/start.ts";
 import { agentOptionsOf } from "../../settings/groups.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import { summarizeNames } from "../membership/rollout.ts";

@@ -17,8 +17,8 @@ import {
   type RecordedResource,
   volumeType,
 } from "../../naming/resourceTypes.ts";
-import { endpointTag, roleTag } from "../../serf/config.ts";
 import type { ExpectedMember } from "../../serf/members.ts";
+import { endpointTag, roleTag } from "../../serf/tags.ts";
 import type { ContainerInputs } from "../containers/args.ts";
 import type { HostAgentInput } from "../hostAgent/hostAgent.ts";
 import type { ConfigurationsInput, Secrets } from "../membership/configurations.ts";

@@ -2,8 +2,8 @@
 import type { Engine } from "../../docker/engine.ts";
 import type { Stored } from "../../docker/storedEngines.ts";
 import { atMostEvery, poll } from "../../host/poll.ts";
-import type { Profile } from "../../serf/config.ts";
 import type { Member } from "../../serf/members.ts";
+import type { Profile } from "../../serf/start.ts";
 import { stableTaskName } from "../../naming/names.ts";
 import { EngineError } from "../../docker/api.ts";
 import { quoted } from "../../host/printable.ts";

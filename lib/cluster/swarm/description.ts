@@ -1,13 +1,7 @@
 /** The description of a service's tasks, from which the Pulumi resource is created. */
-import {
-  agentUser,
-  configFile,
-  configFolder,
-  optionArguments,
-  profileArguments,
-  taskStopGrace,
-  logging,
-} from "../../serf/config.ts";
+import { agentUser, configFile, configFolder, logging } from "../../serf/config.ts";
+import { optionArguments, profileArguments } from "../../serf/start.ts";
+import { taskStopGrace } from "../../serf/stop.ts";
 import { groupLabel, type Labels, roleLabel } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
 import type { ClusterSettings } from "../../settings/types.ts";

@@ -2,8 +2,9 @@
 import type { SwarmNode } from "../../docker/swarm.ts";
 import type { AgentRole } from "../../naming/labels.ts";
 import { serviceName } from "../../naming/names.ts";
-import { memberTags, type ReloadableConfig } from "../../serf/config.ts";
+import type { ReloadableConfig } from "../../serf/config.ts";
 import { type ImageChoice, imageChoice } from "../../serf/image.ts";
+import { memberTags } from "../../serf/tags.ts";
 import { agentOptionsOf, handlersOf, type JoinerGroup } from "../../settings/groups.ts";
 import { eventHandlers, type Handler } from "../../settings/handlers.ts";
 import type { MemberPlanInput } from "../plan/agents.ts";

@@ -1,9 +1,10 @@
 import type { Engine } from "../../docker/engine.ts";
 import { type FoundContainer, runningAgentContainers } from "../../docker/found.ts";
 import { poll } from "../../host/poll.ts";
-import { gossipEndpoint, type StopMode } from "../../serf/config.ts";
 import type { Member } from "../../serf/members.ts";
 import { openInContainer } from "../../serf/open.ts";
+import { gossipEndpoint } from "../../serf/start.ts";
+import type { StopMode } from "../../serf/stop.ts";
 import { removeContainers } from "../containers/lifecycle.ts";
 import { type HostAgentIdentity, stopHostAgent } from "../hostAgent/hostAgent.ts";
 import {

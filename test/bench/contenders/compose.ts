@@ -1,13 +1,8 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { clientEngine } from "../../../lib/docker/engine.ts";
-import {
-  configFile,
-  configFolder,
-  dataFolder,
-  type Profile,
-  profileArguments,
-} from "../../../lib/serf/config.ts";
+import { configFile, configFolder, dataFolder } from "../../../lib/serf/config.ts";
+import { type Profile, profileArguments } from "../../../lib/serf/start.ts";
 import { agentTmpfsOptions } from "../../../lib/cluster/containers/description.ts";
 import { query } from "../../../lib/docker/api.ts";
 import { describeAgent, writeConfigs } from "../support/agents.ts";

@@ -1,5 +1,6 @@
 import { clientEngine } from "../../../lib/docker/engine.ts";
-import { gossipPort as innerPort, stopGrace } from "../../../lib/serf/config.ts";
+import { gossipPort as innerPort } from "../../../lib/serf/config.ts";
+import { stopGrace } from "../../../lib/serf/stop.ts";
 import { withWriter, writeConfigVolume } from "../../../lib/cluster/containers/configVolume.ts";
 import { engineMounts, engineContainer } from "../../../lib/cluster/containers/description.ts";
 import { query } from "../../../lib/docker/api.ts";

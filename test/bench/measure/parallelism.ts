@@ -1,4 +1,4 @@
-import type { Profile } from "../../../lib/serf/config.ts";
+import type { Profile } from "../../../lib/serf/start.ts";
 import { limit } from "../contenders/limit.ts";
 import { formatSeconds, median } from "../report/figures.ts";
 import { nextCluster } from "../support/place.ts";

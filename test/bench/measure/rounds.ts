@@ -1,5 +1,5 @@
 import { closeViews } from "../../../lib/cluster/membership/views.ts";
-import type { Profile } from "../../../lib/serf/config.ts";
+import type { Profile } from "../../../lib/serf/start.ts";
 import { formatSeconds } from "../report/figures.ts";
 import type { Contender } from "../support/contender.ts";
 import { nextCluster } from "../support/place.ts";

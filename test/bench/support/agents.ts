@@ -1,14 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { mkdir, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import {
-  type AgentStart,
-  configFile,
-  groupConfig,
-  keyringPath,
-  tokenPath,
-} from "../../../lib/serf/config.ts";
+import { configFile, groupConfig, keyringPath, tokenPath } from "../../../lib/serf/config.ts";
 import { keyringFile } from "../../../lib/serf/keyring.ts";
+import type { AgentStart } from "../../../lib/serf/start.ts";
 import { addressOfIndex } from "../../../lib/docker/subnet.ts";
 import {
   type ContainerDescription,

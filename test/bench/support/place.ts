@@ -1,6 +1,6 @@
 /** The names, subnets and ports of the bench's clusters. Nothing else on the host may use them. */
 import { clientEngine } from "../../../lib/docker/engine.ts";
-import type { Profile } from "../../../lib/serf/config.ts";
+import type { Profile } from "../../../lib/serf/start.ts";
 import { planSubnet, type SubnetPlan } from "../../../lib/docker/subnet.ts";
 import { listNetworks } from "../../../lib/docker/inventory.ts";
 

@@ -1,4 +1,4 @@
-import type { Profile } from "../../../lib/serf/config.ts";
+import type { Profile } from "../../../lib/serf/start.ts";
 
 /** What a run of the bench records. The file results.json is a {@link Results}. */
 

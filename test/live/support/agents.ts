@@ -6,15 +6,15 @@ import { promisify } from "node:util";
 import { afterAll, expect } from "vitest";
 import { clientEngine } from "../../../lib/docker/engine.ts";
 import {
-  type AgentStart,
   configFile,
   configFolder,
   groupConfig,
   keyringPath,
   tokenPath,
 } from "../../../lib/serf/config.ts";
-import { keyringFile } from "../../../lib/serf/keyring.ts";
 import { defaultSerfVersion, serfChecksums } from "../../../lib/serf/image.ts";
+import { keyringFile } from "../../../lib/serf/keyring.ts";
+import type { AgentStart } from "../../../lib/serf/start.ts";
 import { describeContainer } from "../../../lib/cluster/containers/description.ts";
 import { buildImage } from "../../../lib/docker/images/build.ts";
 import { toolchain } from "../../../cli/setup/toolchain.ts";

@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { onTestFinished, vi } from "vitest";
-import { type AgentStart, startArguments } from "../../../lib/serf/config.ts";
 import { agentFiles, startAgent } from "../../../lib/serf/process.ts";
+import { type AgentStart, startArguments } from "../../../lib/serf/start.ts";
 import { closeViews, type HostView } from "../../../lib/cluster/membership/views.ts";
 import type { FakeAgent } from "./fakeAgent.ts";
 import { temporaryFolder } from "./temporaryFolder.ts";

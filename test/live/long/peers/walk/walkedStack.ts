@@ -4,8 +4,8 @@ import { isDeepStrictEqual } from "node:util";
 import { expect } from "vitest";
 import { poll } from "../../../../../lib/host/poll.ts";
 import { CommandError } from "../../../../../lib/host/run.ts";
-import { gossipEndpoint } from "../../../../../lib/serf/config.ts";
 import type { Member } from "../../../../../lib/serf/members.ts";
+import { gossipEndpoint } from "../../../../../lib/serf/start.ts";
 import { type Machine, stack } from "../machines.ts";
 
 /** One of each kind: a plain agent, one beside a workload, and one on the host's network. */
