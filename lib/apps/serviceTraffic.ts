@@ -1,6 +1,5 @@
 /** Waits until an app's Swarm service gets requests and its previous service gets none. */
-import { createHmac } from "node:crypto";
-import { withAgent, membersSeenBy, type View } from "../cluster/membership/views.ts";
+import type { View } from "../cluster/membership/views.ts";
 import { type SwarmTasksInput, waitForTasks } from "../cluster/swarm/convergence.ts";
 import { localViews } from "../cluster/swarm/members.ts";
 import type { Engine } from "../docker/engine.ts";
@@ -9,12 +8,8 @@ import { listSwarmObjects, readSwarm, scaleService, type SwarmTask } from "../do
 import { poll } from "../host/poll.ts";
 import { quoted } from "../host/printable.ts";
 import { appRole, groupLabel, roleLabel } from "../naming/labels.ts";
-import { tokenPath } from "../serf/config.ts";
-import { readAgentFile } from "../serf/open.ts";
-import { balancerGroup } from "../settings/apps/groups.ts";
-import type { BalancerRequest } from "./balancer/control.ts";
+import { awaitServers, drainServers } from "./balancer/queries.ts";
 import { type AppCheck, probeApp } from "./instances.ts";
-import { withoutCustomReasons } from "./reasonPhrases.ts";
 import type { AppRelease } from "./releaseInput.ts";
 
 export interface ServiceTraffic
@@ -42,12 +37,7 @@ export async function findServiceFailure(
   const [view] = (await localViews(engine, input.labels)) as [View];
   const [failure] =
     check === undefined
-      ? await commandBalancers(engine, view, {
-          command: "await",
-          backend: group,
-          addresses,
-          timeout: startTimeout,
-        })
+      ? await awaitServers(engine, view, { backend: group, addresses, timeout: startTimeout })
       : await probeInstances(engine, addresses, check, view.name, startTimeout);
   if (failure === undefined) return undefined;
   // From the earlier observation, because the task may have exited since.
@@ -96,7 +86,7 @@ async function drain(
 ): Promise<void> {
   const [view] = (await localViews(engine, labels)) as [View];
   const addresses = instances.map(({ address }) => address!);
-  await commandBalancers(engine, view, { command: "drain", addresses, timeout: stopTimeout });
+  await drainServers(engine, view, { addresses, timeout: stopTimeout });
 }
 
 /**
@@ -158,65 +148,4 @@ async function probeInstances(
     }),
   );
   return failures;
-}
-
-// Sends commands to a Swarm's balancers as Serf queries, since most of their containers are on other nodes.
-
-/** With more, a query would be longer than Serf allows. */
-const maxAddresses = 24;
-
-/** Extra seconds for a response to arrive after the balancer's own deadline. */
-const responseGrace = 5;
-
-/**
- * Sends a request to all live balancers.
- *
- * @param view any agent of the cluster.
- * @returns what went wrong, by the balancer's name; empty if nothing did.
- */
-export async function commandBalancers(
-  engine: Engine,
-  view: View,
-  request: BalancerRequest<"await"> | BalancerRequest<"drain">,
-): Promise<Map<string, string>> {
-  const { addresses, timeout } = request;
-  const members = await membersSeenBy(view);
-  const balancers = members.filter(
-    ({ status, tags }) => status === "alive" && tags["role"] === balancerGroup,
-  );
-  const failures = new Map<string, string>();
-  if (balancers.length === 0) return failures;
-  for (let first = 0; first < addresses.length; first += maxAddresses) {
-    const batch = addresses.slice(first, first + maxAddresses);
-    const payload = await signCommand(
-      engine,
-      view.name,
-      JSON.stringify({ ...request, addresses: batch }),
-    );
-    const missing = new Set(balancers.map(({ name }) => name));
-    await withAgent(view, async (agent) => {
-      const query = {
-        name: "balancer",
-        payload: Buffer.from(payload),
-        tags: { role: `^${balancerGroup}$` },
-        timeout: timeout + responseGrace,
-      };
-      for await (const { type, from, payload } of agent.query(query)) {
-        if (type !== "response") continue;
-        missing.delete(from);
-        const failure = Buffer.from(payload).toString();
-        if (failure !== "") failures.set(from, withoutCustomReasons(failure));
-        if (missing.size === 0) return;
-      }
-    });
-    for (const name of missing) failures.set(name, "does not answer");
-  }
-  return failures;
-}
-
-/** Signs a command for `components/apps/images/balancer/queries.go`. The key is the agents' RPC token. */
-async function signCommand(engine: Engine, agent: string, command: string): Promise<string> {
-  const token = (await readAgentFile(engine, agent, tokenPath))!.trim();
-  const text = `${Math.floor(Date.now() / 1000)} ${command}`;
-  return `${createHmac("sha256", token).update(text).digest("hex")} ${text}`;
 }

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { balancerStatus } from "../../../../lib/apps/balancer/control.ts";
-import { commandBalancers } from "../../../../lib/apps/serviceTraffic.ts";
+import { awaitServers } from "../../../../lib/apps/balancer/queries.ts";
 import { containerView } from "../../../../lib/cluster/membership/views.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { docker } from "../../../support/docker.ts";
@@ -239,8 +239,8 @@ test("a deployment reaches a balancer through a Serf query, as on a Swarm", asyn
   const view = containerView({ name: bed.agentOf("web", 1), engine: clientEngine() });
   const failures = async (hosts: readonly number[], timeout: number) => {
     const addresses = hosts.map((host) => bed.address(host));
-    const request = { command: "await", backend: "web", addresses, timeout } as const;
-    return [...(await commandBalancers(clientEngine(), view, request))];
+    const request = { backend: "web", addresses, timeout };
+    return [...(await awaitServers(clientEngine(), view, request))];
   };
   await expect.poll(() => bed.statusOf(view.name), { timeout: 20_000 }).toBe("alive");
   // More addresses than fit into one query.
@@ -248,6 +248,18 @@ test("a deployment reaches a balancer through a Serf query, as on a Swarm", asyn
   expect(await failures([101, 199], 0)).toEqual([
     [bed.balancer, `web has no server at ${bed.address(199)}`],
   ]);
+});
+
+test("a deployment reaches a balancer that has missed its first query", async () => {
+  const view = containerView({ name: bed.agentOf("web", 1), engine: clientEngine() });
+  const request = { backend: "web", addresses: [bed.address(101)], timeout: 30 };
+  // It counts as alive for some seconds.
+  await docker(["kill", bed.balancer]);
+  const failures = awaitServers(clientEngine(), view, request);
+  // Until the members have stopped gossiping the query.
+  await new Promise((resolve) => setTimeout(resolve, 3000));
+  await docker(["start", bed.balancer]);
+  expect(await failures).toEqual(new Map());
 });
 
 test("a member cannot send commands to a balancer", async () => {
