@@ -43,6 +43,8 @@ type renderedFile struct {
 	earlier *fileTemplate
 	// The members and ports that the file is to follow.
 	request renderRequest
+	// The members may all be there a moment before the join ends, so that end is a change of its own.
+	hasJoined bool
 	// Whether those or the template have changed since the last render.
 	isOutdated bool
 	// Nil unless a reload is due.
@@ -89,8 +91,8 @@ func (f *renderedFile) fallback() *fileTemplate {
 // update renders the file if something has changed, or if a failure is to be tried again. Until the join the agent knows
 // only itself, which is a poorer list than that of before the restart.
 func (f *renderedFile) update(request renderRequest, hasJoined bool) {
-	if !reflect.DeepEqual(request, f.request) {
-		f.request, f.isOutdated = request, true
+	if !reflect.DeepEqual(request, f.request) || hasJoined != f.hasJoined {
+		f.request, f.hasJoined, f.isOutdated = request, hasJoined, true
 	}
 	if !hasJoined && f.isFromWanted() {
 		return

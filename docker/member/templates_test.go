@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"net"
 	"os"
 	"strings"
 	"syscall"
@@ -205,6 +206,32 @@ func TestWithoutJoinFirstARestartKeepsTheFileUntilTheJoin(t *testing.T) {
 	web.setTag(readyTag, "false")
 	lb.awaitText("/notes", "reload fixed []")
 	expectText(t, lb.succeed("templates"), "index out of range")
+}
+
+func TestTheEarlierTemplateFollowsMembersThatWereSeenBeforeTheJoinEnded(t *testing.T) {
+	inSandbox(t)
+	web := startWeb(t)
+	template := fileTemplate{serversPath, `[{{ range members "web" }}{{ .Tag "v" }}{{ end }}]`, nil, []string{"SIGHUP"}}
+	web.setTag("v", "1")
+	lb := newMember(t, "lb", web).withWorkload(noteFile+idle).withTemplates("first", template).start()
+	lb.awaitText("/notes", "reload [1]")
+	lb.crash()
+	web.setTag("v", "2")
+
+	// Holds up the member's own join, while the other member finds it.
+	silent, err := net.Listen("tcp", lb.host+":0")
+	must(t, err)
+	defer silent.Close()
+	lb.config["retry_join"] = []string{silent.Addr().String(), web.address()}
+	template.Text = "{{ index members 9 }}"
+	lb.withTemplates("second", template).start()
+	await(t, "web-1 to find lb", func() bool {
+		web.request("join", object{"Existing": []string{lb.address()}})
+		return lb.statusOf(web.name) == "alive"
+	})
+	time.Sleep(4 * memberPollInterval)
+	silent.Close()
+	lb.awaitText("/notes", "reload [2]")
 }
 
 func TestAfterARestartAnEmptyFileFollowsWhileANewTemplateFailsItsCheck(t *testing.T) {
