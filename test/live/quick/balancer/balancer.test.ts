@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { beforeAll, describe, expect, test } from "vitest";
 import { balancerStatus } from "../../../../lib/apps/balancer/control.ts";
 import { awaitServers } from "../../../../lib/apps/balancer/queries.ts";
@@ -257,8 +258,9 @@ test("a deployment reaches a balancer that has missed its first query", async ()
   await docker(["kill", bed.balancer]);
   const failures = awaitServers(clientEngine(), view, request);
   // Until the members have stopped gossiping the query.
-  await new Promise((resolve) => setTimeout(resolve, 3000));
+  const whileDown = await Promise.race([failures, sleep(3000, "waiting")]);
   await docker(["start", bed.balancer]);
+  expect(whileDown).toBe("waiting");
   expect(await failures).toEqual(new Map());
 });
 
