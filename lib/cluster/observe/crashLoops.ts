@@ -9,26 +9,39 @@ import { forEachParallel } from "../../host/run.ts";
 
 const maxConcurrentRequests = 16;
 
-/** The inventory, in which such containers are restarting also during their short runs. */
+/** The inventory, in which such containers are restarting also during their short runs, and have their ports also between them. */
 export async function withCrashLoopsDown(inventory: Inventory): Promise<Inventory> {
-  const looping = new Set<FoundContainer>();
-  const young = inventory.containers.filter(({ hasJustStarted }) => hasJustStarted);
-  await forEachParallel(young, maxConcurrentRequests, async (container) => {
-    if (await isLooping(container)) looping.add(container);
-  });
-  const containers = inventory.containers.map((container) =>
-    looping.has(container) ? { ...container, isRunning: false, state: "restarting" } : container,
+  const looping = new Map<string, FoundContainer>();
+  const suspects = inventory.containers.filter(
+    ({ hasJustStarted, state }) => state === "restarting" || hasJustStarted,
   );
+  await forEachParallel(suspects, maxConcurrentRequests, async (container) => {
+    const { engine, id, state } = container;
+    const request = { method: "GET", path: `/containers/${id}/json` } as const;
+    const found = (await requestIfExists(engine, request)) as InspectedContainer | undefined;
+    if (found !== undefined && (state === "restarting" || isLooping(found))) {
+      const published = configuredPorts(found);
+      looping.set(id, { ...container, isRunning: false, state: "restarting", published });
+    }
+  });
+  const containers = inventory.containers.map((listed) => looping.get(listed.id) ?? listed);
   return { ...inventory, containers };
 }
 
-async function isLooping({ engine, id }: FoundContainer): Promise<boolean> {
-  const found = await requestIfExists(engine, { method: "GET", path: `/containers/${id}/json` });
-  if (found === undefined) return false;
-  const { State, RestartCount } = found as InspectedContainer;
+function isLooping({ State, RestartCount }: InspectedContainer): boolean {
   return isBackedOff({
     isRestarting: State.Status === "restarting",
     restarts: RestartCount,
     delay: Date.parse(State.StartedAt) - Date.parse(State.FinishedAt),
+  });
+}
+
+/** Docker lists no ports between two runs, but the next run may bind them before the preflight tests them. */
+function configuredPorts({ HostConfig }: InspectedContainer): string[] {
+  return Object.entries(HostConfig.PortBindings ?? {}).flatMap(([target, bindings]) => {
+    const [, protocol = "tcp"] = target.split("/");
+    return (bindings ?? []).map(
+      ({ HostIp, HostPort }) => `${HostIp || "0.0.0.0"}:${HostPort}/${protocol}`,
+    );
   });
 }

@@ -34,7 +34,7 @@ export async function hostAgentErrors(
   });
   const isUp =
     agents.some(({ belonging }) => belonging === "own") ||
-    ownContainers.some(({ name, isRunning }) => name === names.host && isRunning);
+    ownContainers.some((container) => container.name === names.host && mayHoldPorts(container));
   const { hostAgentIn, hostAgentPort, rpcPort } = settings;
   // An advertised agent's port is checked with those of the other members.
   const isTaken = isHere
@@ -60,6 +60,11 @@ export async function hostAgentErrors(
     isTaken && portUser && portError("hostAgentPort", hostAgentPort, portUser),
     code && portInUseError("rpcPort", "127.0.0.1", rpcPort, code),
   ].filter((error) => typeof error === "string");
+}
+
+/** A container counts as restarting also while it runs between two exits, and for its first seconds after the last. */
+function mayHoldPorts({ isRunning, state }: FoundContainer): boolean {
+  return isRunning || state === "restarting" || state === "paused";
 }
 
 /**

@@ -8,8 +8,9 @@ import { busyboxImage } from "../../support/baseImages.ts";
 import { removeRemains } from "../../support/project.ts";
 
 const stack = "e2e-crash-loops";
+const endpoint = "127.0.0.1:18473";
 
-test("a container that keeps exiting counts as restarting while it runs", async () => {
+test("a container that keeps exiting counts as restarting, and keeps its port, during and between its runs", async () => {
   const engine = clientEngine();
   const labels = labelsOf("serf", stack);
   await removeRemains(stack);
@@ -19,17 +20,21 @@ test("a container that keeps exiting counts as restarting while it runs", async 
   );
   // The first runs end at once, so that Docker backs off soon. Later ones are long enough to be seen.
   const script = 'echo >> /runs; [ "$(wc -l < /runs)" -le 5 ] || sleep 5';
-  const run = ["run", "--detach", "--network=none", "--restart=always", ...flags];
+  const run = ["run", "--detach", `--publish=${endpoint}:80`, "--restart=always", ...flags];
   const id = (await docker([...run, await busyboxImage(), "sh", "-c", script])).trim();
   await vi.waitUntil(async () => (await inspect(engine, id)).RestartCount >= 5, 120_000);
 
-  const inventory = await vi.waitUntil(
-    async () => {
-      const found = await readInventories([engine], { labels, recorded: new Set([id]) });
-      return found.containers[0]!.isRunning && found;
-    },
-    { timeout: 120_000, interval: 300 },
-  );
-  const { containers } = await withCrashLoopsDown(inventory);
-  expect(containers).toMatchObject([{ id, isRunning: false, state: "restarting" }]);
+  for (const moment of ["running", "restarting"]) {
+    const inventory = await vi.waitUntil(
+      async () => {
+        const found = await readInventories([engine], { labels, recorded: new Set([id]) });
+        return found.containers[0]!.state === moment && found;
+      },
+      { timeout: 120_000, interval: 300 },
+    );
+    const { containers } = await withCrashLoopsDown(inventory);
+    expect(containers, `while it is ${moment}`).toMatchObject([
+      { id, isRunning: false, state: "restarting", published: [`${endpoint}/tcp`] },
+    ]);
+  }
 });

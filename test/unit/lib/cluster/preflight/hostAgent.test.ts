@@ -112,6 +112,27 @@ describe("the port of the host agent", () => {
     socket.close();
   });
 
+  onLinux.each([
+    ["host", "running", []],
+    ["host", "restarting", []],
+    ["host", "paused", []],
+    ["host", "exited", ["rpcPort"]],
+    ["host", "created", ["rpcPort"]],
+    ["seed", "restarting", ["rpcPort"]],
+  ])("for RPC is in use while the %s's container is %s: refuses %j", async (role, state, refused) => {
+    const own = {
+      id: role,
+      name: `serf-unit-errors-${role}`,
+      isRunning: state === "running",
+      state,
+      labels: {},
+      published: [],
+      engine: onlyEngine,
+    };
+    const config = { rpcPort: await listener("127.0.0.1"), hostAgentPort: 22197 };
+    expect((await errors(config, { own: [own] })).match(/^\w+/gm) ?? []).toEqual(refused);
+  });
+
   const swarm = "hostAgentPort is 7946, but the engine is a Swarm node, which uses that port";
 
   test("is taken by a Swarm on another host, unless another port is set or the agent already had it", async () => {
