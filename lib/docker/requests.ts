@@ -1,6 +1,7 @@
 /** Requests for Docker objects that may be gone, or may exist already. */
 import { EngineError, type EngineRequest } from "./api.ts";
 import type { Engine } from "./engine.ts";
+import type { InspectedContainer } from "./found.ts";
 import { inspect } from "./inventory.ts";
 
 /** Milliseconds. Enough for an agent's container to stop. */
@@ -8,6 +9,14 @@ const slowRequestTimeout = 40_000;
 
 export async function removeIfExists(engine: Engine, path: string): Promise<void> {
   await requestIfExists(engine, { method: "DELETE", path, timeout: 60_000 });
+}
+
+export async function inspectIfExists(
+  engine: Engine,
+  container: string,
+): Promise<InspectedContainer | undefined> {
+  const path = `/containers/${container}/json`;
+  return (await requestIfExists(engine, { method: "GET", path })) as InspectedContainer | undefined;
 }
 
 /** Sends a request, ignoring the error if the object was removed or is being removed. */

@@ -169,14 +169,23 @@ function cwdOf(pid: number): string {
   return `/proc/${pid}/cwd`;
 }
 
-/** An agent's RPC port. Only the RPC listens on loopback; gossip does not. */
-function rpcPortOf(pid: number): number | undefined {
-  const files = readdirSync(`/proc/${pid}/fd`).map((fd) => linkOf(`/proc/${pid}/fd/${fd}`) ?? "");
+/** An agent's RPC port, if this user can see it. Only the RPC listens on loopback; gossip does not. */
+export function rpcPortOf(pid: number): number | undefined {
+  const files = openFilesOf(pid);
   const inodes = new Set(files.flatMap((file) => /^socket:\[(\d+)\]$/.exec(file)?.[1] ?? []));
   const loopback = (tryReadFile("/proc/net/tcp") ?? "")
     .split("\n")
     .filter((line) => line.includes(" 0100007F:"));
   return portsIn(loopback.join("\n"), tcpListen, inodes)[0];
+}
+
+/** Empty if the process has exited, or belongs to another user. */
+function openFilesOf(pid: number): string[] {
+  try {
+    return readdirSync(`/proc/${pid}/fd`).flatMap((fd) => linkOf(`/proc/${pid}/fd/${fd}`) ?? []);
+  } catch {
+    return [];
+  }
 }
 
 /** Undefined if the file is missing, or unreadable for this user. */

@@ -1,10 +1,10 @@
 /** The containers that Compose has created: which project they are, and whether they can still run beside a stack. */
 import { resolve } from "node:path";
 import { type Engine, type Engines, listOnEach } from "../../docker/engine.ts";
-import type { FoundContainer, InspectedContainer } from "../../docker/found.ts";
+import type { FoundContainer } from "../../docker/found.ts";
 import { ignoreEngineError } from "../../docker/images/pull.ts";
 import { findContainers } from "../../docker/inventory.ts";
-import { requestIfExists } from "../../docker/requests.ts";
+import { inspectIfExists } from "../../docker/requests.ts";
 import { unsetAdvice } from "../../host/advice.ts";
 import { UserError } from "../../host/errors.ts";
 import { readText } from "../../host/localFiles.ts";
@@ -37,8 +37,7 @@ export function listComposeContainers(engine: Engine, project?: string): Promise
 
 export async function inspectProject(engine: Engine, project: string) {
   const inspections = (await listComposeContainers(engine, project)).map(async (container) => {
-    const request = { method: "GET", path: `/containers/${container.id}/json` } as const;
-    const inspected = (await requestIfExists(engine, request)) as InspectedContainer | undefined;
+    const inspected = await inspectIfExists(engine, container.id);
     return inspected === undefined ? [] : [{ ...container, inspected }];
   });
   return (await Promise.all(inspections)).flat();

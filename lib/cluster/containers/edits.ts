@@ -1,7 +1,7 @@
 /** Detects drift between a running container and its description, in settings that users can change in place. */
 import type { Engine } from "../../docker/engine.ts";
 import type { FoundContainer, InspectedContainer } from "../../docker/found.ts";
-import { requestIfExists } from "../../docker/requests.ts";
+import { inspectIfExists } from "../../docker/requests.ts";
 import { forEachParallel } from "../../host/run.ts";
 import type { ContainerInputs } from "./args.ts";
 import { isAgentVariable, processLimit } from "./description.ts";
@@ -178,11 +178,8 @@ async function findEditsOnEngine(
   const inspected = new Map<string, InspectedContainer>();
   await forEachParallel(containers, maxParallelInspections, async ({ id }) => {
     // Skips a container that is being removed.
-    const details = await requestIfExists(engine, {
-      method: "GET",
-      path: `/containers/${id}/json`,
-    });
-    if (details !== undefined) inspected.set(id, details as InspectedContainer);
+    const details = await inspectIfExists(engine, id);
+    if (details !== undefined) inspected.set(id, details);
   });
   const edited = containers.flatMap(({ id, name, inputs }) => {
     const details = inspected.get(id);

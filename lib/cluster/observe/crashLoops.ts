@@ -3,7 +3,7 @@
  * declares must not depend on that moment, or the saved plan that repairs the container could not be applied.
  */
 import type { FoundContainer, InspectedContainer, Inventory } from "../../docker/found.ts";
-import { requestIfExists } from "../../docker/requests.ts";
+import { inspectIfExists } from "../../docker/requests.ts";
 import { isBackedOff } from "../../docker/restarts.ts";
 import { forEachParallel } from "../../host/run.ts";
 
@@ -17,8 +17,7 @@ export async function withCrashLoopsDown(inventory: Inventory): Promise<Inventor
   );
   await forEachParallel(suspects, maxConcurrentRequests, async (container) => {
     const { engine, id, state } = container;
-    const request = { method: "GET", path: `/containers/${id}/json` } as const;
-    const found = (await requestIfExists(engine, request)) as InspectedContainer | undefined;
+    const found = await inspectIfExists(engine, id);
     if (found !== undefined && (state === "restarting" || isLooping(found))) {
       const published = configuredPorts(found);
       looping.set(id, { ...container, isRunning: false, state: "restarting", published });

@@ -41,7 +41,7 @@ export async function advertisedAddressErrors(
   }
   for (const wanted of advertisedPorts(allContainers(agents), settings)) {
     const own = ownContainers.filter(({ name }) => name === wanted.member);
-    if (isHeldByMember(wanted, own, names)) continue;
+    if (isHeldByHostAgent(wanted, own, names)) continue;
     for (const protocol of wanted.protocols) {
       const attempt = protocol === "tcp" ? tryTcp : tryUdp;
       const code = await tryPublishing(own, publishAddress, wanted.port, attempt, protocol);
@@ -58,13 +58,12 @@ function hostAddresses(): string[] {
     .map(({ address }) => address);
 }
 
-/** Whether the member has the port without Docker listing it as published: as the host agent, or while it restarts. */
-function isHeldByMember(
+/** Whether the host agent has the port, which Docker does not list as published. */
+function isHeldByHostAgent(
   { member, port }: AdvertisedPort,
   [container]: readonly FoundContainer[],
   { host }: Names,
 ): boolean {
-  if (container?.state === "restarting") return true;
   if (member !== host) return false;
   const bindsPort = (argument: string) =>
     argument.startsWith("-bind=") && argument.endsWith(`:${port}`);

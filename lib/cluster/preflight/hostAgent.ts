@@ -2,13 +2,21 @@ import { randomInt } from "node:crypto";
 import type { Engine } from "../../docker/engine.ts";
 import type { EngineInfo } from "../../docker/engineInfo.ts";
 import { runningAgentContainers, type FoundContainer } from "../../docker/found.ts";
+import { inspectIfExists } from "../../docker/requests.ts";
 import { connectFrom } from "../../docker/tunnel.ts";
 import { assignment, byUsage, setAdvice, upCommand } from "../../host/advice.ts";
 import { type Names, withoutSuffix } from "../../naming/names.ts";
 import type { Member } from "../../serf/members.ts";
-import { agentIn, findAgents, type RunningAgent, readRpcToken } from "../../serf/stackAgent.ts";
+import {
+  agentIn,
+  findAgents,
+  type RunningAgent,
+  readRpcToken,
+  rpcPortOf,
+} from "../../serf/stackAgent.ts";
 import { gossipEndpoint } from "../../serf/start.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
+import { rpcPortIn } from "../containers/description.ts";
 import { namedAgent, ownMembers } from "../membership/own.ts";
 import { membersSeenBy, containerView } from "../membership/views.ts";
 import { portError, portInUseError, tryTcp, tryUdp, swarmPortUse } from "./ports.ts";
@@ -32,9 +40,9 @@ export async function hostAgentErrors(
     ...agentIn(engine, names.hostAgentDir),
     token: () => readRpcToken(ownContainers),
   });
-  const isUp =
-    agents.some(({ belonging }) => belonging === "own") ||
-    ownContainers.some((container) => container.name === names.host && mayHoldPorts(container));
+  const ownProcess = agents.find(({ belonging }) => belonging === "own");
+  const container = ownContainers.find((found) => found.name === names.host && mayHoldPorts(found));
+  const isUp = ownProcess !== undefined || container !== undefined;
   const { hostAgentIn, hostAgentPort, rpcPort } = settings;
   // An advertised agent's port is checked with those of the other members.
   const isTaken = isHere
@@ -45,7 +53,8 @@ export async function hostAgentErrors(
     : !isUp;
   const portUser =
     swarmPortUse(hostAgentPort, info) ?? (isHere ? describePortUser(settings, agents) : undefined);
-  const code = isHere && !isUp ? await tryTcp("127.0.0.1", rpcPort) : undefined;
+  const testsRpcPort = isHere && !(await mayHaveRpcPort(rpcPort, ownProcess, container));
+  const code = testsRpcPort ? await tryTcp("127.0.0.1", rpcPort) : undefined;
   const processAdvice = isHere ? `${assignment("hostAgentIn", "process")} or ` : "";
   return [
     !isHere &&
@@ -65,6 +74,20 @@ export async function hostAgentErrors(
 /** A container counts as restarting also while it runs between two exits, and for its first seconds after the last. */
 function mayHoldPorts({ isRunning, state }: FoundContainer): boolean {
   return isRunning || state === "restarting" || state === "paused";
+}
+
+/** Whether the stack's own agent has this RPC port, or one that cannot be read. */
+async function mayHaveRpcPort(
+  wanted: number,
+  agent: RunningAgent | undefined,
+  container: FoundContainer | undefined,
+): Promise<boolean> {
+  const ports = agent === undefined ? [] : [rpcPortOf(agent.pid)];
+  if (container !== undefined) {
+    const found = await inspectIfExists(container.engine, container.id);
+    ports.push(rpcPortIn(found?.Config.Env ?? []));
+  }
+  return ports.some((port) => port === undefined || port === wanted);
 }
 
 /**

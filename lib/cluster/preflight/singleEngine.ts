@@ -118,13 +118,11 @@ function rollingErrors(
     );
 }
 
-async function gossipPortErrors(
+export async function gossipPortErrors(
   { publishAddress: address, gossipPort: port }: ClusterSettings,
   ownContainers: readonly FoundContainer[],
   { isHere, info }: AgentEngine,
 ): Promise<string[]> {
-  // While the engine keeps restarting the seed's container, it holds its ports only part of the time.
-  if (ownContainers.some(({ state }) => state === "restarting")) return [];
   const swarmUse = swarmPortUse(port, info);
   const swarmError = swarmUse && portError("gossipPort", port, swarmUse);
   if (!isHere) return swarmError === undefined ? [] : [swarmError];

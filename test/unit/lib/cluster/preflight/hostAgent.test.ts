@@ -7,9 +7,11 @@ import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import type { Member } from "../../../../../lib/serf/members.ts";
 import { stopAgent } from "../../../../../lib/serf/process.ts";
+import { rpcPortOf, runningAgents } from "../../../../../lib/serf/stackAgent.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
 import type { FoundContainer } from "../../../../../lib/docker/found.ts";
 import type { EngineInfo } from "../../../../../lib/docker/engineInfo.ts";
+import { listContainers } from "../../../../../lib/docker/inventory.ts";
 import { hostAgentErrors } from "../../../../../lib/cluster/preflight/hostAgent.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { startProcess } from "../../../support/agentProcess.ts";
@@ -18,16 +20,19 @@ import { FakeEngine } from "../../../support/fakeEngine.ts";
 import { runAgent } from "../../../support/fakeMembers.ts";
 import { facts } from "../../../support/inventory.ts";
 import { place } from "../../../support/settings.ts";
+import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
 async function errors(
   config: Record<string, string | number>,
   {
     isHere = true,
     own = [] as FoundContainer[],
+    dir,
     ...told
   }: Partial<EngineInfo> & {
     isHere?: boolean;
     own?: FoundContainer[];
+    dir?: string;
   } = {},
 ): Promise<string> {
   const texts = Object.entries(config).map(([key, value]) => [key, String(value)] as const);
@@ -37,7 +42,10 @@ async function errors(
     { ...place, recorded: {} },
   );
   const info = { ...facts, ...told };
-  const names = namesOf("serf", "unit-errors");
+  const names = {
+    ...namesOf("serf", "unit-errors"),
+    ...(dir !== undefined && { hostAgentDir: dir }),
+  };
   return (
     await hostAgentErrors(own[0]?.engine ?? onlyEngine, settings, names, own, { isHere, info })
   ).join("\n");
@@ -113,24 +121,35 @@ describe("the port of the host agent", () => {
   });
 
   onLinux.each([
-    ["host", "running", []],
-    ["host", "restarting", []],
-    ["host", "paused", []],
-    ["host", "exited", ["rpcPort"]],
-    ["host", "created", ["rpcPort"]],
-    ["seed", "restarting", ["rpcPort"]],
-  ])("for RPC is in use while the %s's container is %s: refuses %j", async (role, state, refused) => {
-    const own = {
-      id: role,
-      name: `serf-unit-errors-${role}`,
-      isRunning: state === "running",
-      state,
-      labels: {},
-      published: [],
-      engine: onlyEngine,
-    };
-    const config = { rpcPort: await listener("127.0.0.1"), hostAgentPort: 22197 };
-    expect((await errors(config, { own: [own] })).match(/^\w+/gm) ?? []).toEqual(refused);
+    ["host", "running", true],
+    ["host", "restarting", true],
+    ["host", "paused", true],
+    ["host", "exited", false],
+    ["host", "created", false],
+    ["seed", "restarting", false],
+  ] as const)("for RPC is held by the %s's %s container: %s", async (role, state, isHeld) => {
+    const [current, other] = [await listener("127.0.0.1"), await listener("127.0.0.1")];
+    const engine = new FakeEngine();
+    const env = [`SERF_RPC_ADDR=127.0.0.1:${current}`];
+    engine.addContainer(`serf-unit-errors-${role}`, { state, env });
+    const own = await listContainers(engine, {});
+    const errorsFor = (rpcPort: number) => errors({ rpcPort, hostAgentPort: 22197 }, { own });
+    expect(await errorsFor(current)).toMatch(isHeld ? /^$/ : /^rpcPort .* is in use/);
+    expect(await errorsFor(other)).toMatch(/^rpcPort .* is in use/);
+  });
+
+  onLinux("for RPC is held by the stack's process, but a new one must be free", async () => {
+    const dir = join(temporaryFolder(), "unit-errors");
+    const start = { name: "serf-unit-errors-host", address: "10.254.253.1", port: 22197 };
+    await startProcess(dir, start, "its token");
+    try {
+      const errorsFor = (rpcPort: number) =>
+        errors({ rpcPort, hostAgentPort: start.port }, { dir });
+      expect(await errorsFor(rpcPortOf(runningAgents(start.name)[0]!.pid)!)).toBe("");
+      expect(await errorsFor(await listener("127.0.0.1"))).toMatch(/^rpcPort .* is in use/);
+    } finally {
+      await stopAgent(dir);
+    }
   });
 
   const swarm = "hostAgentPort is 7946, but the engine is a Swarm node, which uses that port";

@@ -1,16 +1,19 @@
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 import { networkInterfaces } from "node:os";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
 import { planSubnet } from "../../../../../lib/docker/subnet.ts";
 import {
+  gossipPortErrors,
   replacedObjects,
   subnetErrors,
 } from "../../../../../lib/cluster/preflight/singleEngine.ts";
 import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { onlyEngine } from "../../../support/engines.ts";
-import { emptyInventory } from "../../../support/inventory.ts";
+import { emptyInventory, facts } from "../../../support/inventory.ts";
 import { place } from "../../../support/settings.ts";
 
 const names = namesOf("serf", "test");
@@ -60,6 +63,26 @@ test("what is not in the state is not replaced", () => {
     networks: [],
     volumes: [],
   });
+});
+
+test("a restarting container excuses a gossip port in use only if it publishes that port", async () => {
+  const server = createServer().listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  const settings = parseSettings({ gossipPort: String(port) }, place);
+  const seed = {
+    id: "1",
+    name: names.seed,
+    labels,
+    engine: onlyEngine,
+    isRunning: false,
+    state: "restarting",
+  };
+  const errorsWith = (published: string[]) =>
+    gossipPortErrors(settings, [{ ...seed, published }], { isHere: true, info: facts });
+  expect(await errorsWith([`127.0.0.1:${port}/tcp`, `127.0.0.1:${port}/udp`])).toEqual([]);
+  expect(await errorsWith([])).toEqual([expect.stringMatching(/^gossipPort .* is in use/)]);
 });
 
 describe("a subnet", () => {
