@@ -1,11 +1,20 @@
-import { expect, test } from "vitest";
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
+import { expect, onTestFinished, test } from "vitest";
 import type { ObservedCluster } from "../../../../../lib/cluster/observe/observedCluster.ts";
-import { sharedClusterErrors } from "../../../../../lib/cluster/preflight/advertised.ts";
+import { planAgents } from "../../../../../lib/cluster/plan/agents.ts";
+import {
+  advertisedAddressErrors,
+  sharedClusterErrors,
+} from "../../../../../lib/cluster/preflight/advertised.ts";
+import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
+import { namesOf } from "../../../../../lib/naming/names.ts";
 import { newKey } from "../../../../../lib/serf/keyring.ts";
 import type { Member } from "../../../../../lib/serf/members.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { onlyEngine } from "../../../support/engines.ts";
 import { emptyInventory } from "../../../support/inventory.ts";
+import { planInput } from "../../../support/planInput.ts";
 import { place } from "../../../support/settings.ts";
 
 // ../membership/keyChange.test.ts has the checks of the key.
@@ -47,4 +56,25 @@ test("encryption is turned neither on nor off while members run", async () => {
     /^encryptGossip is true, but the members run without/,
   );
   expect(await errorsOf(off, { keys: [] })).toBe("");
+});
+
+test("a restarting member excuses a port in use only if it publishes that port", async () => {
+  const server = createServer().listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  const values = {
+    advertise: "192.0.2.10",
+    gossipPort: String(port),
+    joiners: "0",
+    hostAgent: "false",
+  };
+  const settings = { ...parseSettings(values, place), publishAddress: "127.0.0.1" };
+  const names = namesOf("serf", "test");
+  const agents = planAgents(planInput(settings, names), readRecordedState([]));
+  const restarting = { ...seed, isRunning: false, state: "restarting" };
+  const errorsWith = (published: string[]) =>
+    advertisedAddressErrors({ settings, names, agents }, [{ ...restarting, published }]);
+  expect(await errorsWith([`127.0.0.1:${port}/tcp`, `127.0.0.1:${port}/udp`])).toEqual([]);
+  expect(await errorsWith([])).toEqual([expect.stringMatching(/^gossipPort .* is in use/)]);
 });
