@@ -1,9 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import { setTimeout } from "node:timers/promises";
-import { expect, test, vi } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { declare, type Declared, told } from "../support/mocks.ts";
 import { deploy, deployProgram, joinersIn } from "../support/program.ts";
-import released from "../../interface/released/9ef7bd76.index.ts";
+import program030 from "../../interface/released/9ef7bd76.index.ts";
+import program040 from "../../interface/released/037c7358.index.ts";
 import { appsLayer } from "../../../components/apps/appsLayer.ts";
 import { declareBase } from "../../../components/cluster/base.ts";
 import { declareImages } from "../../../components/cluster/images.ts";
@@ -86,14 +87,19 @@ const groups = JSON.stringify({
   cache: { count: 1, workload: { image: "redis:8" } },
 });
 
-test.each([{}, { join: "gateway" }, { groups, balancer: '{"port": 8080}' }])(
-  "the index.ts of 0.3.0 declares what today's does with %o",
-  async (config) => {
-    const [before, today] = [await deployProgram(released, { config }), await deploy({ config })];
-    expect(sorted(before.declared)).toEqual(sorted(today.declared));
-    expect(before.outputs).toEqual(today.outputs);
-  },
-);
+describe.each([
+  ["0.3.0", program030],
+  ["0.4.0", program040],
+])("the index.ts of %s", (_, released) => {
+  test.each([{}, { join: "gateway" }, { groups, balancer: '{"port": 8080}' }])(
+    "declares what today's does with %o",
+    async (config) => {
+      const [before, today] = [await deployProgram(released, { config }), await deploy({ config })];
+      expect(sorted(before.declared)).toEqual(sorted(today.declared));
+      expect(before.outputs).toEqual(today.outputs);
+    },
+  );
+});
 
 test("as a stack, a program returns its outputs, and its errors have no stack trace", async () => {
   vi.stubEnv("SERF_OFFLINE", "true");
