@@ -1,6 +1,6 @@
 /** The last step of a destroy: removes what a killed `up` has created but not recorded. */
 import { clientEngine } from "../lib/docker/engine.ts";
-import { runWithStdinInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 import {
   removeUnrecorded,
   type StoredTeardownInput,

@@ -9,7 +9,7 @@ import { text } from "node:stream/consumers";
 import type { ConfigurationsInput, Secrets } from "../lib/cluster/membership/configurations.ts";
 import type { DissolveInput } from "../lib/cluster/teardown/teardown.ts";
 import { clientEngine } from "../lib/docker/engine.ts";
-import { inputFrom, printResult } from "../lib/host/program.ts";
+import { inputFrom, printResult } from "../lib/cluster/helperScript.ts";
 
 // Each branch loads only its own modules, because every joiner waits for this script.
 await printResult(async () => {

@@ -10,7 +10,7 @@ import {
 import { leaveInOrder } from "../lib/cluster/membership/leave.ts";
 import type { StoredTeardownInput } from "../lib/cluster/teardown/teardown.ts";
 import { clientEngine, withClientEngine } from "../lib/docker/engine.ts";
-import { runWithStdinInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 
 await runWithStdinInput({
   form: (input: StoredConvergenceInput) =>

@@ -1,7 +1,7 @@
 /** Prints the listed engines, and the members on engines that were removed from the setting `engines`. */
 import { findLeavingMembers, type EngineRosterInput } from "../lib/cluster/containers/guests.ts";
 import { clientEngine } from "../lib/docker/engine.ts";
-import { runWithStdinInput, lastResult } from "../lib/host/program.ts";
+import { runWithStdinInput, lastResult } from "../lib/cluster/helperScript.ts";
 
 await runWithStdinInput((input: EngineRosterInput) =>
   findLeavingMembers(clientEngine(), input, lastResult([])),

@@ -1,6 +1,6 @@
 /** Checks that an image has the scripts and interpreters of its handlers before any member is changed. */
 import { checkHandlers } from "../lib/cluster/membership/handlerCheck.ts";
 import { withClientEngine } from "../lib/docker/engine.ts";
-import { runWithStdinInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 
 await runWithStdinInput(withClientEngine(checkHandlers));

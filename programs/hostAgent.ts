@@ -1,6 +1,6 @@
 /** Starts the host agent, and prints its name and address when it has joined; or stops it. */
 import { clientEngine, withClientEngine } from "../lib/docker/engine.ts";
-import { runWithStdinInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 import {
   type HostAgentInput,
   startHostAgent,

@@ -1,6 +1,6 @@
 /** Pulls a missing image, using the given login or the docker client's logins, and prints whether it was pulled. */
 import { clientEngine } from "../lib/docker/engine.ts";
-import { runWithStdinInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 import { loginVariable, type RegistryLogin } from "../lib/docker/images/logins.ts";
 import { type ImagePullInput, pullImage } from "../lib/docker/images/pull.ts";
 

@@ -5,7 +5,7 @@ import {
   prepareMember,
 } from "../lib/cluster/containers/preparation.ts";
 import { withClientEngine } from "../lib/docker/engine.ts";
-import { runWithStdinInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 
 await runWithStdinInput(
   withClientEngine((engine, input: MemberPreparationInput) =>

@@ -1,6 +1,6 @@
 /** Enlarges the kernel's neighbour table for a stack, or releases the stack's claim, which needs only the labels. */
 import { clientEngine } from "../lib/docker/engine.ts";
-import { runWithStdinInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 import { claimantOf } from "../lib/cluster/neighbourTable/demand.ts";
 import {
   claimEntries,

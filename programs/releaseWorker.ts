@@ -6,7 +6,7 @@ import { runRelease } from "../lib/apps/runRelease.ts";
 import { clientEngine } from "../lib/docker/engine.ts";
 import type { Stored } from "../lib/docker/storedEngines.ts";
 import { printNote } from "../lib/host/printable.ts";
-import { runWithStdinInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 import { interruption } from "../lib/host/worker.ts";
 
 const signal = interruption();

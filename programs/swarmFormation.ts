@@ -5,7 +5,7 @@ import {
   waitForTasks,
 } from "../lib/cluster/swarm/convergence.ts";
 import { clientEngine, withClientEngine } from "../lib/docker/engine.ts";
-import { runWithStdinInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 
 await runWithStdinInput({
   form: withClientEngine(waitForFormation),

@@ -2,7 +2,7 @@
 import { awaitTemplates } from "../lib/cluster/templates/apply.ts";
 import { checkTemplates } from "../lib/cluster/templates/check.ts";
 import { withClientEngine } from "../lib/docker/engine.ts";
-import { runWithStdinInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 
 await runWithStdinInput({
   check: withClientEngine(checkTemplates),

@@ -10,7 +10,7 @@ export const commandStackVariable = "SERF_COMMAND_STACK";
 
 let programStack: string | undefined;
 
-/** Names the stack of the standalone program, which plain Pulumi may run with `--stack`. */
+/** Names the stack of the standalone program or its helper script, which plain Pulumi may run with `--stack`. */
 export function adviseForStack(stack: string): void {
   programStack = stack;
 }

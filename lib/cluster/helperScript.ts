@@ -1,7 +1,9 @@
 /** Input, output and error handling shared by the helper scripts in `programs`. */
 import { text } from "node:stream/consumers";
-import { parseJson } from "./json.ts";
-import { print, printable } from "./printable.ts";
+import { adviseForStack } from "../host/advice.ts";
+import { parseJson } from "../host/json.ts";
+import { print, printable } from "../host/printable.ts";
+import { type Labels, stackLabel } from "../naming/labels.ts";
 
 /**
  * Runs a helper script's main function, and prints its result as JSON or its error message. Errors also go to standard
@@ -24,9 +26,16 @@ export function runWithStdinInput(
   handler: Command | Readonly<Record<string, Command>>,
 ): Promise<void> {
   return printResult(async () => {
-    const input = JSON.parse(await text(process.stdin)) as never;
+    const input = withStackNoted(JSON.parse(await text(process.stdin))) as never;
     return await (typeof handler === "function" ? handler : selectCommand(handler))(input);
   });
+}
+
+/** Plain Pulumi does not tell a command its stack, which the advice in error messages has to name. The labels have it. */
+function withStackNoted(input: unknown): unknown {
+  const stack = (input as { readonly labels?: Partial<Labels> } | null)?.labels?.[stackLabel];
+  if (stack !== undefined) adviseForStack(stack);
+  return input;
 }
 
 function selectCommand(commands: Readonly<Record<string, Command>>): Command {
@@ -50,6 +59,6 @@ export function inputFrom(variable: string): unknown {
       `The environment variable ${variable} is not set; set it to the program's input as JSON.`,
     );
   const input = parseJson(value);
-  if (input !== undefined) return input;
+  if (input !== undefined) return withStackNoted(input);
   throw new Error(`The environment variable ${variable} is not JSON: ${value.slice(0, 200)}`);
 }
