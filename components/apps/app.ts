@@ -4,9 +4,11 @@ import { checkOf } from "../../lib/apps/instances.ts";
 import type { JobRemovalInput } from "../../lib/apps/jobs.ts";
 import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/plan/app.ts";
 import type { AppRelease, OtherApp } from "../../lib/apps/releaseInput.ts";
+import type { PlannedVolume } from "../../lib/cluster/data/volumes.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import { type Stored, storedEngine, storedVariables } from "../../lib/docker/storedEngines.ts";
 import { appType } from "../../lib/naming/resourceTypes.ts";
+import { declareDataVolume, volumeRecord } from "../cluster/dataVolumes.ts";
 import type { StackEngine, StackEngines } from "../cluster/engines.ts";
 import { encryptedUploads } from "../cluster/userContainer.ts";
 import { knownValue } from "../stack/outputValues.ts";
@@ -14,7 +16,7 @@ import { isUnitTest } from "../stack/runMode.ts";
 import { runScript } from "../stack/runScript.ts";
 import type { GroupContainer, StartOrder } from "../stack/startOrder.ts";
 import { declareAppImage, type DeclaredImage } from "./appImages.ts";
-import { declareAppVolume, type MountedVolume, type SharedVolumes } from "./appVolumes.ts";
+import type { AppVolume, MountedVolume, SharedVolumes } from "./appVolumes.ts";
 import { checkedImage } from "./checkedImage.ts";
 import { settledOptions } from "./containerOptions.ts";
 import type { GroupProxies } from "./groupProxies.ts";
@@ -57,6 +59,7 @@ export class App extends pulumi.ComponentResource {
   /** Resolves when the image is built or pulled, and nothing in it keeps the containers from being created. */
   readonly prepared: Promise<unknown>;
   readonly #containerArgs: docker.ContainerArgs[] = [];
+  readonly #volumes: docker.Volume[] = [];
 
   constructor(name: string, args: AppArgs, opts?: pulumi.ComponentResourceOptions) {
     const { plan, network } = args;
@@ -70,7 +73,7 @@ export class App extends pulumi.ComponentResource {
     const proxies = args.proxies?.byGroup.get(group);
     // Only single-engine stacks have shared volumes.
     const owned = plan.sharedVolumes.map((planned) => {
-      const volume = declareAppVolume(planned, this.#optionsOn(engines[0]!));
+      const volume = this.#declareVolume(planned, engines[0]!);
       args.sharedVolumes.set(planned.name, volume.name);
       return volume;
     });
@@ -137,7 +140,7 @@ export class App extends pulumi.ComponentResource {
       aliases: app.aliases.length > 0 ? app.aliases : undefined,
       proxies: proxies && [...proxies],
     });
-    this.registerOutputs();
+    this.registerOutputs(volumeRecord(this.#volumes));
   }
 
   /** Declares the instances on one engine, and the container of the `release` command if it runs there. */
@@ -153,7 +156,10 @@ export class App extends pulumi.ComponentResource {
     const prepared = instances.filter(isHere).map((instance) => ({
       instance,
       facts: imageFactsOf(base, instance),
-      volumes: [...shared, ...instance.volumes.map((volume) => declareAppVolume(volume, options))],
+      volumes: [
+        ...shared,
+        ...instance.volumes.map((volume) => this.#declareVolume(volume, engine)),
+      ],
     }));
     const { commands, hasShell } = declarePreparation(name, base, prepared, this);
     const context = { ...base, hasShell };
@@ -189,6 +195,12 @@ export class App extends pulumi.ComponentResource {
       ignoreChanges: settledOptions(base.plan, releaseCommand),
     });
     return new Map(declared).set(releaseCommand, container);
+  }
+
+  #declareVolume(planned: PlannedVolume, engine: StackEngine): AppVolume {
+    const resource = declareDataVolume(planned, this.#optionsOn(engine));
+    this.#volumes.push(resource);
+    return { path: planned.path, name: resource.name, resource };
   }
 
   #optionsOn({ link }: StackEngine): pulumi.CustomResourceOptions {

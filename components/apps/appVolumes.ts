@@ -1,5 +1,3 @@
-import type { PlannedVolume } from "../../lib/cluster/data/volumes.ts";
-import { declareDataVolume } from "../cluster/dataVolumes.ts";
 import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -10,14 +8,6 @@ export interface MountedVolume {
 
 export interface AppVolume extends MountedVolume {
   readonly resource: docker.Volume;
-}
-
-export function declareAppVolume(
-  planned: PlannedVolume,
-  opts: pulumi.CustomResourceOptions,
-): AppVolume {
-  const resource = declareDataVolume(planned, opts);
-  return { path: planned.path, name: resource.name, resource };
 }
 
 /**

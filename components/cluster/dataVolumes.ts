@@ -29,6 +29,11 @@ export function declareDataVolume(
   );
 }
 
+/** The outputs of a component with volumes. A refresh drops a deleted volume from the state, but leaves its name here. */
+export function volumeRecord(volumes: readonly docker.Volume[]): pulumi.Inputs {
+  return volumes.length === 0 ? {} : { volumes: volumes.map(({ name }) => name) };
+}
+
 interface DataVolumesArgs {
   /** Without an engine's name, a volume is on the first engine. */
   readonly volumes: readonly (VolumeArgs & { readonly engine: string | undefined })[];
@@ -53,7 +58,7 @@ class DataVolumes extends pulumi.ComponentResource {
         return [volume.name, declareDataVolume(volume, options)];
       }),
     );
-    this.registerOutputs();
+    this.registerOutputs(volumeRecord([...this.volumes.values()]));
   }
 }
 

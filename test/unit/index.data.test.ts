@@ -2,9 +2,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { isRefreshOrDestroy } from "../../components/stack/runMode.ts";
+import { appType } from "../../lib/naming/resourceTypes.ts";
 import { labels } from "./support/cluster.ts";
 import { FakeEngine, startable } from "./support/fakeEngine.ts";
-import { ofType, told, types } from "./support/mocks.ts";
+import { ofType, stateOf, told, types } from "./support/mocks.ts";
 import { deploy, deployWatched } from "./support/program.ts";
 import {
   accepted,
@@ -289,6 +290,13 @@ describe("an app starts empty with a warning", () => {
     const site = await running({ db });
     Object.assign(site.engines[0], { containers: [], volumes: [] });
     expect((await accepted(site, { db })).warnings).toContain(
+      "The volume serf-test-db-1-db is gone from the engine, so its app starts with an empty /data.",
+    );
+  });
+
+  test("also if a refresh has dropped that volume from the state, but not for a new one", async () => {
+    const state = stateOf([[appType, "db", { volumes: ["serf-test-db-1-db"] }]]);
+    expect((await accepted({ engines: [keepingEngine()], state }, { db })).warnings).toBe(
       "The volume serf-test-db-1-db is gone from the engine, so its app starts with an empty /data.",
     );
   });

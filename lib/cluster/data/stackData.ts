@@ -46,6 +46,8 @@ export class StackData {
    */
   readonly stored: readonly KnownVolume[];
   readonly #volumes: ReadonlyMap<string, RecordedVolume>;
+  /** The names of the volumes that were deployed, also of those that a refresh has dropped from the state. */
+  readonly #deployed: ReadonlySet<string>;
   readonly #containers: readonly DataContainer[];
   readonly #inventory: Inventory | undefined;
 
@@ -65,6 +67,10 @@ export class StackData {
           return [name, { resource: nameFromUrn(urn), name, labels: labelsOf(outputs) }];
         }),
     );
+    const ofComponents = resources
+      .filter(({ type }) => type === appType)
+      .flatMap(({ outputs }) => (outputs?.["volumes"] ?? []) as readonly string[]);
+    this.#deployed = new Set([...this.#volumes.keys(), ...ofComponents]);
     this.#containers = resources
       .filter(({ type }) => type === containerType)
       .map(({ outputs = {} }) => ({
@@ -94,9 +100,9 @@ export class StackData {
     return this.#volumes.has(name) || this.#isOnEngine(name);
   }
 
-  /** Whether the state has it, but somebody has removed it from its engine. */
+  /** Whether it was deployed, but somebody has removed it from its engine. */
   isLost(name: string): boolean {
-    return this.#inventory !== undefined && this.#volumes.has(name) && !this.#isOnEngine(name);
+    return this.#inventory !== undefined && this.#deployed.has(name) && !this.#isOnEngine(name);
   }
 
   /**

@@ -30,7 +30,7 @@ export interface PlannedVolume extends DeclaredMount {
   readonly labels: Readonly<Record<string, string>>;
   /** Whether the volume existed before the stack, and is used with the labels that it has. */
   readonly isAdopted: boolean;
-  /** Set if the state has it, but its engine does not. */
+  /** Set if it was deployed, but its engine no longer has it. */
   readonly warning: string | undefined;
 }
 

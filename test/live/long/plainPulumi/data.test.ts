@@ -1,0 +1,54 @@
+import { beforeAll, expect, test } from "vitest";
+import { docker } from "../../../support/docker.ts";
+import { containersWith } from "../../support/inspect.ts";
+import { atOnce } from "../../support/plainPulumi.ts";
+import { projectWith } from "../../support/stack.ts";
+import { idle, scriptedGroup, ScriptedStack } from "../apps/scripted.ts";
+
+// What plain Pulumi says when data is lost or at risk. The tests run in order.
+
+const stack = "e2e-plain-data";
+const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
+const site = new ScriptedStack(project, stack);
+const { pulumi } = site;
+const lostIn = (output: string) => new Set(output.match(/\S+(?= is gone from the engine)/g));
+
+beforeAll(async () => {
+  const volumes = { data: "/data" };
+  site.writeImage("db");
+  site.declare({
+    db: scriptedGroup(`[ -z "$BROKEN" ] || exit 1; ${idle}`, {
+      build: "./db",
+      minUptime: 2,
+      volumes,
+      sharedVolumes: { uploads: "/uploads" },
+    }),
+    queue: {
+      count: 1,
+      workload: { build: "./plain", command: ["sh", "-c", idle], minUptime: 0, volumes },
+    },
+  });
+  await pulumi.select();
+});
+
+test("new volumes are not called lost, and are deployed as a saved plan says", async () => {
+  await pulumi.succeed("preview", "--save-plan=plan.json");
+  expect(lostIn(await pulumi.succeed("up", "--plan=plan.json", ...atOnce))).toEqual(new Set());
+});
+
+test("volumes that were deleted before a refresh are recreated with a warning, once", async () => {
+  const filters = [`--filter=label=serf.stack=${stack}`, "--filter=label=serf.path"];
+  const volumes = (await docker(["volume", "ls", "--quiet", ...filters])).trim().split("\n");
+  expect(volumes).toHaveLength(3);
+  const users = [await site.running("db"), await containersWith(stack, { group: "queue" })];
+  await docker(["rm", "--force", ...users.flat()], 60_000);
+  await docker(["volume", "rm", ...volumes], 60_000);
+  await pulumi.succeed("refresh", ...atOnce);
+  expect(lostIn(await pulumi.succeed("up", ...atOnce))).toEqual(new Set(volumes));
+  expect(lostIn(await pulumi.succeed("preview", "--expect-no-changes"))).toEqual(new Set());
+});
+
+test("a failed release advises a rollback of its own stack", async () => {
+  site.writeImage("db", "ENV BROKEN=1");
+  expect(await pulumi.fail("up", ...atOnce)).toContain(`npm run rollback -- --stack ${stack} db`);
+});
