@@ -17,6 +17,8 @@ interface Facts {
     /** The ID of its container in the last successful release. Default: it had none. */
     readonly released?: string | undefined;
   };
+  /** With `maxUnavailable`: the names of the members' containers, in the stages and the order of their replacement. */
+  readonly rollout: { readonly stages: readonly (readonly string[])[] };
   /** A setting that reads a file or folder outside the project. */
   readonly outsideSource: { readonly note: string };
   /** Of a deployed stack: the settings that have changed. Default: the state has no record of them. */

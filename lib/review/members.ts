@@ -125,10 +125,20 @@ function changedInputs(step: PreviewStep): string[] {
   const [before, after] = [step.oldState?.inputs ?? {}, inputsOf(step)];
   const labelsOf = ({ labels }: typeof before) => Object.fromEntries(labelsIn(labels));
   return [
-    ...changedProperties(step),
+    ...changedProperties(step).map((input) =>
+      input === "networksAdvanced" && differInAliasesOnly(before[input], after[input])
+        ? "aliases"
+        : input,
+    ),
     ...Object.keys(before).filter((input) => !(input in after)),
     ...differingKeys(labelsOf(before), labelsOf(after)),
   ];
+}
+
+function differInAliasesOnly(before: unknown, after: unknown): boolean {
+  const differIn = (...keys: string[]) =>
+    JSON.stringify(before, keys) !== JSON.stringify(after, keys);
+  return differIn("aliases") && !differIn("name", "ipv4Address");
 }
 
 type Values = Readonly<Record<string, unknown>>;
@@ -213,49 +223,4 @@ function groupConfigsIn(inputs: Values = {}): ReadonlyMap<string, Values> {
     readonly fleets?: { group: string }[];
   };
   return new Map(groupConfigs.map((config) => [config.group, config]));
-}
-
-/**
- * The steps in which an `up` changes the members, each with those that change at the same time. Members that turn out to be
- * down when the change is made are replaced first; a preview cannot tell.
- *
- * @param maxUnavailable how many may be down at once; undefined: all change at once.
- */
-export function rolloutSteps(
-  changes: readonly MemberChange[],
-  maxUnavailable: number | undefined,
-): MemberChange[][] {
-  const withOutcome = (outcome: MemberOutcome) =>
-    changes.filter((change) => change.outcome === outcome && !change.isNext);
-  const restarting = (role: string) =>
-    withOutcome("restarts").filter((change) => change.role === role && !change.workloadOf);
-  const joining = [...withOutcome("joins"), ...withOutcome("returns")];
-  const nextWith = (outcome: MemberOutcome) =>
-    changes.filter((change) => change.outcome === outcome && change.isNext);
-  const next = inBatches(nextWith("restarts"), 1);
-  const workloads = changes.filter(
-    ({ outcome, workloadOf }) => outcome === "restarts" && workloadOf,
-  );
-  const groups = [...Map.groupBy(workloads, ({ workloadOf }) => workloadOf).values()];
-  const rollout =
-    maxUnavailable === undefined
-      ? [[...joining, ...withOutcome("restarts")], ...next, withOutcome("leaves")]
-      : [
-          joining,
-          ...inBatches([...restarting("joiner"), ...restarting("seed")], maxUnavailable),
-          ...next.filter(([change]) => !change!.workloadOf),
-          ...inBatches(restarting("host"), maxUnavailable),
-          ...groups.flatMap((members) =>
-            inBatches(members, members.some(({ isNext }) => isNext) ? 1 : maxUnavailable),
-          ),
-          ...inBatches(inLeavingOrder(withOutcome("leaves")), maxUnavailable),
-        ];
-  const leavingNext = inBatches(inLeavingOrder(nextWith("leaves")), 1);
-  return [...rollout, ...leavingNext].filter(({ length }) => length > 0);
-}
-
-function inBatches<T>(items: readonly T[], size: number): T[][] {
-  return Array.from({ length: Math.ceil(items.length / size) }, (_, index) =>
-    items.slice(index * size, (index + 1) * size),
-  );
 }

@@ -76,6 +76,7 @@ const causes: readonly Cause[] = [
     settings: `subnet engines publishAddress app.network ${advertised}`,
     phrase: "another network or address",
   },
+  { inputs: "aliases", settings: "workload.image workload.build", phrase: "its group's DNS name" },
   {
     inputs: "volumes",
     settings: "engines workload.volumes balancer.tls.email",

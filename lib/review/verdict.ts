@@ -2,7 +2,8 @@
 import { describeEdits } from "../cluster/observe/observedCluster.ts";
 import { commandType, networkType, volumeType } from "../naming/resourceTypes.ts";
 import { changedSettings, factsOf } from "./facts.ts";
-import { type MemberChange, memberChanges, rolloutSteps } from "./members.ts";
+import { type MemberChange, memberChanges } from "./members.ts";
+import { rolloutSteps } from "./rollout.ts";
 import {
   actionOf,
   changedProperties,
@@ -48,7 +49,7 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
     factsOf(preview, "recreated").map(({ member, reasons }) => [member, describeEdits(reasons)]),
   );
   const changes = memberChanges(steps, drift, changedSettings(preview));
-  const rollout = rolloutSteps(changes, maxUnavailable);
+  const rollout = rolloutSteps(changes, maxUnavailable, factsOf(preview, "rollout")[0]?.stages);
   const row = ({ name, outcome, reasons }: MemberChange, when: string) => [
     name,
     outcomePhrases[outcome][0],

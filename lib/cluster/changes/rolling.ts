@@ -74,11 +74,7 @@ export function changedMembers(
       atOnce: namesToReplace(joiners.filter(({ whyNotReady }) => !whyNotReady)),
     };
   }
-  // With several engines, each engine's joiners are replaced first; see EngineHosts for the reason.
-  const isHostEarly = hasEngineList(settings) && hosts.length > 0;
-  const stages = isHostEarly
-    ? [joiners, [...hosts, seed]]
-    : [[...joiners, seed], ...(isHostProcess ? [] : [hosts])];
+  const stages = rolloutStages(settings, { seed, joiners, hosts, isHostProcess });
   const allNames = stages.flat().map(({ name }) => name);
   const fresh = allNames.filter((name) => !generations.runs(name));
   const replaced = stages.map(namesToReplace);
@@ -96,6 +92,22 @@ export function changedMembers(
     image: seed.container.image,
   });
   return { fresh, replaced: [...replaced, isHostUpToDate ? [] : [host.name]] };
+}
+
+/** The containers in the order in which they are replaced under `maxUnavailable`. */
+export function rolloutStages(
+  settings: Pick<ClusterSettings, "engines">,
+  {
+    seed,
+    joiners,
+    hosts,
+    isHostProcess,
+  }: Pick<Agents, "seed" | "joiners" | "hosts" | "isHostProcess">,
+): (readonly PlannedMember[])[] {
+  // With several engines, each engine's joiners are replaced first; see EngineHosts for the reason.
+  return hasEngineList(settings) && hosts.length > 0
+    ? [joiners, [...hosts, seed]]
+    : [[...joiners, seed], ...(isHostProcess ? [] : [hosts])];
 }
 
 /**

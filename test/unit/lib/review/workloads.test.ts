@@ -38,6 +38,20 @@ test("a review warns if all of a workload is down at once, and names its ports",
   });
 });
 
+test.each([
+  ["10.0.0.3", "its group's DNS name"],
+  ["10.0.0.4", "another network or address"],
+])("a member at 10.0.0.3 that gets an alias at %s is replaced for %s", (ipv4Address, reason) => {
+  const inNetwork = (place: object) =>
+    member("replace", "web", { networksAdvanced: [{ name: "serf-dev", ...place }] });
+  const step = {
+    ...inNetwork({ ipv4Address: "10.0.0.3" }),
+    newState: inNetwork({ ipv4Address, aliases: ["web"] }).oldState,
+    detailedDiff: { networksAdvanced: {} },
+  };
+  expect(memberSummary({ steps: [step] }, undefined).table[1]!.at(-1)).toBe(reason);
+});
+
 test("a review says which data of a workload is kept, and which is left behind", () => {
   const withVolumes = (op: string, ...names: string[]) =>
     member(op, "db", {

@@ -1,0 +1,105 @@
+import { expect, test } from "vitest";
+import { nextBatch } from "../../../../lib/cluster/membership/rollout.ts";
+import type { MemberChange } from "../../../../lib/review/members.ts";
+import { rolloutSteps } from "../../../../lib/review/rollout.ts";
+import { memberSummary } from "../../../../lib/review/verdict.ts";
+import { randomNumbers } from "../../../support/random.ts";
+import { deployed, previewOf } from "../../support/review.ts";
+
+const change = (name: string, outcome: MemberChange["outcome"]): MemberChange => ({
+  name,
+  outcome,
+  reasons: [],
+  role: name.startsWith("joiner") ? "joiner" : (name as "seed" | "host"),
+});
+
+const changes = [
+  change("seed", "restarts"),
+  change("joiner-1", "restarts"),
+  change("joiner-2", "restarts"),
+  change("joiner-3", "stays"),
+  change("joiner-4", "joins"),
+  change("joiner-9", "leaves"),
+  change("joiner-10", "leaves"),
+  change("host", "restarts"),
+];
+
+const namesIn = (maxUnavailable?: number) =>
+  rolloutSteps(changes, maxUnavailable).map((members) => members.map(({ name }) => name));
+
+test("all at once, but leaving members go last", () => {
+  expect(namesIn()).toEqual([
+    ["joiner-4", "seed", "joiner-1", "joiner-2", "host"],
+    ["joiner-9", "joiner-10"],
+  ]);
+});
+
+test("a few at a time: new members, joiners, the seed, the host agent, and leaving members", () => {
+  expect(namesIn(1)).toEqual([
+    ...[["joiner-4"], ["joiner-1"], ["joiner-2"], ["seed"], ["host"]],
+    ...[["joiner-10"], ["joiner-9"]],
+  ]);
+  expect(namesIn(2)).toEqual([
+    ...[["joiner-4"], ["joiner-1", "joiner-2"], ["seed"], ["host"], ["joiner-10", "joiner-9"]],
+  ]);
+  expect(namesIn(9)).toEqual([
+    ...[["joiner-4"], ["joiner-1", "joiner-2", "seed"], ["host"], ["joiner-10", "joiner-9"]],
+  ]);
+});
+
+test("workloads follow the other members, group by group", () => {
+  const workloads = ["db-1", "db-2", "web-1", "web-2"].map((name): MemberChange => ({
+    ...change("joiner", "restarts"),
+    name,
+    workloadOf: name.split("-")[0]!,
+    isNext: name === "db-2",
+  }));
+  const steps = rolloutSteps([change("seed", "restarts"), ...workloads], 2);
+  expect(steps.map((members) => members.map(({ name }) => name).join())).toEqual([
+    "seed",
+    "db-1",
+    "db-2",
+    "web-1,web-2",
+  ]);
+});
+
+test("the steps are the batches that `up` takes in a healthy cluster", () => {
+  const random = randomNumbers(1);
+  const upTo = (limit: number) => Math.floor(random() * (limit + 1));
+  const group = (name: string) => Array.from({ length: upTo(3) }, (_, index) => `${name}-${index}`);
+  for (let round = 0; round < 200; round++) {
+    const [serial, maxUnavailable] = [group("balancer"), 1 + upTo(3)];
+    const stages = [[...group("joiner"), ...group("db"), ...serial, "seed"], group("host")];
+    const batches: string[][] = [];
+    for (let waiting of stages) {
+      while (waiting.length > 0) {
+        const batch = nextBatch(waiting, healthy(waiting), { maxUnavailable, serial });
+        batches.push(batch);
+        waiting = waiting.filter((name) => !batch.includes(name));
+      }
+    }
+    const members = stages
+      .flat()
+      .sort()
+      .map((name) => ({ ...change("joiner", "restarts"), name, isNext: serial.indexOf(name) > 0 }));
+    const steps = rolloutSteps(members, maxUnavailable, stages);
+    expect(steps.map((step) => step.map(({ name }) => name))).toEqual(batches);
+  }
+});
+
+function healthy(names: readonly string[]) {
+  return { present: names.map((name) => ({ name, address: "", isRunning: true })), views: [] };
+}
+
+test("a review has the program's order, not that of the names", async () => {
+  const groups = { db: 1, web: { count: 1, app: { image: "nginx", port: 80 } } };
+  const config = { joiners: 1, groups, balancer: { port: 8080, count: 2 }, maxUnavailable: 1 };
+  const preview = await previewOf(await deployed(config), { ...config, profile: "wan" });
+  const { table } = memberSummary(preview, 1);
+  expect(
+    table
+      .slice(1)
+      .map(([name]) => name!.replace("serf-test-", ""))
+      .join(" "),
+  ).toBe("joiner-1 db-1 web-1 balancer-1 balancer-2 seed host");
+});
