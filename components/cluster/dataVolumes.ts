@@ -6,6 +6,7 @@ import { type PlannedVolume, planVolume } from "../../lib/cluster/data/volumes.t
 import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
 import { labelList } from "../../lib/naming/labels.ts";
 import { appType } from "../../lib/naming/resourceTypes.ts";
+import { knownValue } from "../stack/outputValues.ts";
 import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
 import type { StackEngines } from "./engines.ts";
 
@@ -31,7 +32,9 @@ export function declareDataVolume(
 
 /** The outputs of a component with volumes. A refresh drops a deleted volume from the state, but leaves its name here. */
 export function volumeRecord(volumes: readonly docker.Volume[]): pulumi.Inputs {
-  return volumes.length === 0 ? {} : { volumes: volumes.map(({ name }) => name) };
+  // A volume's ID is its name, but one that Pulumi has skipped has no ID. An unknown value must not reach the state.
+  const names = volumes.map(({ id }) => (pulumi.runtime.isDryRun() ? id : knownValue(id)));
+  return names.length === 0 ? {} : { volumes: names };
 }
 
 interface DataVolumesArgs {

@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { containersWith } from "../../support/inspect.ts";
-import { atOnce } from "../../support/plainPulumi.ts";
+import { atOnce, containerUrn } from "../../support/plainPulumi.ts";
 import { projectWith } from "../../support/stack.ts";
 import { idle, scriptedGroup, ScriptedStack } from "../apps/scripted.ts";
 
@@ -13,9 +13,7 @@ const site = new ScriptedStack(project, stack);
 const { pulumi } = site;
 const lostIn = (output: string) => new Set(output.match(/\S+(?= is gone from the engine)/g));
 
-beforeAll(async () => {
-  const volumes = { data: "/data" };
-  site.writeImage("db");
+function declare(volumes: object): void {
   site.declare({
     db: scriptedGroup(`[ -z "$BROKEN" ] || exit 1; ${idle}`, {
       build: "./db",
@@ -28,6 +26,11 @@ beforeAll(async () => {
       workload: { build: "./plain", command: ["sh", "-c", idle], minUptime: 0, volumes },
     },
   });
+}
+
+beforeAll(async () => {
+  site.writeImage("db");
+  declare({ data: "/data" });
   await pulumi.select();
 });
 
@@ -46,6 +49,13 @@ test("volumes that were deleted before a refresh are recreated with a warning, o
   await pulumi.succeed("refresh", ...atOnce);
   expect(lostIn(await pulumi.succeed("up", ...atOnce))).toEqual(new Set(volumes));
   expect(lostIn(await pulumi.succeed("preview", "--expect-no-changes"))).toEqual(new Set());
+});
+
+test("a new volume that a targeted `up` has skipped is not called lost", async () => {
+  declare({ data: "/data", logs: "/logs" });
+  await pulumi.succeed("up", "--target", containerUrn("seed"), ...atOnce);
+  expect(lostIn(await pulumi.succeed("preview", "--save-plan=plan.json"))).toEqual(new Set());
+  await pulumi.succeed("up", "--plan=plan.json", ...atOnce);
 });
 
 test("a failed release advises a rollback of its own stack", async () => {
