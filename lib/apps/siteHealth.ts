@@ -1,4 +1,5 @@
 /** Checks a whole site: its instances, and the balancers in front of them. */
+import { EngineError } from "../docker/api.ts";
 import type { Engine } from "../docker/engine.ts";
 import { poll } from "../host/poll.ts";
 import { type BalancerStatus, balancerStatus } from "./balancer/control.ts";
@@ -20,8 +21,8 @@ export async function findUnhealthy(
   const failures = new Map<CheckedInstance, string>();
   const healthy = new Set<string>();
   await forEachParallel(instances, parallelChecks, async (instance) => {
-    const failure = await awaitHealthy(instance);
-    if (failure !== undefined) failures.set(instance, await describeFailure(instance, failure));
+    const failure = await instanceFailure(instance);
+    if (failure !== undefined) failures.set(instance, failure);
     else healthy.add(instance.id);
   });
   const balancerChecks = balancers.map(({ container, engine }) =>
@@ -31,6 +32,16 @@ export async function findUnhealthy(
     ...instances.flatMap((instance) => failures.get(instance) ?? []),
     ...(await Promise.all(balancerChecks)).flat(),
   ];
+}
+
+async function instanceFailure(instance: CheckedInstance): Promise<string | undefined> {
+  try {
+    const failure = await awaitHealthy(instance);
+    return failure && (await describeFailure(instance, failure));
+  } catch (error) {
+    if (!(error instanceof EngineError && error.status === 404)) throw error;
+    return `groups.${instance.group}.app: the instance ${instance.id} has no container. An \`up\` without \`--target\` or \`--exclude\` creates one.`;
+  }
 }
 
 /** @param healthy the instances that should get its requests, for example `web-1`. */

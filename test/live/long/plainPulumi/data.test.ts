@@ -58,6 +58,15 @@ test("a new volume that a targeted `up` has skipped is not called lost", async (
   await pulumi.succeed("up", "--plan=plan.json", ...atOnce);
 });
 
+test("a targeted `up` names an instance whose container is gone", async () => {
+  await docker(["rm", "--force", ...(await site.running("db"))], 60_000);
+  await pulumi.succeed("refresh", ...atOnce);
+  expect(await pulumi.fail("up", "--target", containerUrn("seed"), ...atOnce)).toContain(
+    "the instance db-1 has no container",
+  );
+  await pulumi.succeed("up", ...atOnce);
+});
+
 test("a failed release advises a rollback of its own stack", async () => {
   site.writeImage("db", "ENV BROKEN=1");
   expect(await pulumi.fail("up", ...atOnce)).toContain(`npm run rollback -- --stack ${stack} db`);

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { findUnhealthy } from "../../../../lib/apps/siteHealth.ts";
+import { EngineError } from "../../../../lib/docker/api.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 
 test.each([
@@ -14,4 +15,16 @@ test.each([
     { ...instance, check: undefined, minUptime: 0, startTimeout: 9 },
   ]);
   expect(failures).toEqual(expected.map((text) => expect.stringContaining(text) as string));
+});
+
+test("a removed container is reported, but an engine that is down is an error", async () => {
+  const instance = { group: "web", id: "web-1", container: "app", askedBy: "member" };
+  const findOn = (engine: FakeEngine) =>
+    findUnhealthy([{ ...instance, engine, check: undefined, minUptime: 0, startTimeout: 9 }]);
+  expect(await findOn(new FakeEngine())).toEqual([
+    expect.stringContaining("web-1 has no container"),
+  ]);
+  await expect(findOn(Object.assign(new FakeEngine(), { isDown: true }))).rejects.toThrow(
+    EngineError,
+  );
 });
