@@ -6,7 +6,7 @@ import { adviseForStack } from "../../lib/host/advice.ts";
 import { stackFileOf } from "../../lib/host/projectFiles.ts";
 import type { RegistryLogin } from "../../lib/docker/images/logins.ts";
 import { selectEngines } from "../../lib/settings/settings.ts";
-import { stackFileErrors } from "../../lib/settings/stackFile.ts";
+import { stackFileErrors, stackFileWarnings } from "../../lib/settings/stackFile.ts";
 import { secretConfigKeys } from "./pulumiInternals.ts";
 
 /**
@@ -43,6 +43,8 @@ export interface Cluster {
     readonly isSecret: (key: string) => boolean;
     /** Validation errors about the configuration as a whole, as sentences. */
     readonly fileErrors: readonly string[];
+    /** Default: none. */
+    readonly warnings?: readonly string[];
   };
   /** Selects the cluster's resources from the Pulumi stack, and strips the prefix from their names. */
   readonly ownResources: (resources: readonly RecordedResource[]) => readonly RecordedResource[];
@@ -72,6 +74,7 @@ export function stackCluster(): Cluster {
       values,
       isSecret: (key) => secretKeys.includes(`${namespace}${key}`),
       fileErrors: stackFileErrors(stackFileOf(stack)),
+      warnings: stackFileWarnings(stackFileOf(stack)),
     },
     engines: selectEngines(values),
   };

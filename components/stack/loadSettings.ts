@@ -5,9 +5,15 @@ import type { Engine } from "../../lib/docker/engine.ts";
 import { engineInfo, whyEngineIsRemote } from "../../lib/docker/engineInfo.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { buildContext } from "../../lib/serf/image.ts";
+import { advertiseWarnings } from "../../lib/settings/advertiseRules.ts";
 import { type Allocation, auto, type UsedAddresses } from "../../lib/settings/allocate.ts";
 import { findHandlers } from "../../lib/settings/handlers.ts";
-import { localFileFacts } from "../../lib/settings/localSources.ts";
+import {
+  localFileFacts,
+  localFileWarnings,
+  secretMountWarnings,
+} from "../../lib/settings/localSources.ts";
+import { memberListWarnings } from "../../lib/settings/memberListWarnings.ts";
 import { parseSettings, SettingsError } from "../../lib/settings/settings.ts";
 import type { DeploymentFacts, Settings } from "../../lib/settings/types.ts";
 import type { Cluster } from "./cluster.ts";
@@ -23,13 +29,14 @@ export interface SettingsSource {
   readonly needsAddresses: boolean;
   /** @throws pulumi.RunError with every error of the configuration. */
   readonly parse: (used?: UsedAddresses) => Settings;
+  readonly warningsAbout: (settings: Settings) => string[];
 }
 
 export async function loadSettings(
   cluster: Cluster,
   recorded: RecordedState,
 ): Promise<SettingsSource> {
-  const { values } = cluster.configuration;
+  const { values, warnings = [] } = cluster.configuration;
   const { isReachable, facts } = await readFacts(cluster, recorded).catch(throwForUser);
   const hasUnallocated = allocated.some(
     (key) => (values[key] || auto) === auto && recorded.allocation[key] === undefined,
@@ -41,7 +48,14 @@ export async function loadSettings(
       return throwForUser(error);
     }
   };
-  return { isReachable, needsAddresses: hasUnallocated && isReachable, parse };
+  const warningsAbout = (settings: Settings) => [
+    ...warnings,
+    ...advertiseWarnings(settings),
+    ...localFileWarnings(settings),
+    ...secretMountWarnings(settings, cluster.engines, facts.secretFileIn),
+    ...memberListWarnings(settings),
+  ];
+  return { isReachable, needsAddresses: hasUnallocated && isReachable, parse, warningsAbout };
 }
 
 /** Pulumi prints a `RunError` without a stack trace. */

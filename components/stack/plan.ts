@@ -21,10 +21,8 @@ import { platformError } from "../../lib/host/platform.mjs";
 import { printable } from "../../lib/host/printable.ts";
 import { namesOf } from "../../lib/naming/names.ts";
 import { recordFact } from "../../lib/review/facts.ts";
-import { advertiseWarnings } from "../../lib/settings/advertiseRules.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
-import { localFileWarnings, outsideSourceNotes } from "../../lib/settings/localSources.ts";
-import { memberListWarnings } from "../../lib/settings/memberListWarnings.ts";
+import { outsideSourceNotes } from "../../lib/settings/localSources.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import { chooseBaseImages } from "./baseImages.ts";
 import type { Cluster } from "./cluster.ts";
@@ -64,9 +62,7 @@ export async function planStack<Plan, Chosen extends Topology>(
   const settings = await reserveAddresses(engines[0], source, recordedOwner(cluster, recorded));
   const { isReachable } = source;
   const topology = chooseTopology(settings);
-  for (const warning of advertiseWarnings(settings)) void pulumi.log.warn(warning);
-  for (const warning of localFileWarnings(settings)) void pulumi.log.warn(printable(warning));
-  for (const warning of memberListWarnings(settings)) void pulumi.log.warn(warning);
+  for (const warning of source.warningsAbout(settings)) void pulumi.log.warn(printable(warning));
   if (pulumi.runtime.isDryRun()) {
     for (const note of outsideSourceNotes(settings)) {
       void pulumi.log.info(note);

@@ -5,6 +5,8 @@
  * A new setting that reads local files only has to be added to {@link localSources}.
  */
 import { join } from "node:path";
+import type { Engine } from "../docker/engine.ts";
+import { parseEngineHost } from "../docker/host.ts";
 import { contextFiles, type ImageSource } from "../docker/images/buildContext.ts";
 import { sshSource } from "../docker/images/builder.ts";
 import { expandHome, filesBelow, readText, sizeOf } from "../host/localFiles.ts";
@@ -79,16 +81,36 @@ const advice = {
   file: "name another file",
   tree: "name a file or folder without it, and put passwords in secrets",
   context: "name a folder without it, or exclude it in the folder's .dockerignore",
-  mount: "mount only the folders that the app needs",
+  mount: "unless you trust the app with all of them, mount only the folders that it needs.",
 };
 
-/** @param mountsFromHere whether an engine of the stack takes the paths of mounts for those of this machine. */
-export function secretSourceErrors(
+type SecretFinder = (source: LocalSource) => string | undefined;
+
+export function secretSourceErrors(settings: Reading, secretFileIn?: SecretFinder): string[] {
+  return describeSecretSources(localSources(settings), secretFileIn);
+}
+
+/** A mount copies nothing into the state or an image, and some apps need `/`, as a node exporter does. */
+export function secretMountWarnings(
   settings: Reading,
-  mountsFromHere: boolean,
-  secretFileIn?: (source: LocalSource) => string | undefined,
+  engines: readonly Engine[],
+  secretFileIn?: SecretFinder,
 ): string[] {
-  const sources = [...localSources(settings), ...(mountsFromHere ? mountSources(settings) : [])];
+  return engines.some(seesLocalFiles)
+    ? describeSecretSources(mountSources(settings), secretFileIn)
+    : [];
+}
+
+/** An engine in a virtual machine, as with Docker Desktop, may also see this machine's files under their own paths. */
+function seesLocalFiles(engine: Engine): boolean {
+  const address = parseEngineHost(engine.address.host);
+  return address?.kind === "unix" || /^(localhost|127\.[\d.]+|::1)$/.test(address?.hostname ?? "");
+}
+
+function describeSecretSources(
+  sources: readonly LocalSource[],
+  secretFileIn?: SecretFinder,
+): string[] {
   return sources.flatMap((source) => {
     const file = secretFileIn?.(source);
     if (file === undefined) return [];

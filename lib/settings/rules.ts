@@ -1,4 +1,4 @@
-import { defaultHost, parseEngineHost } from "../docker/host.ts";
+import { defaultHost } from "../docker/host.ts";
 import { prefixFor } from "../docker/subnet.ts";
 import { assignment, byUsage, configCommand, setAdvice, unsetAdvice } from "../host/advice.ts";
 import {
@@ -71,7 +71,7 @@ export function contradictions(
         `${groups.length > 1 ? "joiners and groups have" : "joiners is"} ${joiners}, but subnet ${subnet.cidr} ` +
           `has room for ${subnet.capacity - hosts}; choose a subnet of /${prefixFor(joiners + hosts)} or larger`,
     ...tagErrors(settings.tags, groups),
-    ...secretSourceErrors(settings, mountsFromHere(settings, facts), facts.secretFileIn),
+    ...secretSourceErrors(settings, facts.secretFileIn),
     ...afterErrors(groups),
     ...appErrors(settings, facts),
     ...autonamingErrors(settings, facts.autonaming),
@@ -147,21 +147,4 @@ function namingError(rule: NamingRule | undefined): string | undefined {
     "remove what runs before its successor does; run " +
     `\`${configCommand("set", `--path 'pulumi:autonaming${path || dockerNamingPath}.${key}' ${suggestion}`)}\`, which renames nothing that exists`
   );
-}
-
-/**
- * Whether an engine may see this machine's files under their own paths. One in a virtual machine, as with Docker Desktop,
- * does so too.
- */
-function mountsFromHere({ engines, dockerHost }: Settings, { engine }: DeploymentFacts): boolean {
-  const hosts =
-    engines.length > 0
-      ? engines.map(({ host }) => host)
-      : [dockerHost ?? engine?.host ?? defaultHost];
-  return hosts
-    .map(parseEngineHost)
-    .some(
-      (address) =>
-        address?.kind === "unix" || /^(localhost|127\.[\d.]+|::1)$/.test(address?.hostname ?? ""),
-    );
 }

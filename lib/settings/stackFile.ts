@@ -13,30 +13,51 @@ export function stackFileErrors(file: string): string[] {
   return existsSync(file) ? errorsIn(file, readYaml(file)) : [];
 }
 
+/** Warnings about values that Pulumi spells differently, but that mean the same. Throws like {@link stackFileErrors}. */
+export function stackFileWarnings(file: string): string[] {
+  return (existsSync(file) ? respellingsIn(readYaml(file)) : [])
+    .filter(({ changesMeaning }) => !changesMeaning)
+    .map(({ message }) => `${message} if its spelling matters.`);
+}
+
 /** Other top-level keys are allowed: they may be the user's own, for example a map that `config` merges. */
 export function errorsIn(file: string, text: string): string[] {
-  let content: unknown;
-  try {
-    content = parse(text, { merge: true });
-  } catch {
-    // Pulumi reports invalid YAML.
-  }
-  if (!isMap(content)) return [];
-  const misplaced = Object.keys(content)
+  const misplaced = topLevelKeys(text)
     .filter((key) => key.includes(":") || key in table)
     .map(
       (key) =>
         `${file} has ${key} outside of its section config, where Pulumi ignores it; move it, indented, below the ` +
         "line `config:`",
     );
-  return [...misplaced, ...respellingErrors(text)];
+  const changed = respellingsIn(text).filter(({ changesMeaning }) => changesMeaning);
+  return [...misplaced, ...changed.map(({ message }) => message)];
 }
 
+function topLevelKeys(text: string): string[] {
+  try {
+    const content: unknown = parse(text, { merge: true });
+    return isMap(content) ? Object.keys(content) : [];
+  } catch {
+    // Pulumi reports invalid YAML.
+    return [];
+  }
+}
+
+interface Respelling {
+  /** Begins with the setting's key. */
+  readonly message: string;
+  readonly changesMeaning: boolean;
+}
+
+/** `False` and `1.0`. Any other spelling may be a file mode, a phone number or a commit, as 0022, +49 and 12e3 are. */
+const harmlessSpelling = /^(true|false|-?(0|[1-9]\d*)\.0*)$/i;
+
 /**
- * Errors for unquoted values that Pulumi would alter, such as 007 to 7. Only the file has the original spelling. The
+ * The unquoted values that Pulumi would alter, such as 007 to 7. Only the file has the original spelling. The
  * settings table decides where that matters: wherever it accepts the quoted value too, and reads something else from it.
  */
-function respellingErrors(text: string): string[] {
+export function respellingsIn(text: string): Respelling[] {
+  if (topLevelKeys(text).length === 0) return [];
   const document = parseDocument(text, { merge: true });
   const respelled: { scalar: { value: unknown }; source: string; keys: string[] }[] = [];
   visit(document, {
@@ -58,7 +79,10 @@ function respellingErrors(text: string): string[] {
     const isAccepted = quoted.errors.every((error) => unquoted.errors.includes(error));
     if (!isAccepted || isDeepStrictEqual(quoted.values, unquoted.values)) return [];
     const entry = keys.join(".").replace(/^config\.(serf:)?/, "");
-    return `${entry} has ${source}, which YAML turns into ${String(value)}; quote it`;
+    return {
+      message: `${entry} has ${source}, which YAML turns into ${String(value)}; quote it`,
+      changesMeaning: !harmlessSpelling.test(source),
+    };
   });
 }
 

@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from "vitest";
 import { filesOfArchive, getArchive } from "../../../../lib/docker/archive.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
-import { errorsIn } from "../../../../lib/settings/stackFile.ts";
+import { respellingsIn } from "../../../../lib/settings/stackFile.ts";
 import { docker } from "../../../support/docker.ts";
 import { containersOf, containersWith } from "../../support/inspect.ts";
 import { atOnce, PlainPulumi } from "../../support/plainPulumi.ts";
@@ -133,7 +133,7 @@ test("a container that would not start is refused, and everything keeps running"
   expect(await containersOf(stack)).toEqual(before);
 });
 
-test("an unquoted value is refused if and only if Pulumi would pass on another integer or boolean", async () => {
+test("an unquoted value is reported if and only if Pulumi would pass on another integer or boolean", async () => {
   const sources = `0022 01234 089 0x1F 0X1f 0o17 0b11 -0b11 1_000 1e3 1E+3 +5 -0 00 3.0 3. .0 -007
     True FALSE true tRUE yes off 12 -3 0x 1e 1:30 _1`.split(/\s+/);
   const fileWith = (command: readonly string[]) =>
@@ -145,7 +145,7 @@ test("an unquoted value is refused if and only if Pulumi would pass on another i
   expect(
     sources.map(
       (source) =>
-        /turns into (.*);/.exec(errorsIn("file", fileWith([source])).join())?.[1] ?? source,
+        /turns into (.*);/.exec(respellingsIn(fileWith([source]))[0]?.message ?? "")?.[1] ?? source,
     ),
   ).toEqual(passed);
 });

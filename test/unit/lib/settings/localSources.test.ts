@@ -1,8 +1,14 @@
 import { linkSync, mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { engineAt } from "../../../../lib/docker/engine.ts";
+import { defaultHost } from "../../../../lib/docker/host.ts";
 import { markdownReview, textReview } from "../../../../lib/review/markdown.ts";
-import { localFileFacts, outsideSourceNotes } from "../../../../lib/settings/localSources.ts";
+import {
+  localFileFacts,
+  outsideSourceNotes,
+  secretMountWarnings,
+} from "../../../../lib/settings/localSources.ts";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
 import { place, settingsErrorsOf } from "../../support/settings.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
@@ -138,11 +144,16 @@ test.each([".serf/passphrase", "./.serf", "web/../.serf/state", "."])(
 );
 
 describe("hostFolders", () => {
-  const mounting = (source: string, others: object = {}) =>
-    valuesOf({ hostFolders: { "/host": `${source}:ro` } }, others);
-  const expectRefused = (source: string, env: NodeJS.ProcessEnv = {}) =>
-    expect(errorsOf(mounting(source), env)).toEqual([
-      expect.stringMatching(`^groups.web.app.hostFolders reads ${source},.* secrets.*; mount only`),
+  /** Throws if the mount is refused. */
+  function warningsOf(source: string, env: NodeJS.ProcessEnv = {}, hosts = [defaultHost]) {
+    const facts = { ...place, ...localFileFacts([], env) };
+    const settings = parseSettings(valuesOf({ hostFolders: { "/host": `${source}:ro` } }), facts);
+    const engines = hosts.map((host) => engineAt({ host }, "dockerHost"));
+    return secretMountWarnings(settings, engines, facts.secretFileIn);
+  }
+  const expectWarning = (source: string, env: NodeJS.ProcessEnv = {}) =>
+    expect(warningsOf(source, env)).toEqual([
+      expect.stringMatching(`^groups.web.app.hostFolders reads ${source},.* secrets.* mount only`),
     ]);
 
   test.each([
@@ -152,34 +163,32 @@ describe("hostFolders", () => {
     "project/web/..",
     ".",
     "link",
-  ])("must not have %s", (path) => {
+  ])("gets a warning for %s", (path) => {
     symlinkSync("project", "../link");
-    expectRefused(`${parent}/${path}`);
+    expectWarning(`${parent}/${path}`);
   });
 
-  test("must not have the root folder, and names what is in it", () => {
-    expect(errorsOf(mounting("/")).join()).toContain(
-      `in which ${parent}/project/.serf/passphrase holds`,
-    );
+  test("gets a warning for the root folder, and names what is in it", () => {
+    expect(warningsOf("/").join()).toContain(`in which ${parent}/project/.serf/passphrase holds`);
   });
 
-  test("must not have the project before its first deployment either", () => {
+  test("gets a warning for the project before its first deployment too", () => {
     rmSync(".serf", { recursive: true });
-    expectRefused(`${parent}/project`);
+    expectWarning(`${parent}/project`);
   });
 
-  test("must not have a folder elsewhere with the passphrase or the state", () => {
+  test("gets a warning for a folder elsewhere with the passphrase or the state", () => {
     write("../keys/passphrase");
-    expectRefused(`${parent}/keys`, { PULUMI_CONFIG_PASSPHRASE_FILE: "../keys/passphrase" });
+    expectWarning(`${parent}/keys`, { PULUMI_CONFIG_PASSPHRASE_FILE: "../keys/passphrase" });
     mkdirSync("../disk");
     renameSync(".serf/state", "../disk/kept");
     symlinkSync("../../disk/kept", ".serf/state");
-    expectRefused(`${parent}/disk`);
+    expectWarning(`${parent}/disk`);
   });
 
   test("may have any other folder, even with a link that only the host could follow", () => {
     symlinkSync(`${parent}/project/.serf/passphrase`, "web/link");
-    expect(errorsOf(mounting(`${parent}/project/web`))).toEqual([]);
+    expect(warningsOf(`${parent}/project/web`)).toEqual([]);
   });
 
   test.each([
@@ -187,18 +196,9 @@ describe("hostFolders", () => {
     ["tcp://127.0.0.1:2375", true],
     ["ssh://me@localhost", true],
     ["ssh://me@server.example", false],
-  ])("with the engine %s names paths of this machine: %s", (host, isRefused) => {
-    const engines = JSON.stringify([
-      { name: "a", host: "ssh://a.example" },
-      { name: "b", host },
-    ]);
-    const facts = localFileFacts([], {});
-    for (const errors of [
-      errorsOf(mounting("/", { dockerHost: host })),
-      errorsOf(mounting("/", { engines })),
-      settingsErrorsOf(mounting("/"), { ...facts, engine: { host } }),
-    ]) {
-      expect(errors.join().includes("hostFolders reads /,")).toBe(isRefused);
+  ])("with the engine %s names paths of this machine: %s", (host, isLocal) => {
+    for (const hosts of [[host], ["ssh://a.example", host]]) {
+      expect(warningsOf("/", {}, hosts)).toHaveLength(isLocal ? 1 : 0);
     }
   });
 });

@@ -1,7 +1,14 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
-import { errorsIn, stackFileErrors } from "../../../../lib/settings/stackFile.ts";
+import {
+  errorsIn,
+  stackFileErrors,
+  stackFileWarnings,
+} from "../../../../lib/settings/stackFile.ts";
 import { place } from "../../support/settings.ts";
+import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 const file = "Pulumi.dev.yaml";
 const error = (key: string) =>
@@ -39,8 +46,8 @@ test.each([
   ["+5", "5"],
   ["0o17", "15"],
   ["-0", "0"],
-  ["3.0", "3"],
-  ["True", "true"],
+  ["3.10", "3.1"],
+  ["010.0", "10"],
 ])("%s is refused where it is a string, because it would become %s", (text, value) => {
   const program = `{ environment: { ID: ${text} }, command: [serve, ${text}] }`;
   for (const kind of ["app", "workload"]) {
@@ -51,6 +58,22 @@ test.each([
       ),
     );
   }
+});
+
+test.each([
+  ["1.0", "1"],
+  ["-20.00", "-20"],
+  ["0.0", "0"],
+  ["False", "false"],
+  ["TRUE", "true"],
+])("%s only gets a warning, because %s means the same", (text, value) => {
+  const path = join(temporaryFolder(), file);
+  const group = `{ count: 1, app: { environment: { A: ${text}, B: 0022 } } }`;
+  writeFileSync(path, `config:\n  serf:groups: { web: ${group} }\n`);
+  expect(stackFileErrors(path)).toEqual([expect.stringContaining("environment.B has 0022")]);
+  expect(stackFileWarnings(path)).toEqual([
+    `groups.web.app.environment.A has ${text}, which YAML turns into ${value}; quote it if its spelling matters.`,
+  ]);
 });
 
 test.each([
