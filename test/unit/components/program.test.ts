@@ -4,7 +4,7 @@ import { describe, expect, test, vi } from "vitest";
 import { declare, type Declared, told } from "../support/mocks.ts";
 import { deploy, deployProgram, joinersIn } from "../support/program.ts";
 import program030 from "../../interface/released/9ef7bd76.index.ts";
-import program040 from "../../interface/released/037c7358.index.ts";
+import program040 from "../../interface/released/4d5701c6.index.ts";
 import { appsLayer } from "../../../components/apps/appsLayer.ts";
 import { declareBase } from "../../../components/cluster/base.ts";
 import { declareImages } from "../../../components/cluster/images.ts";
