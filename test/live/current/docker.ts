@@ -69,20 +69,26 @@ async function build({ module, sum, packages, tags, usesC }: GoModule, out: stri
   );
 }
 
+/** A program that installs from conda-forge. GitHub's runners have only `conda`. */
+export function findConda(): string | undefined {
+  return ["micromamba", "conda"].find(isOnPath);
+}
+
 /** @returns the folder with `docker` and `docker-buildx`. */
 export async function provideClient(): Promise<string> {
   const { client, buildx } = versions;
   const entry = await provide(`test-docker-client-${client}-${buildx}`, async (folder) => {
-    if (!isOnPath("micromamba")) {
+    const conda = findConda();
+    if (conda === undefined) {
       throw new UserError(
-        "The docker client comes from conda-forge, which needs micromamba: https://mamba.readthedocs.io",
+        "The docker client comes from conda-forge, which needs conda or micromamba: https://mamba.readthedocs.io",
       );
     }
     const create = ["create", "--yes", "--prefix", join(folder, "env")];
     const channel = ["--override-channels", "--channel", "conda-forge"];
     const packages = [`docker-cli=${client}`, `docker-buildx=${buildx}`];
     await during(`installing the docker client ${client}`, () =>
-      run("micromamba", [...create, ...channel, ...packages], { timeout: 600_000 }),
+      run(conda, [...create, ...channel, ...packages], { timeout: 600_000 }),
     );
   });
   return join(entry, "env", "bin");
