@@ -1,15 +1,18 @@
 import { availableParallelism } from "node:os";
 import { defineConfig, type TestUserConfig } from "vitest/config";
 
-/** The live files of `npm test`: the core of the product, and what guards users' stacks. */
-const mainFiles = [
-  "cluster",
-  "apps",
-  "workload",
-  "owners",
-  "pulumiInternals",
-  "released/preview",
-].map((name) => `test/live/quick/${name}.test.ts`);
+/** The live files of `npm test`: the core of the product. They need only the members' image. */
+const mainFiles = ["cluster", "workload", "pulumiInternals"].map(
+  (name) => `test/live/quick/${name}.test.ts`,
+);
+
+/** The unit tests that `npm test` leaves to `test:quick`: two slow files, and the tests of the test harness and benchmarks. */
+const extraUnitFiles = [
+  "test/unit/lib/review/reasons.test.ts",
+  "test/unit/cli/setup/run.test.ts",
+  "test/unit/cli/development/test*.test.ts",
+  "test/unit/{bench,live}/**/*.test.ts",
+];
 
 /** Files that restart the engine, change a setting of the machine, or measure times. */
 const exclusiveFiles = "test/live/**/*.exclusive.test.ts";
@@ -32,6 +35,7 @@ const timeouts = (minutes: number) => ({
   hookTimeout: minutes * 60_000,
 });
 
+const environment = "test/support/environment.ts";
 const globalSetup = "test/live/support/run/globalSetup.ts";
 
 /** The files of a folder that run beside others. Each has names, ports and subnets of its own. */
@@ -45,18 +49,20 @@ function sequential(name: string, groupOrder: number, ...include: string[]): Tes
   return { name, include, fileParallelism: false, sequence: { groupOrder }, globalSetup };
 }
 
+const unit: TestUserConfig = {
+  env: noEngine,
+  isolate: false,
+  setupFiles: [environment, "test/unit/support/eachFile.ts"],
+  // Tests of the whole program take a second, but many seconds on a busy machine.
+  ...timeouts(1),
+};
+
 const projects: TestUserConfig[] = [
-  {
-    name: "unit",
-    include: ["test/unit/**/*.test.ts"],
-    env: noEngine,
-    isolate: false,
-    setupFiles: "test/unit/support/eachFile.ts",
-    // Tests of the whole program take a second, but many seconds on a busy machine.
-    ...timeouts(1),
-  },
+  { ...unit, name: "unit", include: ["test/unit/**/*.test.ts"], exclude: extraUnitFiles },
+  // vitest starts projects in the order of their names, so these use the workers that the last live files leave idle.
+  { ...unit, name: "unit-extra", include: extraUnitFiles },
   { name: "go", include: ["test/go/**/*.test.ts"], ...timeouts(15) },
-  { name: "main", include: mainFiles, ...timeouts(10) },
+  { name: "main", include: mainFiles, globalSetup, ...timeouts(10) },
   { ...parallel("quick", ...mainFiles), ...timeouts(10) },
   { ...parallel("engine"), ...timeouts(10) },
   { ...parallel("long"), ...timeouts(20) },
@@ -71,6 +77,6 @@ export default defineConfig({
     // Live tests wait for containers much of the time, so there is one worker more than cores. More than six would
     // exhaust the engine's address pools and the kernel's neighbour table.
     maxWorkers: Math.min(availableParallelism() + 1, 6),
-    projects: projects.map((test) => ({ test })),
+    projects: projects.map((test) => ({ test: { setupFiles: environment, ...test } })),
   },
 });

@@ -21,7 +21,7 @@ const checks = {
   "Go programs": "cli/development/checkGo.ts",
 };
 
-const tests = "node_modules/vitest/vitest.mjs run --config=test/vitest.config.ts --project=unit";
+const tests = "node_modules/vitest/vitest.mjs run --config=test/vitest.config.ts --project=unit*";
 
 const help = `Usage: npm run check -- [--changed] [--no-tests]
 
@@ -29,7 +29,7 @@ Checks types, lint, imports, format, dead code, generated files and the images' 
 which check the workflows.
 
   --changed    only what the changes since the branch left main can affect, committed or not
-  --no-tests   leaves the unit tests out, which \`npm test\` runs as well
+  --no-tests   leaves the unit tests out, which \`npm test\` and \`npm run test:quick\` run as well
   --help       prints this help`;
 
 function readOptions() {

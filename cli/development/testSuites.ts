@@ -17,7 +17,7 @@ interface Suite {
 }
 
 const main = ["unit", "main"];
-const quick = ["go", "quick"];
+const quick = ["go", "quick", "unit-extra"];
 const long = ["engine", "long", "exclusive"];
 
 export const suites = {
@@ -46,7 +46,16 @@ interface TestRun {
   readonly vitestArgs: readonly string[];
   /** Whether the run needs Docker and Pulumi. */
   readonly needsTools: boolean;
+  /** The arguments that run only the unit tests, if `npm test` has live tests too. */
+  readonly unitArgs?: readonly string[];
+  /** The arguments that run the rest, if it may follow the unit tests in a separate run. */
+  readonly liveArgs?: readonly string[];
 }
+
+const isUnit = (project: string): boolean => project.startsWith("unit");
+
+const projectArgs = (names: readonly string[]): string[] =>
+  names.map((name) => `--project=${name}`);
 
 /** The options that decide what runs, and whether each takes a value. */
 const selectingOptions = { shard: true, project: true, "merge-reports": false, record: false };
@@ -60,8 +69,7 @@ export async function planRun(name: SuiteName, typed: readonly string[]): Promis
   const { filter: files, options } = parseCLI(["vitest", "run", ...args]);
   if (options.shard !== undefined) requireValidShard(options.shard);
   // vitest would add the user's projects to the suite's.
-  const inProjects = (names: readonly string[]) =>
-    options.project ? [] : names.map((project) => `--project=${project}`);
+  const inProjects = (names: readonly string[]) => (options.project ? [] : projectArgs(names));
   const runsForHours = name !== "main" && name !== "quick" && !options.mergeReports;
   const reporters = reporterArgs(args, { printsErrorsEarly: runsForHours });
 
@@ -80,10 +88,6 @@ export async function planRun(name: SuiteName, typed: readonly string[]): Promis
     return { vitestArgs: [...selection, ...reporters, ...recorder, ...args], needsTools: true };
   }
 
-  const common = [
-    ...inProjects([...projects, ...(files.length > 0 ? alsoNamed : [])]),
-    ...reporters,
-  ];
   const { project, testNamePattern, exclude, changed, shard } = options;
   const isWhole = files.length === 0 && !(project ?? testNamePattern ?? exclude ?? changed);
   if (args.includes("--merge-reports")) {
@@ -91,25 +95,40 @@ export async function planRun(name: SuiteName, typed: readonly string[]): Promis
     if (folder === undefined) throw new UserError(`--merge-reports needs ${wholeCommit}.`);
     requireAllShards(folder);
     const merge = args.map((arg) => (arg === "--merge-reports" ? `${arg}=${folder}` : arg));
-    return { vitestArgs: [...common, ...merge], needsTools: false };
+    return { vitestArgs: [...projectArgs(projects), ...reporters, ...merge], needsTools: false };
   }
 
-  if (files.length > 1)
-    await requireMatches(
-      files,
-      project === undefined ? common : [project].flat().map((name) => `--project=${name}`),
-    );
+  const candidates = [project ?? [...projects, ...(files.length > 0 ? alsoNamed : [])]].flat();
+  const selected = files.length > 0 ? await projectsWith(files, candidates) : candidates;
   const report = shard === undefined ? [] : await keepingResults(name, shard, isWhole);
-  return { vitestArgs: [...common, ...report, ...args], needsTools: true };
+  const argsFor = (names: readonly string[]): string[] => [
+    ...inProjects(names),
+    ...reporterArgs(args, {
+      printsErrorsEarly: runsForHours,
+      isQuiet: name === "main" && names.every(isUnit),
+    }),
+    ...report,
+    ...args,
+  ];
+  const [unit, live] = [selected.filter(isUnit), selected.filter((project) => !isUnit(project))];
+  const whole = { vitestArgs: argsFor(selected), needsTools: live.length > 0 };
+  if (name !== "main" || (project ?? shard) || unit.length === 0 || live.length === 0) return whole;
+  // Options such as `-t` and `--outputFile` apply to a run as a whole.
+  const hasOptions = args.length > files.length;
+  return { ...whole, unitArgs: argsFor(unit), ...(!hasOptions && { liveArgs: argsFor(live) }) };
 }
 
 /** A reporter that the user names replaces only vitest's default one. */
 export function reporterArgs(
   typed: readonly string[],
-  { printsErrorsEarly }: { readonly printsErrorsEarly: boolean },
+  {
+    printsErrorsEarly,
+    isQuiet = false,
+  }: { readonly printsErrorsEarly: boolean; readonly isQuiet?: boolean },
 ): string[] {
+  const standard = `--reporter=${isQuiet ? "minimal" : "default"}`;
   return [
-    ...(typed.some((arg) => arg.startsWith("--reporter")) ? [] : ["--reporter=default"]),
+    ...(typed.some((arg) => arg.startsWith("--reporter")) ? [] : [standard]),
     ...(printsErrorsEarly ? ["--reporter=./test/live/support/run/earlyErrors.ts"] : []),
     "--reporter=./test/live/support/run/summary.ts",
   ];
@@ -130,17 +149,30 @@ async function keepingResults(
   return [];
 }
 
-/** vitest fails only if none of the names matches a file. */
-async function requireMatches(names: readonly string[], args: readonly string[]): Promise<void> {
-  const projects = args.filter((arg) => arg.startsWith("--project="));
-  const list = [...vitestCommand("list"), "--filesOnly", ...projects];
-  const files = (await run(process.execPath, list, { timeout: 120_000 })).toLowerCase();
+/**
+ * Those of the projects that have a named file.
+ *
+ * @throws UserError if any name matches no file. vitest fails only if none of them does.
+ */
+async function projectsWith(
+  names: readonly string[],
+  projects: readonly string[],
+): Promise<string[]> {
+  const list = [...vitestCommand("list"), "--filesOnly", ...projectArgs(projects), "--json"];
+  const printed = await run(process.execPath, list, { timeout: 120_000 });
+  const files = JSON.parse(printed) as { readonly file: string; readonly projectName: string }[];
+  const pathOf = (file: string) => relative(".", file).toLowerCase();
   // A name may be any part of a path, and may end with a line number.
-  const asListed = (name: string) => relative(".", name.replace(/:\d+$/, "")).toLowerCase();
-  const unknown = names.filter((name) => !files.includes(asListed(name)));
+  const matchesOf = (name: string) => {
+    const part = name.replace(/:\d+$/, "");
+    const forms = [part.toLowerCase(), pathOf(part) + (part.endsWith("/") ? "/" : "")];
+    return files.filter(({ file }) => forms.some((text) => pathOf(file).includes(text)));
+  };
+  const unknown = names.filter((name) => matchesOf(name).length === 0);
   if (unknown.length > 0) {
     throw new UserError(`No test file of this suite matches ${unknown.join(", ")}.`);
   }
+  return [...new Set(names.flatMap(matchesOf).map(({ projectName }) => projectName))];
 }
 
 /** The arguments for Node.js. */

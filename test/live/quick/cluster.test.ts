@@ -1,8 +1,9 @@
-import { appendFileSync, readdirSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import type { StoredConvergenceInput } from "../../../lib/cluster/membership/convergence.ts";
 import { run } from "../../../lib/host/run.ts";
 import { docker } from "../../support/docker.ts";
+import { expectFormed, memberNames } from "../support/formed.ts";
 import { hostAgentOf } from "../support/hostAgent.ts";
 import type { ExportedResource } from "../support/plainPulumi.ts";
 import { containersOf, fieldOf, membersIn, remainsOf, withStatus } from "../support/inspect.ts";
@@ -16,8 +17,6 @@ const config = { subnet: "172.31.250.0/24", gossipPort: 17946, rpcPort: 17373 };
 const seed = "serf-e2e-seed";
 const host = "serf-e2e-host";
 const joiner = (index: number) => `serf-e2e-joiner-${index}`;
-const cluster = (joiners: number) =>
-  [host, seed, ...Array.from({ length: joiners }, (_, position) => joiner(position + 1))].sort();
 
 const beside = { subnet: "172.31.251.0/24", gossipPort: 17956, rpcPort: 17383, joiners: 1 };
 const project = projectWith(
@@ -41,27 +40,14 @@ async function scaleTo(joiners: number): Promise<string> {
 }
 
 const expectNoChange = () => project.expectNoChange(stack);
-
-/**
- * Expects that every member sees exactly the expected members alive, and that all others have left. Gossip occasionally
- * misses an agent, which then considers a member that has left as failed until its next state sync, every 30 seconds.
- */
-async function expectCluster(joiners: number): Promise<void> {
-  const expected = cluster(joiners);
-  const seenBy = (name: string) => (name === host ? hostAgent.members() : membersIn(name));
-  for (const name of expected) {
-    expect(withStatus(await seenBy(name), "alive").sort(), `seen by ${name}`).toEqual(expected);
-    const present = async () => (await seenBy(name)).filter(({ status }) => status !== "left");
-    const names = async () => (await present()).map((member) => member.name).sort();
-    await expect.poll(names, { timeout: 65_000, message: `seen by ${name}` }).toEqual(expected);
-  }
-}
+const expectCluster = (joiners: number) => expectFormed(stack, joiners, hostAgent);
 
 test("start forms the cluster and prints its members", async () => {
   const output = await project.succeed("start", "--stack", stack);
   await expectCluster(3);
   const table = output.slice(output.lastIndexOf("NAME "));
-  for (const name of cluster(3)) expect(table).toMatch(new RegExp(`^${name} .* alive `, "m"));
+  for (const name of memberNames(stack, 3))
+    expect(table).toMatch(new RegExp(`^${name} .* alive `, "m"));
   const members = await project.succeed("members", "--stack", stack);
   expect(members.match(/ alive /g)).toHaveLength(5);
 });
@@ -124,15 +110,6 @@ test("the image is small, and its agent is not root", async () => {
   expect((await docker(["exec", seed, "id", "-u"])).trim()).toBe("7946");
 });
 
-test("the hosts handler, enabled while the members run, lists them immediately", async () => {
-  const before = await containersOf(stack);
-  project.configure(stack, { ...config, joiners: 3, handlers: { hosts: true } });
-  await project.succeed("start", "--stack", stack);
-  const ask = () => docker(["exec", seed, "member-address", joiner(1)]).catch(String);
-  await expect.poll(ask, { timeout: 5000 }).toBe("172.31.250.3\n");
-  expect(await containersOf(stack)).toEqual(before);
-});
-
 test("scaling to 5 adds two joiners and touches no other member", async () => {
   const before = await containersOf(stack);
   const agentId = await hostAgent.id();
@@ -168,39 +145,6 @@ test("only members that were killed, removed or stopped outside Pulumi are recre
   const isKept = (name: string) => after[name] === before[name];
   expect(Object.keys(before).filter(isKept)).toEqual([joiner(1)]);
   await expectNoChange();
-});
-
-test("a changed handler rebuilds the image; the preview shows the containers it replaces", async () => {
-  const before = await containersOf(stack);
-  appendFileSync(project.path("docker", "handlers", "load"), "# changed\n");
-  const preview = await project.succeed("preview", "--stack", stack);
-  expect(preview).toMatch(/docker:index:Container +seed +replace/);
-  for (const index of [1, 2]) expect(preview).toContain(`Container joiner-${index} replace`);
-  await project.succeed("start", "--stack", stack);
-  await expectCluster(2);
-  const after = await containersOf(stack);
-  expect(Object.keys(after).sort()).toEqual(Object.keys(before).sort());
-  for (const [name, id] of Object.entries(before)) expect(after[name], name).not.toBe(id);
-  const images = await docker(["image", "ls", "--all", "serf-e2e", "--format", "{{.ID}}"]);
-  expect(images.trim().split("\n")).toHaveLength(1);
-});
-
-test("a changed subnet moves the whole cluster with one start", async () => {
-  project.configure(stack, { ...config, joiners: 2, subnet: "172.31.248.0/24" });
-  await project.succeed("start", "--stack", stack);
-  await expectCluster(2);
-  for (const { address } of await membersIn(seed)) expect(address).toMatch(/^172\.31\.248\./);
-  await expectNoChange();
-});
-
-test("an invalid configuration is refused with all errors, and nothing changes", async () => {
-  const before = await containersOf(stack);
-  project.configure(stack, { ...config, joiners: "many", convergenceTimeout: 0, colour: "red" });
-  const output = await project.refuse("start", "--stack", stack);
-  expect(output).toContain('joiners must be a whole number from 0 to 1000, but is "many"');
-  expect(output).toContain('convergenceTimeout must be a whole number from 1 to 3600, but is "0"');
-  expect(output).toContain("colour is not a setting; the settings are joiners, ");
-  expect(await containersOf(stack)).toEqual(before);
 });
 
 test("the neighbouring stack was never touched", async () => {

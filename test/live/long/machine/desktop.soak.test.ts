@@ -3,15 +3,14 @@ import { delimiter, join, resolve } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { JsonTestResults } from "vitest/node";
 import { run } from "../../../../lib/host/run.ts";
-import { isOnPath } from "../../../../lib/host/searchPath.ts";
-import { provideClient } from "../../current/docker.ts";
+import { findConda, provideClient } from "../../current/docker.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { startDockerd } from "../../support/hosts/dockerd.ts";
 import type { SimulatedHost } from "../../support/hosts/host.ts";
 import { Site, siteFolder, whyHostsUnavailable } from "../../support/hosts/site.ts";
 import { loadWarmImages } from "../../support/hosts/warmImages.ts";
 
-// The live tests of `npm test` on a laptop with Docker Desktop. The engine is on another simulated host, whose processes and
+// The core live tests on a laptop with Docker Desktop. The engine is on another simulated host, whose processes and
 // containers' addresses the laptop cannot reach. A context selects it, the client has buildx, and published ports are forwarded.
 
 const network = { name: "serf-desk", prefix: "10.213.96" };
@@ -19,9 +18,19 @@ const folder = siteFolder(network);
 const socket = `unix://${folder}/docker.sock`;
 const clientConfig = join(folder, "client");
 
+const files = [
+  "cluster",
+  "clusterChanges",
+  "workload",
+  "apps",
+  "owners",
+  "pulumiInternals",
+  "released/preview",
+].map((name) => `test/live/quick/${name}.test.ts`);
+
 const skipReason =
   whyHostsUnavailable() ??
-  (isOnPath("micromamba") ? undefined : "The docker client with buildx needs micromamba.");
+  (findConda() ? undefined : "The docker client with buildx needs conda or micromamba.");
 
 describeUnless(skipReason, "Docker Desktop", () => {
   let site: Site | undefined;
@@ -55,11 +64,11 @@ describeUnless(skipReason, "Docker Desktop", () => {
 
   afterAll(() => site?.close());
 
-  test("passes the live tests of `npm test`, except for one that needs a local engine", async () => {
+  test("passes the core live tests, except for one that needs a local engine", async () => {
     const report = join(folder, "report.json");
     const [file, ...args] = [
       ...laptop.commandIn(resolve(".")),
-      ...[process.execPath, "node_modules/vitest/vitest.mjs", "run", "--project=main"],
+      ...[process.execPath, "node_modules/vitest/vitest.mjs", "run", ...files],
       ...["--config=test/vitest.config.ts", "--reporter=default", "--reporter=json"],
       `--outputFile=${report}`,
     ];

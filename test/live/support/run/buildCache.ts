@@ -12,19 +12,20 @@ import { docker } from "../../../support/docker.ts";
 const repository = "serf-e2e-cache";
 
 /**
- * Builds each of the project's images, so that the stacks' builds find every step in the engine's cache. On a new engine
+ * Builds the project's images, so that the stacks' builds find every step in the engine's cache. On a new engine
  * the Go programs take minutes to compile, which would count against the timeouts of the first tests.
  */
-export async function fillBuildCache(): Promise<void> {
+export async function fillBuildCache(images: "member" | "all"): Promise<void> {
   const engine = clientEngine();
-  const { env } = await toolchain(engine, { haproxy: true });
+  const { env } = await toolchain(engine, { haproxy: images === "all" });
   const haproxyImage = env["SERF_HAPROXY_IMAGE"];
+  const memberArgs = buildArgsOf({
+    serfVersion: defaultSerfVersion,
+    builderImage: env["SERF_BUILDER_IMAGE"],
+    runtimeImage: env["SERF_RUNTIME_IMAGE"],
+  });
   const baseArgs = {
-    ...buildArgsOf({
-      serfVersion: defaultSerfVersion,
-      builderImage: env["SERF_BUILDER_IMAGE"],
-      runtimeImage: env["SERF_RUNTIME_IMAGE"],
-    }),
+    ...memberArgs,
     ...(haproxyImage !== undefined && { HAPROXY_IMAGE: haproxyImage }),
   };
   const present = (await imageNames(engine)).filter((name) => name.startsWith(`${repository}:`));
@@ -34,7 +35,8 @@ export async function fillBuildCache(): Promise<void> {
       await buildImage(engine, { image, context, buildArgs, labels: {} });
     return image;
   };
-  const serf = await provide("docker", baseArgs);
+  const serf = await provide("docker", memberArgs);
+  if (images === "member") return;
   const contexts = goPrograms().filter((folder) => !folder.startsWith("docker/"));
   const others = await Promise.all(
     contexts.map((context) => provide(context, { ...baseArgs, SERF_IMAGE: serf })),

@@ -18,7 +18,7 @@ declare module "vitest" {
 }
 
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
-  await fillBuildCache();
+  await fillBuildCache(project.name === "main" ? "member" : "all");
   const shared = await folderOfRun(resolve("node_modules/.cache/test-runs"));
   // Next to the engine's own files, where the engine's storage is known to work.
   const disks = whyHostsUnavailable() ? undefined : await folderOfRun("/var/lib/serf-test-disks");

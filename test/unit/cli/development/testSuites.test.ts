@@ -21,6 +21,18 @@ test("`npm test` finds a quick file that is named", async () => {
   expect(await projectsOf("main", "test/live/quick/balancer")).toContain("quick");
 });
 
+test("`npm test` runs the unit tests separately and quietly, unless an option needs one run", async () => {
+  const { unitArgs, liveArgs } = await planRun("main", []);
+  expect(unitArgs?.slice(0, 2)).toEqual(["--project=unit", "--reporter=minimal"]);
+  expect(liveArgs?.slice(0, 2)).toEqual(["--project=main", "--reporter=default"]);
+  expect(await planRun("main", ["-t", "a title"])).not.toHaveProperty("liveArgs");
+});
+
+test("no other suite and no shard can pass with its unit tests alone", async () => {
+  expect(await planRun("quick", [])).not.toHaveProperty("unitArgs");
+  expect(await planRun("main", ["--shard=1/2"])).not.toHaveProperty("unitArgs");
+});
+
 test("a project that is named replaces those of the suite", async () => {
   expect(await projectsOf("all", "--project=swarm")).toEqual(["swarm"]);
 });

@@ -48,7 +48,11 @@ function environment(more: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 }
 
 function npm(env: NodeJS.ProcessEnv, ...args: string[]): void {
-  execFileSync("npm", [...args, "--no-audit", "--no-fund"], { cwd: dir, env: environment(env) });
+  execFileSync("npm", [...args, "--no-audit", "--no-fund"], {
+    cwd: dir,
+    env: environment(env),
+    stdio: "pipe",
+  });
 }
 
 function start(env: NodeJS.ProcessEnv, ...args: string[]): string {

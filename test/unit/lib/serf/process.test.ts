@@ -1,9 +1,15 @@
 import { readFileSync, writeFileSync } from "node:fs";
-import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { startTimeOf } from "../../../../lib/host/startTime.mjs";
 import { agentFiles, readRunningAgent, stopAgent } from "../../../../lib/serf/process.ts";
 import { startProcess } from "../../support/agentProcess.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
+
+// The real time to leave is ten seconds.
+vi.mock("../../../../lib/serf/stop.ts", async (original) => ({
+  ...(await original<object>()),
+  stopGrace: 1,
+}));
 
 let dir: string;
 
