@@ -13,6 +13,7 @@ import { sizeOf } from "../lib/host/localFiles.ts";
 import { print, printNote } from "../lib/host/printable.ts";
 import { namesOf, project } from "../lib/naming/names.ts";
 import { hostFoldersOf, sharedVolumesOf } from "../lib/settings/apps/mounts.ts";
+import { appCommands } from "./commandLines/deploy.ts";
 import { attributesImage } from "./support/attributesImage.ts";
 import { stackData } from "./support/data.ts";
 import { interruptible } from "./support/interruptible.ts";
@@ -20,15 +21,7 @@ import { command, resolveUserPath } from "./support/stack/arguments.ts";
 import { requireEngine, requireOwnCluster } from "./support/stack/engineOfStack.ts";
 import { ownerOf, type Stack } from "./support/stack/state.ts";
 
-const commandLine = {
-  command: "npm run backup",
-  purpose:
-    "Writes the volumes of a group to a local file, for example db.tar.gz. The containers that use them are paused meanwhile.",
-  positionals: ["GROUP", "FILE"],
-  state: "usable",
-} as const;
-
-await command(commandLine, async ({ positionals: [group = "", typed = ""], ...target }) => {
+await command(appCommands.backup, async ({ positionals: [group = "", typed = ""], ...target }) => {
   const file = resolveUserPath(typed);
   if (existsSync(file) || sizeOf(dirname(file)) !== "folder") {
     throw new UserError(`FILE must be a new file in a folder that exists, but is "${typed}".`);

@@ -4,6 +4,7 @@ import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 import { stackTitle } from "../lib/host/advice.ts";
 import { print, printNote } from "../lib/host/printable.ts";
 import { formatTable, wrapCells } from "../lib/host/table.ts";
+import { inspectCommands } from "./commandLines/cluster.ts";
 import { healthRows, staleKeyNote } from "./support/drift/health.ts";
 import { unrecorded } from "./support/drift/inspect.ts";
 import { peerRows, plannedChanges, templateRows } from "./support/drift/rows.ts";
@@ -14,17 +15,7 @@ import { refuseLargeConfig } from "./support/stack/settings.ts";
 import { notUpError } from "./support/stack/state.ts";
 import { refreshOptions } from "./support/up.ts";
 
-const commandLine = {
-  command: "npm run drift",
-  purpose:
-    "Lists the differences between the configuration, the state, the engine and the members. Changes nothing.\n" +
-    "Exit codes: 0 when nothing differs, 1 when something differs, 2 when the comparison was not possible.",
-  options: { json: { help: "prints the differences as JSON" } },
-  failure: 2,
-  state: "usable",
-} as const;
-
-await command(commandLine, async ({ options: { json }, ...target }) => {
+await command(inspectCommands.drift, async ({ options: { json }, ...target }) => {
   const rows = await findDrift(target);
   // At most 40 characters in each column, so that a row fits on a wide terminal.
   const cells = rows.map(({ what, declared, found, side }) => [what, declared, found, side]);

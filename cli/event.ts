@@ -1,6 +1,7 @@
 /** `npm run event -- NAME [PAYLOAD]`: sends a user event to all members. */
 import { UserError } from "../lib/host/errors.ts";
 import { eventErrors, eventWarning } from "../lib/serf/eventLimits.ts";
+import { serfCommands } from "./commandLines/cluster.ts";
 import { throughAgent } from "./support/agents.ts";
 import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
 import { payloadFrom } from "./support/events.ts";
@@ -8,18 +9,7 @@ import { command } from "./support/stack/arguments.ts";
 import { print } from "../lib/host/printable.ts";
 
 await command(
-  {
-    command: "npm run event",
-    purpose: "Sends a user event to all members. A PAYLOAD of - is read from standard input.",
-    positionals: ["NAME", "[PAYLOAD]"],
-    options: {
-      coalesce: {
-        // Serf's agent waits up to 3 s for more events, and 1 s after the last one.
-        help: "when events of one name follow each other within 3 s, only the last is delivered; the default, turn it off with --no-coalesce",
-      },
-    },
-    state: "any",
-  },
+  serfCommands.event,
   async ({ positionals: [name = "", argument], options: { coalesce = true }, ...target }) => {
     const payload = await payloadFrom(argument);
     await requireOwnCluster(target);

@@ -1,28 +1,19 @@
 /** `npm run forget -- MACHINE`: makes a cluster across machines give up a machine that is gone for good. */
 import { forgetMembers, namesIn } from "../lib/cluster/membership/failedMembers.ts";
 import { print } from "../lib/host/printable.ts";
+import { serfCommands } from "./commandLines/cluster.ts";
 import { runningAgents } from "./support/agents.ts";
 import { command } from "./support/stack/arguments.ts";
 import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
 
-await command(
-  {
-    command: "npm run forget",
-    purpose:
-      "Marks the failed members of a machine that is gone for good as left, so that the cluster stops waiting for them. " +
-      "MACHINE is its advertised address, or the name of a single member.",
-    positionals: ["MACHINE", "[MACHINE...]"],
-    state: "any",
-  },
-  async ({ positionals, ...target }) => {
-    await requireOwnCluster(target, "Nothing was forgotten");
-    const running = await runningAgents(target.engine, target.stack);
-    const forgotten = await forgetMembers([...running.values()], positionals);
-    print(
-      forgotten.length === 0
-        ? "Those members have already left."
-        : `The cluster now lists ${namesIn(forgotten)} as left. If a stack has their address in its peers, remove it there.`,
-    );
-    return 0;
-  },
-);
+await command(serfCommands.forget, async ({ positionals, ...target }) => {
+  await requireOwnCluster(target, "Nothing was forgotten");
+  const running = await runningAgents(target.engine, target.stack);
+  const forgotten = await forgetMembers([...running.values()], positionals);
+  print(
+    forgotten.length === 0
+      ? "Those members have already left."
+      : `The cluster now lists ${namesIn(forgotten)} as left. If a stack has their address in its peers, remove it there.`,
+  );
+  return 0;
+});

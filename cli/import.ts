@@ -10,6 +10,7 @@ import { UserError } from "../lib/host/errors.ts";
 import { readText } from "../lib/host/localFiles.ts";
 import { onOneLine, print } from "../lib/host/printable.ts";
 import { stackFileOf } from "../lib/host/projectFiles.ts";
+import { appCommands } from "./commandLines/deploy.ts";
 import {
   findChanges,
   findErrors,
@@ -21,20 +22,7 @@ import { starterStack } from "./support/newProject.ts";
 import { command, resolveUserPath } from "./support/stack/arguments.ts";
 import type { Stack } from "./support/stack/state.ts";
 
-const commandLine = {
-  command: "npm run import",
-  purpose:
-    "Converts Compose files to the file of a new stack, and lists what differs. Passwords become encrypted secrets. " +
-    "Without FILE it reads the files that Compose finds in the project's folder. Exits with 2 if a difference needs " +
-    "your decision, or if there is data to copy. For a stack that has settings, it only prints what an import would change.",
-  positionals: ["[FILE...]"],
-  options: {
-    "allow-home": { help: "also reads files in your home folder that are outside the project" },
-  },
-  state: "usable",
-} as const;
-
-await command(commandLine, async ({ positionals, options, ...target }) => {
+await command(appCommands.import, async ({ positionals, options, ...target }) => {
   const { stack } = target;
   const file = stackFileOf(stack);
   const isDeployed = target.resources.length > 0;

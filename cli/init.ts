@@ -4,18 +4,16 @@ import { writeFile } from "node:fs/promises";
 import { ownCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { print } from "../lib/host/printable.ts";
+import { help } from "./commandLines/help.ts";
+import { toolCommands } from "./commandLines/tools.ts";
 import { main } from "./setup/main.ts";
 import { requireInstallation } from "./support/installation.ts";
 import { addIgnoreRules, projectFiles } from "./support/newProject.ts";
 
-const usage = `Usage: npx serf-cluster init
-
-Writes a Pulumi project and the file of its stack dev into the current folder.`;
-
 await main(async () => {
   const [argument] = process.argv.slice(2);
   if (argument === "--help") {
-    print(usage);
+    print(help(toolCommands.init));
     return 0;
   }
   if (argument !== undefined) {

@@ -3,9 +3,11 @@
 import { UserError } from "../lib/host/errors.ts";
 import { foreground } from "../lib/host/foreground.mjs";
 import { platformError } from "../lib/host/platform.mjs";
+import { print } from "../lib/host/printable.ts";
 import { projectFolder } from "../lib/host/projectFiles.ts";
 import { hasProxy, proxyEnvironment } from "../lib/host/proxies.mjs";
 import { isInOtherProgram } from "../lib/host/usage.ts";
+import { commandList } from "./commandLines/help.ts";
 import { main } from "./setup/main.ts";
 import { requireInstallation } from "./support/installation.ts";
 
@@ -32,12 +34,14 @@ await main(async () => {
   const unsupported = platformError();
   if (unsupported !== undefined) throw new UserError(unsupported);
   const [name = "", ...args] = process.argv.slice(2);
+  if (/^(help|--help|-h)$/.test(name)) {
+    print(commandList());
+    return 0;
+  }
   const commands = ["init", ...stackCommands, ...clusterCommands];
   if (!commands.includes(name)) {
     const problem = name === "" ? "No command was named" : `${name} is not a command`;
-    throw new UserError(
-      `${problem}. The commands are ${commands.join(", ")}; \`npx serf-cluster members --help\` lists the options of one.`,
-    );
+    throw new UserError(`${problem}.\n\n${commandList()}`);
   }
   if (hasProxy(process.env) && process.env["NODE_USE_ENV_PROXY"] === undefined) {
     // Node.js reads its proxy settings only when it starts.

@@ -11,6 +11,7 @@ import { print } from "../lib/host/printable.ts";
 import { pause } from "../lib/host/run.ts";
 import { namesOf } from "../lib/naming/names.ts";
 import { agentFiles } from "../lib/serf/process.ts";
+import { inspectCommands } from "./commandLines/cluster.ts";
 import { type LogLine, logLines } from "./support/logLines.ts";
 import { masksOf } from "./support/logMasks.ts";
 import { command } from "./support/stack/arguments.ts";
@@ -21,54 +22,38 @@ import { currentProject, type Stack } from "./support/stack/state.ts";
 /** Milliseconds between polls for new containers. */
 const pollInterval = 2000;
 
-await command(
-  {
-    command: "npm run logs",
-    purpose:
-      "Prints what the agents, the workloads and the apps have logged, with the errors of event handlers, and with secrets masked. WHOSE is a group, such as web, " +
-      "or a member, such as web-1.",
-    positionals: ["[WHOSE]"],
-    options: {
-      follow: { help: "follows new lines, also of new containers, until it is interrupted" },
-      tail: { value: "LINES", help: "only the last lines of each; default: 100, with --follow 10" },
-      since: { value: "TIME", help: "only what is newer, for example 10m or 2026-12-31T12:00" },
-      apps: { help: "only the apps" },
-      agents: { help: "only the agents" },
-    },
-  },
-  async ({ positionals, options, ...target }) => {
-    const { follow = false, since, apps = false, agents = false } = options;
-    const tail = options.tail ?? (follow ? "10" : "100");
-    if (!/^(\d+|all)$/.test(tail)) {
-      throw new UserError(`--tail must be a whole number or all, but is "${tail}".`);
-    }
-    if (apps && agents)
-      throw new UserError("--apps and --agents exclude each other; leave both out for all.");
-    const listContainers = async () => {
-      const all = await stackContainers(target, positionals);
-      return all.filter((found) => (found.isApp ? !agents : !apps || hasWorkload(found)));
-    };
-    const containers = await listContainers();
-    if (containers.length === 0) {
-      const filterText = positionals.length === 0 ? "" : ` at "${positionals.join(" ")}"`;
-      const { log } = agentFiles(namesOf(currentProject(), target.stack).hostAgentDir);
-      const hostLogHint = existsSync(log) ? `, and the host agent logs into ${log}` : "";
-      throw new UserError(
-        `Stack ${target.stack} has nothing${filterText} that logs; ${ownCommand("members")} lists its members${hostLogHint}.`,
-      );
-    }
-    await warnIfForeignCluster(target);
-    const sinceFlags = since ? ["--since", since] : [];
-    const flags = ["--tail", tail, ...sinceFlags];
-    const started = containers.filter(hasStarted);
-    // All lines of a container that starts later are new.
-    const flagsOf = ({ id }: StackContainer) =>
-      started.some((container) => container.id === id) ? flags : sinceFlags;
-    if (follow) return await followLogs(target, listContainers, flagsOf);
-    await printLogs(target, started, flags);
-    return 0;
-  },
-);
+await command(inspectCommands.logs, async ({ positionals, options, ...target }) => {
+  const { follow = false, since, apps = false, agents = false } = options;
+  const tail = options.tail ?? (follow ? "10" : "100");
+  if (!/^(\d+|all)$/.test(tail)) {
+    throw new UserError(`--tail must be a whole number or all, but is "${tail}".`);
+  }
+  if (apps && agents)
+    throw new UserError("--apps and --agents exclude each other; leave both out for all.");
+  const listContainers = async () => {
+    const all = await stackContainers(target, positionals);
+    return all.filter((found) => (found.isApp ? !agents : !apps || hasWorkload(found)));
+  };
+  const containers = await listContainers();
+  if (containers.length === 0) {
+    const filterText = positionals.length === 0 ? "" : ` at "${positionals.join(" ")}"`;
+    const { log } = agentFiles(namesOf(currentProject(), target.stack).hostAgentDir);
+    const hostLogHint = existsSync(log) ? `, and the host agent logs into ${log}` : "";
+    throw new UserError(
+      `Stack ${target.stack} has nothing${filterText} that logs; ${ownCommand("members")} lists its members${hostLogHint}.`,
+    );
+  }
+  await warnIfForeignCluster(target);
+  const sinceFlags = since ? ["--since", since] : [];
+  const flags = ["--tail", tail, ...sinceFlags];
+  const started = containers.filter(hasStarted);
+  // All lines of a container that starts later are new.
+  const flagsOf = ({ id }: StackContainer) =>
+    started.some((container) => container.id === id) ? flags : sinceFlags;
+  if (follow) return await followLogs(target, listContainers, flagsOf);
+  await printLogs(target, started, flags);
+  return 0;
+});
 
 /** Until then a container has no log to follow, and may not have its secrets yet. */
 function hasStarted({ state }: StackContainer): boolean {

@@ -2,45 +2,29 @@
 import { withOwnership } from "../lib/cluster/membership/own.ts";
 import { formatMembers } from "../lib/serf/members.ts";
 import { UserError } from "../lib/host/errors.ts";
-import { explained, tagFilters, tagHelp, throughAgent } from "./support/agents.ts";
+import { inspectCommands, statuses } from "./commandLines/cluster.ts";
+import { explained, tagFilters, throughAgent } from "./support/agents.ts";
 import { command } from "./support/stack/arguments.ts";
 import { warnIfForeignCluster } from "./support/stack/engineOfStack.ts";
 import { print } from "../lib/host/printable.ts";
 
-const statuses = ["alive", "leaving", "left", "failed"];
-
-await command(
-  {
-    command: "npm run members",
-    purpose: "Prints the members as a running agent sees them.",
-    options: {
-      tag: { value: "NAME=REGEXP", multiple: true, help: tagHelp },
-      status: {
-        value: "STATUS",
-        multiple: true,
-        help: `only members with this status: ${statuses.join(", ")}`,
-      },
-      json: { help: "prints JSON" },
-    },
-  },
-  async ({ options: { tag, status, json }, ...target }) => {
-    const invalidStatus = status.find((value) => !statuses.includes(value));
-    if (invalidStatus !== undefined) {
-      throw new UserError(
-        `--status must be one of ${statuses.join(", ")}, but is "${invalidStatus}".`,
-      );
-    }
-    const tags = tagFilters(tag);
-    const allMembers = await throughAgent(target.engine, target.stack, async ({ rpc, all }) =>
-      withOwnership(await rpc.members(tags), all),
-    ).catch((error: unknown) => {
-      throw new UserError(explained((error as Error).message, tag));
-    });
-    const members = allMembers.filter(
-      (member) => status.length === 0 || status.includes(member.status),
+await command(inspectCommands.members, async ({ options: { tag, status, json }, ...target }) => {
+  const invalidStatus = status.find((value) => !statuses.includes(value));
+  if (invalidStatus !== undefined) {
+    throw new UserError(
+      `--status must be one of ${statuses.join(", ")}, but is "${invalidStatus}".`,
     );
-    await warnIfForeignCluster(target);
-    print(json ? JSON.stringify(members, null, 2) : formatMembers(members));
-    return 0;
-  },
-);
+  }
+  const tags = tagFilters(tag);
+  const allMembers = await throughAgent(target.engine, target.stack, async ({ rpc, all }) =>
+    withOwnership(await rpc.members(tags), all),
+  ).catch((error: unknown) => {
+    throw new UserError(explained((error as Error).message, tag));
+  });
+  const members = allMembers.filter(
+    (member) => status.length === 0 || status.includes(member.status),
+  );
+  await warnIfForeignCluster(target);
+  print(json ? JSON.stringify(members, null, 2) : formatMembers(members));
+  return 0;
+});

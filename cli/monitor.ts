@@ -1,35 +1,23 @@
 /** `npm run monitor`: prints the cluster's events as they happen, until it is interrupted. */
+import { serfCommands } from "./commandLines/cluster.ts";
 import { clusterEvents, eventJson, eventLine } from "./support/events.ts";
 import { command } from "./support/stack/arguments.ts";
 import { warnIfForeignCluster } from "./support/stack/engineOfStack.ts";
 import { print, printNote } from "../lib/host/printable.ts";
 
-await command(
-  {
-    command: "npm run monitor",
-    purpose:
-      "Prints joins, leaves, failures, events and queries as they happen, until it is interrupted.",
-    options: { json: { help: "prints JSON, one object per line" } },
-  },
-  async ({ options: { json }, ...target }) => {
-    const stop = new AbortController();
-    for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => stop.abort());
-    // The reader closed the pipe, for example `head`.
-    process.stdout.on("error", () => stop.abort());
-    await warnIfForeignCluster(target);
-    const format = json ? eventJson : eventLine;
-    try {
-      for await (const event of clusterEvents(
-        target.engine,
-        target.stack,
-        stop.signal,
-        printNote,
-      )) {
-        print(format(event, new Date()));
-      }
-    } catch (error) {
-      if (!stop.signal.aborted) throw error;
+await command(serfCommands.monitor, async ({ options: { json }, ...target }) => {
+  const stop = new AbortController();
+  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => stop.abort());
+  // The reader closed the pipe, for example `head`.
+  process.stdout.on("error", () => stop.abort());
+  await warnIfForeignCluster(target);
+  const format = json ? eventJson : eventLine;
+  try {
+    for await (const event of clusterEvents(target.engine, target.stack, stop.signal, printNote)) {
+      print(format(event, new Date()));
     }
-    return 0;
-  },
-);
+  } catch (error) {
+    if (!stop.signal.aborted) throw error;
+  }
+  return 0;
+});

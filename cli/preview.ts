@@ -5,6 +5,7 @@ import { UserError } from "../lib/host/errors.ts";
 import { offlineVariable } from "../lib/cluster/preflight/offline.ts";
 import { failedReview, markdownReview, textReview } from "../lib/review/markdown.ts";
 import { failedOnlyByPolicy, refusal, parsePreview, reasonOf } from "../lib/review/preview.ts";
+import { deployCommands } from "./commandLines/deploy.ts";
 import { pulumiTools, pulumiWithImages } from "./setup/toolchain.ts";
 import { print } from "../lib/host/printable.ts";
 import { addOrigin, clearPlan, originOf } from "./support/plan.ts";
@@ -20,32 +21,16 @@ import { requirePassphrase } from "./support/stack/passphrase.ts";
 import { refuseLargeConfig, scratchBackend } from "./support/stack/settings.ts";
 import { pulumi } from "./support/stack/stack.ts";
 
-const commandLine = {
-  command: "npm run preview",
-  purpose: `Shows what ${ownCommand("start")} would change. When no engine answers, it compares with the state only.`,
-  options: {
-    offline: { help: "does not contact the engine" },
-    summary: { help: "prints what happens to which member or service, and in which order" },
-    markdown: { value: "FILE", help: "writes a review for a pull request to a file" },
-    "save-plan": {
-      value: "FILE",
-      help: `saves a plan that ${ownCommand("start", "--plan FILE")} applies`,
-    },
-  },
-  state: "usable",
-  offlineSwitch: "offline",
-} as const;
-
 let isReviewed = false;
 
-await command(commandLine, preview, async ({ stack, options: { markdown } }, error) => {
+await command(deployCommands.preview, preview, async ({ stack, options: { markdown } }, error) => {
   if (markdown === undefined || isReviewed) return;
   const review = failedReview(undefined, error.message, stack);
   await writeReview(outputFile("markdown", markdown), review);
 });
 
 async function preview(
-  invocation: Arguments<typeof commandLine.options> & CommandStack,
+  invocation: Arguments<typeof deployCommands.preview.options> & CommandStack,
 ): Promise<number> {
   const { stack, settings, exists, options } = invocation;
   const { offline = false, summary = false, markdown } = options;

@@ -5,13 +5,8 @@ import { UserError } from "../lib/host/errors.ts";
 import { queryErrors } from "../lib/serf/eventLimits.ts";
 import type { Query, QueryRecord } from "../lib/serf/messages.ts";
 import type { SerfRpc } from "../lib/serf/rpc.ts";
-import {
-  membersWithoutHandlers,
-  throughAgent,
-  explained,
-  tagFilters,
-  tagHelp,
-} from "./support/agents.ts";
+import { serfCommands } from "./commandLines/cluster.ts";
+import { membersWithoutHandlers, throughAgent, explained, tagFilters } from "./support/agents.ts";
 import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
 import { payloadFrom, readablePayload, shownPayload } from "./support/events.ts";
 import { expectationFrom, QueryTally, timeoutFrom } from "./support/queryTally.ts";
@@ -19,26 +14,7 @@ import { command } from "./support/stack/arguments.ts";
 import { print, onOneLine } from "../lib/host/printable.ts";
 
 await command(
-  {
-    command: "npm run query",
-    purpose:
-      "Sends a query and prints each answer as it arrives. A PAYLOAD of - is read from standard input.",
-    positionals: ["NAME", "[PAYLOAD]"],
-    options: {
-      node: { value: "NAME", multiple: true, help: "sends it to this member only" },
-      tag: { value: "NAME=REGEXP", multiple: true, help: tagHelp },
-      timeout: {
-        value: "SECONDS",
-        help: "how long to wait; default: Serf's, which depends on the number of members",
-      },
-      expect: {
-        value: "N",
-        help: 'fails when fewer members answer; "all" means every member that is asked and has handlers',
-      },
-      json: { help: "prints JSON, one object per line" },
-    },
-    state: "any",
-  },
+  serfCommands.query,
   async ({ positionals: [name = "", argument], options, ...target }) => {
     const { stack } = target;
     const expected = options.expect === undefined ? 0 : expectationFrom(options.expect);

@@ -12,80 +12,78 @@ import { sizeOf } from "../lib/host/localFiles.ts";
 import { print, printNote } from "../lib/host/printable.ts";
 import { labelsOf, originLabels } from "../lib/naming/labels.ts";
 import { namesOf, project } from "../lib/naming/names.ts";
+import { appCommands } from "./commandLines/deploy.ts";
 import { attributesImage } from "./support/attributesImage.ts";
 import { interruptible } from "./support/interruptible.ts";
 import { command, resolveUserPath } from "./support/stack/arguments.ts";
 import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
 import { ownerOf } from "./support/stack/state.ts";
 
-const commandLine = {
-  command: "npm run restore",
-  purpose:
-    "Fills the volumes of a group from a backup, before its app or workload starts. A volume that has data is never overwritten.",
-  positionals: ["GROUP", "FILE"],
-  state: "usable",
-} as const;
-
-await command(commandLine, async ({ positionals: [group = "", typed = ""], ...invocation }) => {
-  const { stack, settings } = invocation;
-  const file = resolveUserPath(typed);
-  if (typeof sizeOf(file) !== "number") {
-    throw new UserError(`FILE is "${typed}", but there is no such file; name a backup.`);
-  }
-  const manifests = await verifyArchive(file);
-  const [manifest] = manifests;
-  const otherGroup = new UserError(
-    `GROUP is "${group}", but ${typed} is a backup of ${manifest.group}; name that group, or another file.`,
-  );
-  if (manifest.group !== group && !manifest.volumes.some(({ name }) => isNamedAfter(group, name)))
-    throw otherGroup;
-  if (settings.value("swarm") === "services") {
-    throw new UserError(
-      `Stack ${stack} has swarm: services, where groups have no volumes, so nothing was restored.`,
+await command(
+  appCommands.restore,
+  async ({ positionals: [group = "", typed = ""], ...invocation }) => {
+    const { stack, settings } = invocation;
+    const file = resolveUserPath(typed);
+    if (typeof sizeOf(file) !== "number") {
+      throw new UserError(`FILE is "${typed}", but there is no such file; name a backup.`);
+    }
+    const manifests = await verifyArchive(file);
+    const [manifest] = manifests;
+    const otherGroup = new UserError(
+      `GROUP is "${group}", but ${typed} is a backup of ${manifest.group}; name that group, or another file.`,
     );
-  }
-  const placed = manifests.map((manifest) => {
-    // A stack without the setting `engines` takes a backup from any engines.
-    const engine = invocation.engines.find(
-      ({ name }) => name === undefined || name === manifest.engine,
+    if (manifest.group !== group && !manifest.volumes.some(({ name }) => isNamedAfter(group, name)))
+      throw otherGroup;
+    if (settings.value("swarm") === "services") {
+      throw new UserError(
+        `Stack ${stack} has swarm: services, where groups have no volumes, so nothing was restored.`,
+      );
+    }
+    const placed = manifests.map((manifest) => {
+      // A stack without the setting `engines` takes a backup from any engines.
+      const engine = invocation.engines.find(
+        ({ name }) => name === undefined || name === manifest.engine,
+      );
+      if (engine !== undefined) return { engine, manifest };
+      throw new UserError(
+        `${typed} has data from an engine that stack ${stack} does not have, so it is not known where to restore it; restore it ` +
+          "into a stack with the engines that it came from, or with a single engine.",
+      );
+    });
+    const target = await invocation.withTools();
+    await requireOwnCluster(target, "Nothing was restored");
+    const owner = settings.value("owner") ?? currentUser();
+    const origin = originLabels({ owner, backend: backendName(target.env), ttl: undefined });
+    // Without a state's identity, like the volumes that an earlier state has left: the next `up` adopts them.
+    const labels = { ...labelsOf(project, stack), ...origin };
+    const { prefix } = namesOf(project, stack);
+    const selected = await Promise.all(
+      placed.map(async ({ engine, manifest }) => {
+        const containers = await listContainers(engine, labelsOf(project, stack));
+        const { groups } = settings;
+        return { engine, ...volumesToRestore({ labels, groups }, containers, manifest, group) };
+      }),
     );
-    if (engine !== undefined) return { engine, manifest };
-    throw new UserError(
-      `${typed} has data from an engine that stack ${stack} does not have, so it is not known where to restore it; restore it ` +
-        "into a stack with the engines that it came from, or with a single engine.",
+    const parts = selected.flatMap(({ engine, part }) =>
+      part.volumes.length > 0 ? { engine, manifest: part } : [],
     );
-  });
-  const target = await invocation.withTools();
-  await requireOwnCluster(target, "Nothing was restored");
-  const owner = settings.value("owner") ?? currentUser();
-  const origin = originLabels({ owner, backend: backendName(target.env), ttl: undefined });
-  // Without a state's identity, like the volumes that an earlier state has left: the next `up` adopts them.
-  const labels = { ...labelsOf(project, stack), ...origin };
-  const { prefix } = namesOf(project, stack);
-  const selected = await Promise.all(
-    placed.map(async ({ engine, manifest }) => {
-      const containers = await listContainers(engine, labelsOf(project, stack));
-      const { groups } = settings;
-      return { engine, ...volumesToRestore({ labels, groups }, containers, manifest, group) };
-    }),
-  );
-  const parts = selected.flatMap(({ engine, part }) =>
-    part.volumes.length > 0 ? { engine, manifest: part } : [],
-  );
-  if (parts.length === 0 && manifest.group !== group) throw otherGroup;
-  const others = selected.flatMap(({ others }) => others);
-  for (const [other, volumes] of Map.groupBy(others, (volume) => volume.group)) {
-    printNote(
-      `Left out, since they are the data of the group ${other}: ${volumes.map(({ name }) => name).join(", ")}. ` +
-        `${ownCommand("restore", `${other} ${typed} --stack ${stack}`)} would restore them.`,
+    if (parts.length === 0 && manifest.group !== group) throw otherGroup;
+    const others = selected.flatMap(({ others }) => others);
+    for (const [other, volumes] of Map.groupBy(others, (volume) => volume.group)) {
+      printNote(
+        `Left out, since they are the data of the group ${other}: ${volumes.map(({ name }) => name).join(", ")}. ` +
+          `${ownCommand("restore", `${other} ${typed} --stack ${stack}`)} would restore them.`,
+      );
+    }
+    if (parts.length === 0)
+      throw new UserError(`${typed} has no volume of ${group}, so nothing was restored.`);
+    const provideImage = (engine: Engine) => attributesImage(engine, invocation);
+    const restored = await withReleaseLock(ownerOf(target).labels, () =>
+      interruptible((signal) =>
+        restoreBackup(file, parts, { prefix, labels, provideImage }, signal),
+      ),
     );
-  }
-  if (parts.length === 0)
-    throw new UserError(`${typed} has no volume of ${group}, so nothing was restored.`);
-  const provideImage = (engine: Engine) => attributesImage(engine, invocation);
-  const restored = await withReleaseLock(ownerOf(target).labels, () =>
-    interruptible((signal) => restoreBackup(file, parts, { prefix, labels, provideImage }, signal)),
-  );
-  print(`Restored ${restored.join(", ")}. ${upCommand(stack)} starts ${group} with this data.`);
-  return 0;
-});
+    print(`Restored ${restored.join(", ")}. ${upCommand(stack)} starts ${group} with this data.`);
+    return 0;
+  },
+);

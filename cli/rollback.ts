@@ -13,6 +13,7 @@ import { UserError } from "../lib/host/errors.ts";
 import { print } from "../lib/host/printable.ts";
 import { stackFileOf } from "../lib/host/projectFiles.ts";
 import { formatTable } from "../lib/host/table.ts";
+import { appCommands } from "./commandLines/deploy.ts";
 import {
   imageChangeRows,
   type History,
@@ -27,83 +28,65 @@ import { recover } from "./support/stack/recovery.ts";
 import type { Stack } from "./support/stack/state.ts";
 import { bringUp } from "./support/up.ts";
 
-const commandLine = {
-  command: "npm run rollback",
-  purpose:
-    "Gives the named apps their previous images; by default all apps that have no data in volumes or host folders. Jobs with the same " +
-    "image or build go along. All other settings stay as configured. A second rollback undoes the first.",
-  positionals: ["[APP...]"],
-  options: {
-    list: { help: "lists the kept versions, and changes nothing" },
-    to: {
-      value: "VERSION",
-      help: "the number of a kept version; default: the last one with another image",
-    },
-    write: {
-      help: "also writes the images into the stack's file, so that the next start keeps them",
-    },
-    older: { help: "goes back although the last release has changed only settings" },
-  },
-  state: "usable",
-  bringsUp: true,
-} as const;
-
-await command(commandLine, async ({ isNamed, positionals: named, options, ...invocation }) => {
-  const { stack } = invocation;
-  const { target, history } = await readHistory(invocation);
-  if (options.list) {
-    print(formatTable(versionRows(history.versions)));
-    return 0;
-  }
-  const current = history.versions[0]!;
-  const { restored, spared } = chooseImages(target, history, named, options.to);
-  const reconfigured = reconfiguredGroups(current, history.containers).filter(
-    (group) => named.length === 0 || named.includes(group),
-  );
-  if (reconfigured.length > 0 && !options.older && options.to === undefined) {
-    throw new UserError(
-      `The settings of ${reconfigured.join(", ")} have changed since the last release that changed an image, and a rollback ` +
-        `restores only images. Restore the settings, and run ${upCommand()}. To go back to the older images with the present ` +
-        "settings, add --older.",
+await command(
+  appCommands.rollback,
+  async ({ isNamed, positionals: named, options, ...invocation }) => {
+    const { stack } = invocation;
+    const { target, history } = await readHistory(invocation);
+    if (options.list) {
+      print(formatTable(versionRows(history.versions)));
+      return 0;
+    }
+    const current = history.versions[0]!;
+    const { restored, spared } = chooseImages(target, history, named, options.to);
+    const reconfigured = reconfiguredGroups(current, history.containers).filter(
+      (group) => named.length === 0 || named.includes(group),
     );
-  }
-  await refuseMissingImages(restored, history, target);
-  const jobs = imagesOfJobs(target.settings.groups, restored);
-  const pins = options.write ? await preparePins(target, { ...restored, ...jobs }) : undefined;
+    if (reconfigured.length > 0 && !options.older && options.to === undefined) {
+      throw new UserError(
+        `The settings of ${reconfigured.join(", ")} have changed since the last release that changed an image, and a rollback ` +
+          `restores only images. Restore the settings, and run ${upCommand()}. To go back to the older images with the present ` +
+          "settings, add --older.",
+      );
+    }
+    await refuseMissingImages(restored, history, target);
+    const jobs = imagesOfJobs(target.settings.groups, restored);
+    const pins = options.write ? await preparePins(target, { ...restored, ...jobs }) : undefined;
 
-  print(`Stack ${stack} rolls back to a previous version of its apps:\n`);
-  print(formatTable([["APP", "NOW", "PREVIOUS"], ...imageChangeRows(current, restored)]));
-  print("");
-  for (const [job, { name }] of Object.entries(jobs)) print(`The job ${job} also gets ${name}.`);
-  for (const note of otherAppNotes(target, history, restored)) print(note);
-  if (spared.length > 0) print(sparedNote(spared));
-  print("All other settings stay as they are configured now.\n");
-  const isConfirmed =
-    isNamed ||
-    (await confirmDefaultStack(invocation, "Change", "rollback", "Nothing was changed."));
-  if (!isConfirmed) return 1;
+    print(`Stack ${stack} rolls back to a previous version of its apps:\n`);
+    print(formatTable([["APP", "NOW", "PREVIOUS"], ...imageChangeRows(current, restored)]));
+    print("");
+    for (const [job, { name }] of Object.entries(jobs)) print(`The job ${job} also gets ${name}.`);
+    for (const note of otherAppNotes(target, history, restored)) print(note);
+    if (spared.length > 0) print(sparedNote(spared));
+    print("All other settings stay as they are configured now.\n");
+    const isConfirmed =
+      isNamed ||
+      (await confirmDefaultStack(invocation, "Change", "rollback", "Nothing was changed."));
+    if (!isConfirmed) return 1;
 
-  await recover(target);
-  // The other apps keep the images that they run, even if the configuration already names newer ones.
-  const running = { ...current, ...currentImagesOfJobs(current, history.containers) };
-  const images = Object.entries({ ...running, ...restored, ...jobs }).filter(
-    ([group]) => !pins?.groups.includes(group),
-  );
-  const env = { ...target.env, [rollbackVariable]: JSON.stringify(Object.fromEntries(images)) };
-  await pins?.write();
-  const code = await bringUp({ ...target, env });
-  if (code !== 0) {
-    await pins?.undo();
-    return code;
-  }
-  print(
-    pins
-      ? `\n${stackFileOf(stack)} now names these images; commit it. Its comments have the previous settings.`
-      : `\nThe configuration still names the newer version, and the next ${upCommand()} brings it back. To stay with this one, ` +
-          "set the previous image, or restore the folder from which it was built. A rollback with --write does that for you.",
-  );
-  return 0;
-});
+    await recover(target);
+    // The other apps keep the images that they run, even if the configuration already names newer ones.
+    const running = { ...current, ...currentImagesOfJobs(current, history.containers) };
+    const images = Object.entries({ ...running, ...restored, ...jobs }).filter(
+      ([group]) => !pins?.groups.includes(group),
+    );
+    const env = { ...target.env, [rollbackVariable]: JSON.stringify(Object.fromEntries(images)) };
+    await pins?.write();
+    const code = await bringUp({ ...target, env });
+    if (code !== 0) {
+      await pins?.undo();
+      return code;
+    }
+    print(
+      pins
+        ? `\n${stackFileOf(stack)} now names these images; commit it. Its comments have the previous settings.`
+        : `\nThe configuration still names the newer version, and the next ${upCommand()} brings it back. To stay with this one, ` +
+            "set the previous image, or restore the folder from which it was built. A rollback with --write does that for you.",
+    );
+    return 0;
+  },
+);
 
 /** The images to restore, and the apps with data that would otherwise have been rolled back as well. */
 function chooseImages(

@@ -17,6 +17,7 @@ import { keyringPath } from "../lib/serf/config.ts";
 import { newKey } from "../lib/serf/keyring.ts";
 import { readAgentFile } from "../lib/serf/open.ts";
 import { runsInAnotherFolder } from "../lib/serf/process.ts";
+import { serfCommands } from "./commandLines/cluster.ts";
 import { command } from "./support/stack/arguments.ts";
 import { recover, unfinishedMark } from "./support/stack/recovery.ts";
 import { replaceFile, withoutSalts } from "./support/stack/salt.ts";
@@ -31,12 +32,7 @@ import {
 } from "./support/stack/state.ts";
 import { bringUp } from "./support/up.ts";
 
-const purpose =
-  "Replaces the gossip key while all members keep running. Continues a rotation that was interrupted.";
-
-const commandLine = { command: "npm run rotate-key", purpose, state: "usable" } as const;
-
-await command(commandLine, async (initial) => {
+await command(serfCommands.rotateKey, async (initial) => {
   const { stack, settings, resources } = initial;
   // Any backend but the embedded one keeps the record of a stack that was stopped.
   if (!readRecordedState(resources).hasResources) throw notUpError(stack);

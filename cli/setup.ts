@@ -1,28 +1,21 @@
 /** `npm run setup`: installs what is missing, and prints each tool's version and source, or the variables that select them. */
 import { parseArgs } from "node:util";
 import { clientEngine } from "../lib/docker/engine.ts";
-import { scriptLine } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { formatTable } from "../lib/host/table.ts";
+import { help } from "./commandLines/help.ts";
+import { toolCommands } from "./commandLines/tools.ts";
 import { main } from "./setup/main.ts";
 import { rejectOptionsConsumedByNpm } from "./setup/npmOptions.ts";
 import { shellExports } from "./setup/shellExports.ts";
 import { pulumiTools, toolchain } from "./setup/toolchain.ts";
 import { print } from "../lib/host/printable.ts";
 
-const usage = `Usage: ${scriptLine("setup", "[OPTIONS]")}
-
-Installs the tools that are missing, and lists them.
-
-  --no-engine  skips the Docker engine and the base images, for a stack whose engine is elsewhere
-  --env        prints the variables for plain \`pulumi\` instead of the list
-  --help       prints this help`;
-
 await main(async () => {
   await rejectOptionsConsumedByNpm("npm run setup", { engine: false, env: false });
   const options = readOptions();
   if (options.help) {
-    print(usage);
+    print(help(toolCommands.setup));
     return 0;
   }
   // The base images are stored on the Docker engine, so --no-engine skips them too.

@@ -14,6 +14,7 @@ import { memberProgram } from "../lib/naming/names.ts";
 import { getArchive, putArchive } from "../lib/docker/archive.ts";
 import { inspect } from "../lib/docker/inventory.ts";
 import { secretsFolder } from "../lib/docker/secrets.ts";
+import { inspectCommands } from "./commandLines/cluster.ts";
 import { stackContainers } from "./support/stack/clusters.ts";
 import { command } from "./support/stack/arguments.ts";
 import { warnIfForeignCluster } from "./support/stack/engineOfStack.ts";
@@ -22,19 +23,7 @@ import { warnIfForeignCluster } from "./support/stack/engineOfStack.ts";
 const copiedHostSettings = ["Memory", "MemorySwap", "CpuPeriod", "CpuQuota", "SecurityOpt", "Init"];
 
 await command(
-  {
-    command: "npm run shell",
-    purpose:
-      "Opens a shell beside a member: in its app, or else in the member's own container, with its workload's variables. With a command it runs that " +
-      "instead; one with options goes after `--`.",
-    positionals: ["MEMBER", "[COMMAND...]"],
-    options: {
-      agent: { help: "in the agent's container, also if there is an app" },
-      new: {
-        help: "in a new container of the app, without its volumes, which is removed at the end",
-      },
-    },
-  },
+  inspectCommands.shell,
   async ({ positionals: [member = "", ...program], options, ...target }) => {
     const { agent = false, new: isNew = false } = options;
     if (agent && isNew) throw new UserError("--agent and --new exclude each other; choose one.");

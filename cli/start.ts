@@ -1,6 +1,7 @@
 /** `npm start`: brings the stack up and prints the members. */
 import { existsSync } from "node:fs";
 import { stackFileOf } from "../lib/host/projectFiles.ts";
+import { deployCommands } from "./commandLines/deploy.ts";
 import { resolveUserPath, command } from "./support/stack/arguments.ts";
 import { checkPlan, originOf } from "./support/plan.ts";
 import { finish, forget, recover } from "./support/stack/recovery.ts";
@@ -10,15 +11,7 @@ import { bringUp } from "./support/up.ts";
 import { print } from "../lib/host/printable.ts";
 import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 
-const commandLine = {
-  command: "npm start",
-  purpose: "Brings the stack up and prints its members. Installs what is missing first.",
-  options: { plan: { value: "FILE", help: "does only what a saved plan says, or nothing" } },
-  state: "usable",
-  bringsUp: true,
-} as const;
-
-await command(commandLine, async ({ options, ...selected }) => {
+await command(deployCommands.start, async ({ options, ...selected }) => {
   const { stack, exists } = selected;
   const plan = options.plan === undefined ? undefined : resolveUserPath(options.plan);
   if (!exists && !existsSync(stackFileOf(stack))) {

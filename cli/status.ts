@@ -7,6 +7,7 @@ import { print, printable, printNote } from "../lib/host/printable.ts";
 import { pause } from "../lib/host/run.ts";
 import { labelFilters, labelsOf } from "../lib/naming/labels.ts";
 import { namesOf } from "../lib/naming/names.ts";
+import { inspectCommands } from "./commandLines/cluster.ts";
 import { clusterEvents } from "./support/events.ts";
 import { command, type CommandStack } from "./support/stack/arguments.ts";
 import { requireEngine } from "./support/stack/engineOfStack.ts";
@@ -27,20 +28,7 @@ const [stateInterval, unhealthyStateInterval] = [30_000, 5000];
 const maxEvents = 50;
 
 await command(
-  {
-    command: "npm run status",
-    purpose:
-      "Shows the members by group, their apps, and what the next `up` would repair.\n" +
-      "Exit codes: 0 if the stack is healthy, 1 if it is not.",
-    options: {
-      json: { help: "prints JSON" },
-      watch: { help: "shows it live until it is interrupted; needs a terminal" },
-      serve: { help: "shows it live on a page for a browser on this machine, until interrupted" },
-      open: { help: "with --serve: opens the page" },
-      "all-members": { help: "is also unhealthy while a member of another stack has failed" },
-    },
-    state: "any",
-  },
+  inspectCommands.status,
   async ({ options: { json, watch, serve, open, "all-members": countsOthers }, ...target }) => {
     if (open && !serve) throw new UserError("--open needs --serve, whose page it opens.");
     if (serve && (json || watch)) {

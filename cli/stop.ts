@@ -1,11 +1,11 @@
 /** `npm stop`: destroys what `npm start` created. */
 import { rm } from "node:fs/promises";
-import { ownCommand } from "../lib/host/advice.ts";
 import { stackLabel, stateLabel } from "../lib/naming/labels.ts";
 import { namesOf, project } from "../lib/naming/names.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { claimantOf } from "../lib/cluster/neighbourTable/demand.ts";
 import { releaseEntries } from "../lib/cluster/neighbourTable/limits.ts";
+import { deployCommands } from "./commandLines/deploy.ts";
 import { confirmDefaultStack } from "./support/stack/question.ts";
 import { command } from "./support/stack/arguments.ts";
 import { ownerOf } from "./support/stack/state.ts";
@@ -18,28 +18,7 @@ import { recordCurrentEngine } from "./support/up.ts";
 import { print } from "../lib/host/printable.ts";
 import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 
-const commandLine = {
-  command: "npm stop",
-  purpose: `Destroys what ${ownCommand("start")} created.`,
-  options: {
-    volumes: {
-      help: "also removes the volumes of apps and workloads, with their data, unless retainData is true",
-    },
-    yes: {
-      help:
-        "does not ask before it removes what a lost state of this backend has left; also empties the state of a cluster that its " +
-        "engine has lost",
-    },
-    state: {
-      value: "ID",
-      multiple: true,
-      help: "with --yes: also what this state has left, which another clone or backend may have",
-    },
-  },
-  state: "any",
-} as const;
-
-await command(commandLine, async ({ options, isNamed, ...selected }) => {
+await command(deployCommands.stop, async ({ options, isNamed, ...selected }) => {
   const { yes = false, state: states, volumes: removesData } = options;
   const { stack, engine, exists, stateError } = selected;
   refuseProtected(selected);

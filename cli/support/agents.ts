@@ -99,8 +99,6 @@ export async function runningAgents(
   return new Map(runningAgentContainers(found).map((container) => [container.name, container]));
 }
 
-export const tagHelp = "only members whose tag NAME matches the regular expression as a whole";
-
 /** Turns the values of `--tag NAME=REGEXP` into the filters that Serf takes. */
 export function tagFilters(tagOptions: readonly string[]): Record<string, string> {
   const filters = new Map<string, string>();

@@ -4,13 +4,14 @@ import { alternativesOf, callsIn, nodesIn, type Source } from "./source.ts";
 
 export function describeCommand(source: Source, name: string, path: string): string[] {
   const file = source.file(path);
+  const line = declarationOf(source, file);
   const options = optionsOf(source, file);
   const json = printedJson(source, file, options.includes("json"));
   return [
     `command ${name}`,
     ...options.map((option) => `option ${name} --${option}`),
-    ...argumentCounts(file).map((count) => `option ${name} takes ${count} arguments`),
-    ...exitCodes(file).map((code) => `exit-code ${name} ${code}`),
+    ...argumentCounts(line).map((count) => `option ${name} takes ${count} arguments`),
+    ...exitCodes(file, line).map((code) => `exit-code ${name} ${code}`),
     ...json.flatMap((type) => source.describe(type, `json ${name} `)),
   ];
 }
@@ -24,6 +25,13 @@ export function describeCommonOptions(file: ts.SourceFile): string[] {
     .map(({ name }) => `option * --${name.getText()}`);
 }
 
+/** What declares a command's line: its entry in cli/commandLines or, up to version 0.4.0, the command's own file. */
+function declarationOf({ checker }: Source, file: ts.SourceFile): ts.Node {
+  const [line] = callsIn(file, "command")[0]?.arguments ?? [];
+  if (line === undefined || !ts.isPropertyAccessExpression(line)) return file;
+  return checker.getSymbolAtLocation(line)!.valueDeclaration!;
+}
+
 function optionsOf({ checker }: Source, file: ts.SourceFile): string[] {
   // `command` and `program` take the command line first; `setup` calls Node.js's parser itself.
   const [line] = callsIn(file, "command", "program", "parseArgs")[0]?.arguments ?? [];
@@ -35,26 +43,26 @@ function optionsOf({ checker }: Source, file: ts.SourceFile): string[] {
 }
 
 /** The numbers of positional arguments that are accepted. Their names are only text in the help. */
-function argumentCounts(file: ts.SourceFile): number[] {
-  const names = stringsOf(file, "positionals");
+function argumentCounts(line: ts.Node): number[] {
+  const names = stringsOf(line, "positionals");
   const required = names.filter((name) => !name.startsWith("[")).length;
   return Array.from({ length: names.length - required + 1 }, (_, index) => required + index);
 }
 
 /** The value of the first property with this name, which is the command line's. */
-function valueOf(file: ts.SourceFile, property: string): ts.Expression | undefined {
-  return nodesIn(file, ts.isPropertyAssignment).find(({ name }) => name.getText() === property)
+function valueOf(node: ts.Node, property: string): ts.Expression | undefined {
+  return nodesIn(node, ts.isPropertyAssignment).find(({ name }) => name.getText() === property)
     ?.initializer;
 }
 
-function stringsOf(file: ts.SourceFile, property: string): string[] {
-  const list = valueOf(file, property);
+function stringsOf(node: ts.Node, property: string): string[] {
+  const list = valueOf(node, property);
   return list ? nodesIn(list, ts.isStringLiteral).map(({ text }) => text) : [];
 }
 
 /** The code of a failure, and the numbers that the file returns or assigns to `process.exitCode`. */
-function exitCodes(file: ts.SourceFile): string[] {
-  const failure = valueOf(file, "failure")?.getText() ?? "1";
+function exitCodes(file: ts.SourceFile, line: ts.Node): string[] {
+  const failure = valueOf(line, "failure")?.getText() ?? "1";
   const assigned = nodesIn(file, ts.isBinaryExpression)
     .filter(({ left }) => left.getText() === "process.exitCode")
     .map(({ right }) => right);

@@ -7,13 +7,13 @@ import type { Engines } from "../../lib/docker/engine.ts";
 
 type Command = Parameters<typeof commandLines.command>;
 
-/** The commands that have been imported, by what the user types. */
+/** The commands that have been imported, by name. */
 const loaded = vi.hoisted(() => new Map<string, Command>());
 
 vi.mock(import("../../cli/support/stack/arguments.ts"), async (original) => ({
   ...(await original()),
   command: (...args: unknown[]) => {
-    loaded.set((args as Command)[0].command, args as Command);
+    loaded.set((args as Command)[0].name, args as Command);
     return Promise.resolve();
   },
 }));
@@ -51,7 +51,7 @@ export async function invoke(
   given: GivenStack,
 ): Promise<number> {
   const { parseCommandLine } = await import("../../cli/support/stack/arguments.ts");
-  const [line, work] = loaded.get(`npm run ${name}`) ?? loaded.get(`npm ${name}`)!;
+  const [line, work] = loaded.get(name)!;
   const target = stackWith(given);
   const parsed = parseCommandLine(line, [
     `--stack=${target.stack}`,

@@ -1,4 +1,4 @@
-/** The command lines of the commands: their options, the parser and the help. */
+/** Parses a command's arguments, and loads the stack that it works on. */
 import { resolve } from "node:path";
 import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
@@ -7,54 +7,17 @@ import { refusePodman } from "../../../lib/docker/podman.ts";
 import { enginesFrom } from "../../../lib/docker/storedEngines.ts";
 import { commandStackVariable, scriptLine } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
-import { isInstalled } from "../../../lib/host/packageFolder.ts";
 import { print } from "../../../lib/host/printable.ts";
-import { formatTable } from "../../../lib/host/table.ts";
 import { isInOtherProgram } from "../../../lib/host/usage.ts";
 import { allowedStackNames, isStackName, project } from "../../../lib/naming/names.ts";
+import { formatFlag, help } from "../../commandLines/help.ts";
+import type { CommandLine, Option, Options } from "../../commandLines/types.ts";
 import { main } from "../../setup/main.ts";
 import { rejectOptionsConsumedByNpm } from "../../setup/npmOptions.ts";
 import { findCluster } from "./clusters.ts";
 import { enginesOf, imageNeeds, namesEngineOrImages, pulumiEnvironment } from "./engineOfStack.ts";
 import { refuseLargeConfig, StackSettings } from "./settings.ts";
 import { noState, readProgramState, readStack, refuseUnusable, type Stack } from "./state.ts";
-
-interface Option {
-  readonly help: string;
-  /** The name of the value in the help. Default: the option is a switch, which `--no-NAME` turns off. */
-  readonly value?: string;
-  /** Whether the option may be repeated. Default: no, the last value wins. */
-  readonly multiple?: true;
-}
-
-interface NamedOption extends Option {
-  readonly name: string;
-}
-
-type Options = Readonly<Record<string, Option>>;
-
-/** What a command accepts besides `--stack` and `--help`. */
-export interface CommandLine<Own extends Options = Options> {
-  /** What the user types, for example `npm start`. */
-  readonly command: string;
-  /** What the command does, as a sentence for the help. */
-  readonly purpose: string;
-  /**
-   * The positional arguments in order; optional ones are in brackets, as in `[PAYLOAD]`, and the last one may take all that
-   * follow, as in `[COMMAND...]`. Default: none.
-   */
-  readonly positionals?: readonly string[];
-  /** Default: none. */
-  readonly options?: Own;
-  /** The exit code when the command fails. Default: 1. */
-  readonly failure?: number;
-  /** The state that the command needs: any, or only one that is `usable`; see {@link refuseUnusable}. Default: none. */
-  readonly state?: "any" | "usable";
-  /** Whether the command brings the stack up, which needs the stack's engine with all base images. Default: no. */
-  readonly bringsUp?: true;
-  /** The name of the switch with which the command contacts no engine. Default: it has none. */
-  readonly offlineSwitch?: string;
-}
 
 export interface Arguments<Own = Options> {
   readonly stack: string;
@@ -98,11 +61,11 @@ export function command<const Own extends Options>(
 ): Promise<void> {
   return main(async () => {
     const options = optionsOf(line);
-    const takeValues = options.map(({ name, value }) => [name, value !== undefined] as const);
-    await rejectOptionsConsumedByNpm(line.command, Object.fromEntries(takeValues));
+    const takeValues = options.map(([name, { value }]) => [name, value !== undefined] as const);
+    await rejectOptionsConsumedByNpm(scriptLine(line.name), Object.fromEntries(takeValues));
     const parsed = parseCommandLine(line, process.argv.slice(2));
     if (parsed === "help") {
-      print(help(line));
+      print(help(line, commonOptions));
       return 0;
     }
     try {
@@ -202,7 +165,7 @@ export function resolveUserPath(path: string): string {
 
 function parse(line: CommandLine, args: readonly string[]) {
   const options: ParseArgsOptionsConfig = {};
-  for (const { name, value, multiple = false } of optionsOf(line)) {
+  for (const [name, { value, multiple = false }] of optionsOf(line)) {
     options[name] = {
       type: value === undefined ? "boolean" : "string",
       multiple,
@@ -231,25 +194,11 @@ function parse(line: CommandLine, args: readonly string[]) {
 }
 
 function usageError(line: CommandLine, message: string): UserError {
-  const names = [...(line.positionals ?? []), ...optionsOf(line).map(formatFlag)];
+  const flags = optionsOf(line).map(([name, option]) => formatFlag(name, option));
+  const names = [...(line.positionals ?? []), ...flags];
   return new UserError(`${message} The command accepts ${names.join(", ")}.`);
 }
 
-export function help(line: CommandLine): string {
-  const options = optionsOf(line).map((option) => [
-    `  ${formatFlag(option)}`,
-    option.help + (option.multiple ? "; may be repeated" : ""),
-  ]);
-  const command = isInstalled ? scriptLine(line.command.split(" ").at(-1)!) : `${line.command} --`;
-  const usage = [command, ...(line.positionals ?? []), "[OPTIONS]"].join(" ");
-  return `Usage: ${usage}\n\n${line.purpose}\n\n${formatTable(options)}`;
-}
-
-function optionsOf(line: CommandLine): NamedOption[] {
-  const options: Options = { ...line.options, ...commonOptions };
-  return Object.entries(options).map(([name, option]) => ({ name, ...option }));
-}
-
-function formatFlag({ name, value }: NamedOption): string {
-  return value === undefined ? `--${name}` : `--${name} ${value}`;
+function optionsOf(line: CommandLine): [name: string, Option][] {
+  return Object.entries({ ...line.options, ...commonOptions });
 }

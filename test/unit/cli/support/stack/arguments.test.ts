@@ -1,9 +1,11 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { help, parseCommandLine } from "../../../../../cli/support/stack/arguments.ts";
+import { help } from "../../../../../cli/commandLines/help.ts";
+import { parseCommandLine } from "../../../../../cli/support/stack/arguments.ts";
 
 const line = {
-  command: "npm run ask",
-  purpose: "Asks.",
+  name: "ask",
+  summary: "Asks.",
+  example: "load",
   positionals: ["NAME", "[PAYLOAD]"],
   options: {
     tag: { value: "NAME=REGEXP", multiple: true, help: "only these" },
@@ -72,7 +74,7 @@ test.each([
 });
 
 test("a command without arguments refuses any", () => {
-  const stop = { command: "npm stop", purpose: "Stops." };
+  const stop = { name: "stop", summary: "Stops.", example: "" };
   expect(() => parseCommandLine(stop, ["now"])).toThrow(
     'Unexpected argument "now". The command accepts --stack NAME, --help.',
   );
@@ -81,7 +83,7 @@ test("a command without arguments refuses any", () => {
 
 test("--help shows the help, even if arguments are missing", () => {
   expect(parse("--help")).toBe("help");
-  expect(help(line)).toBe(
+  expect(help(line, { stack: { value: "NAME", help: "the stack" } })).toBe(
     [
       "Usage: npm run ask -- NAME [PAYLOAD] [OPTIONS]",
       "",
@@ -90,8 +92,10 @@ test("--help shows the help, even if arguments are missing", () => {
       "  --tag NAME=REGEXP  only these; may be repeated",
       "  --expect N         how many",
       "  --json             as JSON",
-      "  --stack NAME       the stack; default: PULUMI_STACK, or else dev",
+      "  --stack NAME       the stack",
       "  --help             prints this help",
+      "",
+      "Example: npm run ask -- load",
     ].join("\n"),
   );
 });

@@ -1,0 +1,35 @@
+export interface Option {
+  readonly help: string;
+  /** The name of the value in the help. Default: the option is a switch, which `--no-NAME` turns off. */
+  readonly value?: string;
+  /** Whether the option may be repeated. Default: no, the last value wins. */
+  readonly multiple?: true;
+}
+
+export type Options = Readonly<Record<string, Option>>;
+
+/** A command's help, and what it accepts besides `--stack` and `--help`. Plain data, so importing it runs nothing. */
+export interface CommandLine<Own extends Options = Options> {
+  readonly name: string;
+  /** What the command does, as one short sentence for the list of commands. */
+  readonly summary: string;
+  /** Further sentences for `--help`. Default: none. */
+  readonly details?: string;
+  /** The arguments of a typical call. */
+  readonly example: string;
+  /**
+   * The positional arguments in order; optional ones are in brackets, as in `[PAYLOAD]`, and the last one may take all that
+   * follow, as in `[COMMAND...]`. Default: none.
+   */
+  readonly positionals?: readonly string[];
+  /** Default: none. */
+  readonly options?: Own;
+  /** The exit code when the command fails. Default: 1. */
+  readonly failure?: number;
+  /** The state that the command needs: any, or only one that is `usable`; see `refuseUnusable`. Default: none. */
+  readonly state?: "any" | "usable";
+  /** Whether the command brings the stack up, which needs the stack's engine with all base images. Default: no. */
+  readonly bringsUp?: true;
+  /** The name of the switch with which the command contacts no engine. Default: it has none. */
+  readonly offlineSwitch?: string;
+}
