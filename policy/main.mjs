@@ -4,7 +4,7 @@ import { PolicyPack } from "@pulumi/policy";
 import { policiesOf } from "./pack.ts";
 import { resourceRules, stackRules } from "./rules/all.ts";
 
-/** Every rule is mandatory unless a stack's settings in `config` say otherwise. */
+/** A rule is mandatory unless it or a stack's settings in `config` say otherwise. */
 new PolicyPack("serf", {
   enforcementLevel: "mandatory",
   policies: policiesOf(resourceRules, stackRules),

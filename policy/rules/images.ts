@@ -37,12 +37,18 @@ export const images: StackRule = {
     );
     const names = namesOf(built, resources);
     const pushed = resources.filter(({ type }) => type === registryImageType);
+    const pulled = resources.filter(
+      ({ type, inputs }) => type === imageType && pinnedImage.test(String(inputs["name"])),
+    );
     const violations = resources.flatMap((resource) => {
       const { type, urn, inputs } = resource;
       const input = { [containerType]: "image", [imageType]: "name" }[type];
       if (input === undefined || belongsToApp(resource)) return [];
       const image = inputs[input];
-      if (image === unknownValue && inputDependsOn(resource, input, [...built, ...pushed]))
+      if (
+        image === unknownValue &&
+        inputDependsOn(resource, input, [...built, ...pushed, ...pulled])
+      )
         return [];
       if (names.has(image) || (typeof image === "string" && pinnedImage.test(image))) return [];
       const allowed = "a name with a digest, an image ID, or an image that this stack builds";

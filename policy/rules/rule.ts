@@ -52,6 +52,8 @@ export interface ResourceRule {
   readonly name: string;
   /** What must hold, as a sentence. */
   readonly description: string;
+  /** Default: mandatory. */
+  readonly enforcementLevel?: "advisory";
   /** Default: resources of any type. */
   readonly types?: readonly string[];
   readonly check: (resource: Declared) => readonly string[];

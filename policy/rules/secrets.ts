@@ -48,17 +48,27 @@ export const plainSecrets: ResourceRule = {
     const inputs = exposed[resource.type]!.filter((input) => !isUserFile(resource, input));
     const allowed = allowedFor(resource.type);
     const marked = resource.secretInputs.filter((path) => inputs.includes(path.split(".")[0]!));
-    const violations = [
+    return [
       ...marked.map((path) => `${path} is a secret, which must be passed as ${allowed}.`),
       ...namedSecrets(resource).map(
         (name) =>
           `${name} has a value and is named like a secret, which must be passed as ${allowed}.`,
       ),
     ];
-    if (violations.length > 0) return violations;
-    return unknownInputs(resource).map(
+  },
+};
+
+/** Only warns: such a value is usually an ID or an address, and the other rules refuse what is marked or named as a secret. */
+export const unknownEnvironment: ResourceRule = {
+  name: "known-environment",
+  description: `A preview knows the values that ${plainSecrets.name} searches.`,
+  enforcementLevel: "advisory",
+  types: Object.keys(exposed),
+  check: (resource) => {
+    if (plainSecrets.check(resource).length > 0) return [];
+    return unknownInputs(withoutBuildSecrets(resource)).map(
       (input) =>
-        `${input} is not known before the change and may hold a secret, which must be passed as ${allowed}.`,
+        `${input} is not known before the change and may hold a secret, which must be passed as ${allowedFor(resource.type)}.`,
     );
   },
 };

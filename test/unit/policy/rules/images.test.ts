@@ -94,3 +94,9 @@ test("a digest that is not known yet is that of an image that is pushed", () => 
   expect(check(image(), pushed, one)).toEqual([]);
   expect(check(image(), one)).toHaveLength(1);
 });
+
+test("the ID of an image that is pulled by its digest is pinned before it is known", () => {
+  const user = container({ image: unknownValue }, { sources: { image: [image().urn] } });
+  expect(check(image({ name: `busybox@${digest}`, build: undefined }), user)).toEqual([]);
+  expect(check(image({ name: "busybox", build: undefined }), user)).toHaveLength(2);
+});
