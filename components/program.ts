@@ -20,6 +20,7 @@ import type { LayerFactory } from "./stack/layer.ts";
 import { loadSettings } from "./stack/loadSettings.ts";
 import type { DeclaredCluster, StackOutputs } from "./stack/outputs.ts";
 import { planStack } from "./stack/plan.ts";
+import { withProviderEngine } from "./stack/providerEngine.ts";
 import { removeUnrecordedObjects } from "./stack/reconcile.ts";
 import type { StackPlan } from "./stack/stackPlan.ts";
 import type { Topology } from "./stack/topology.ts";
@@ -67,7 +68,7 @@ async function runStack(
 ): Promise<Partial<StackOutputs>> {
   patchLoadedSdk(pulumi);
   try {
-    const cluster = stackCluster();
+    const cluster = await withProviderEngine(stackCluster());
     if (process.env[destroyVariable]) {
       await reconcileForDestroy(cluster, chooseTopology);
       return {};

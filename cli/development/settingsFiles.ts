@@ -1,5 +1,6 @@
 /** The files that are wholly or partly generated from the table of settings. */
-import { stringify } from "yaml";
+import { isDeepStrictEqual } from "node:util";
+import { parse, stringify } from "yaml";
 import { serviceType } from "../../lib/naming/resourceTypes.ts";
 import { appSettings } from "../../lib/settings/apps/app.ts";
 import { balancerSettings, tlsSettings } from "../../lib/settings/apps/balancer.ts";
@@ -35,7 +36,7 @@ const naming = {
   },
 };
 
-/** Replaces the section `config` of Pulumi.yaml, which must be the last one. */
+/** Replaces the section `config` of Pulumi.yaml, which must be the last one. Keys that a user has added stay. */
 function withSchema(text: string): string {
   const begin = "\nconfig:\n";
   const at = text.indexOf(begin);
@@ -46,8 +47,12 @@ function withSchema(text: string): string {
     const value = type === "string" ? fallback : (JSON.parse(fallback) as object);
     return [key, { description: `${description}: ${allowed}.${hint}`, default: value }];
   });
-  const lines = stringify({ ...Object.fromEntries(schema), ...naming }, { lineWidth: 0 });
-  return text.slice(0, at) + begin + lines.replace(/^(?=.)/gm, "  ");
+  const generated = { ...Object.fromEntries(schema), ...naming } as object;
+  const { config } = parse(text) as { readonly config: object | null };
+  const own = Object.entries(config ?? {}).filter(([key]) => !(key in generated));
+  const wanted = { ...generated, ...Object.fromEntries(own) };
+  if (isDeepStrictEqual(config, wanted)) return text;
+  return text.slice(0, at) + begin + stringify(wanted, { lineWidth: 0 }).replace(/^(?=.)/gm, "  ");
 }
 
 function withTopics(text: string): string {

@@ -3,10 +3,11 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Engines } from "../../lib/docker/engine.ts";
 import type { RecordedResource } from "../../lib/naming/resourceTypes.ts";
 import { adviseForStack } from "../../lib/host/advice.ts";
-import { stackFileOf } from "../../lib/host/projectFiles.ts";
+import { declaredKeys, stackFileOf } from "../../lib/host/projectFiles.ts";
 import type { RegistryLogin } from "../../lib/docker/images/logins.ts";
 import { selectEngines } from "../../lib/settings/settings.ts";
 import { stackFileErrors, stackFileWarnings } from "../../lib/settings/stackFile.ts";
+import { table } from "../../lib/settings/table.ts";
 import { secretConfigKeys } from "./pulumiInternals.ts";
 
 /**
@@ -56,10 +57,14 @@ export function stackCluster(): Cluster {
   const [project, stack] = [pulumi.getProject(), pulumi.getStack()];
   adviseForStack(stack);
   const namespace = `${project}:`;
+  const isUsersOwn = (key: string) =>
+    !Object.hasOwn(table, key) &&
+    declaredKeys().some((declared) => [key, namespace + key].includes(declared));
   const values = Object.fromEntries(
     Object.entries(pulumi.runtime.allConfig())
       .filter(([key]) => key.startsWith(namespace))
-      .map(([key, value]) => [key.slice(namespace.length), value]),
+      .map(([key, value]) => [key.slice(namespace.length), value] as const)
+      .filter(([key]) => !isUsersOwn(key)),
   );
   const secretKeys = secretConfigKeys();
   return {

@@ -5,14 +5,25 @@ import { dirname, join } from "node:path";
 import { parse } from "yaml";
 import { UserError } from "./errors.ts";
 
+interface ProjectFile {
+  readonly backend?: { readonly url?: string } | null;
+  readonly stackConfigDir?: string | null;
+  readonly config?: object | null;
+}
+
+function readProjectFile(): ProjectFile {
+  // A unit test or an inline program may run in any folder.
+  return existsSync("Pulumi.yaml") ? (parse(readYaml("Pulumi.yaml")) as ProjectFile) : {};
+}
+
+/** The configuration keys that Pulumi.yaml declares, with or without a namespace. Throws like {@link readYaml}. */
+export function declaredKeys(): string[] {
+  return Object.keys(readProjectFile().config ?? {});
+}
+
 /** The locations configured in Pulumi.yaml. Throws like {@link readYaml}. */
 export function projectLocations() {
-  // A unit test or an inline program may run in any folder.
-  const text = existsSync("Pulumi.yaml") ? readYaml("Pulumi.yaml") : "{}";
-  const { backend, stackConfigDir } = parse(text) as {
-    readonly backend?: { readonly url?: string } | null;
-    readonly stackConfigDir?: string | null;
-  };
+  const { backend, stackConfigDir } = readProjectFile();
   return {
     /** The backend's URL; undefined means the backend of `pulumi login`. */
     backend: backend?.url || undefined,

@@ -55,7 +55,7 @@ export function parseSettings(
   const { readText = () => "" } = facts;
   const groups = withEnvFiles(written.groups, readText, reader.report);
   const configured = { ...written, groups: withTemplateTexts(groups, readText, reader.report) };
-  reader.refuseOthers(Object.keys(table));
+  reader.refuseOthers(Object.keys(table), undefined, adviceOnUnknownKey());
   const folder = reader.textOf("handlerFolder");
   const handlers = parseHandlers(configured.handlers, facts.handlerFiles, reader.report, folder);
   const isLocal = isEngineOnThisHost(configured, facts);
@@ -78,6 +78,13 @@ export function parseSettings(
   ];
   if (errors.length > 0) throw new SettingsError(errors);
   return settings;
+}
+
+function adviceOnUnknownKey(): string {
+  return byUsage(
+    'see docs/configuration.md, or declare a key of your own below `config:` in Pulumi.yaml, as `KEY: { default: "" }`',
+    "see the type SerfClusterArgs",
+  );
 }
 
 /**

@@ -82,7 +82,7 @@ export function namesEngineOrImages(stack: string): boolean {
   const file = stackFileOf(stack);
   const text = existsSync(file) ? yamlText(file) : undefined;
   return new RegExp(
-    `^\\s*["']?${project}:(dockerHost|engines|builderImage|runtimeImage)\\b`,
+    `^\\s*["']?(docker:host|${project}:(dockerHost|engines|builderImage|runtimeImage))\\b`,
     "m",
   ).test(text ?? "");
 }

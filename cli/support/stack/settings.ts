@@ -3,7 +3,7 @@ import { statSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import type { NamedEngine } from "../../../lib/docker/host.ts";
+import type { EngineHost, NamedEngine } from "../../../lib/docker/host.ts";
 import { project } from "../../../lib/naming/names.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { ownFolder } from "../../../lib/host/ownFolder.ts";
@@ -11,6 +11,7 @@ import { stackFileOf } from "../../../lib/host/projectFiles.ts";
 import type { AppGroup } from "../../../lib/settings/apps/groups.ts";
 import { configSizeError } from "../../../lib/settings/configSize.ts";
 import { maxExecBytes } from "../../../lib/settings/program.ts";
+import { providerEngine } from "../../../lib/settings/providerEngine.ts";
 import { readGroups } from "../../../lib/settings/readGroups.ts";
 import { configuredEngines, SettingsError } from "../../../lib/settings/settings.ts";
 import { stackFileErrors } from "../../../lib/settings/stackFile.ts";
@@ -28,6 +29,17 @@ export class StackSettings {
   /** A setting's value; undefined when it is not set or empty, which Pulumi does not distinguish. */
   value(key: string): string | undefined {
     return this.#values[`${project}:${key}`]?.value || undefined;
+  }
+
+  /** The settings with the engine in `docker:host`, where the Pulumi program uses that. */
+  async withProviderEngine(
+    readDeployed: () => Promise<EngineHost | undefined>,
+  ): Promise<StackSettings> {
+    const { values } = await providerEngine((key) => this.#values[key]?.value, readDeployed);
+    const added = Object.entries(values).map(
+      ([key, value]) => [`${project}:${key}`, { value }] as const,
+    );
+    return new StackSettings({ ...this.#values, ...Object.fromEntries(added) });
   }
 
   /** Whether a setting is set, as plain text or as a secret. */
@@ -67,14 +79,16 @@ type ConfigValues = Readonly<
 >;
 
 /** The settings whose values the commands need, even when they are secrets. */
-const requiredKeys = ["dockerHost", "dockerCertPath", "protect", "retainData", "keyRotation"];
+const requiredKeys = ["dockerHost", "dockerCertPath", "protect", "retainData", "keyRotation"]
+  .map((key) => `${project}:${key}`)
+  .concat("docker:host", "docker:certPath");
 
 /** Asks Pulumi for the configuration of a stack, which need not exist. */
 export async function readSettings(stack: string, env: NodeJS.ProcessEnv): Promise<StackSettings> {
   const errors = stackFileErrors(stackFileOf(stack));
   if (errors.length > 0) throw new SettingsError(errors);
   const values = await readConfig(stack, env);
-  const hasRequiredSecret = requiredKeys.some((key) => values[`${project}:${key}`]?.secret);
+  const hasRequiredSecret = requiredKeys.some((key) => values[key]?.secret);
   return new StackSettings(
     hasRequiredSecret ? await readConfig(stack, env, "--show-secrets") : values,
   );

@@ -1,7 +1,11 @@
 /** Reads a stack's state through Pulumi. If that fails, says why and what the user can do. */
 import { isDataVolume } from "../../../lib/cluster/observe/leftovers.ts";
 import { labelledResources } from "../../../lib/cluster/state/ownResources.ts";
-import { readRecordedState, recordedOwner } from "../../../lib/cluster/state/recorded.ts";
+import {
+  deployedEngine,
+  readRecordedState,
+  recordedOwner,
+} from "../../../lib/cluster/state/recorded.ts";
 import type { Engine, Engines } from "../../../lib/docker/engine.ts";
 import { ownCommand, scriptLine, stackTitle, upCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
@@ -74,7 +78,9 @@ export async function readStack(
     readSettings(stack, env),
     needsState ? readState(stack, env) : noState,
   ]);
-  return { ...state, stack, env, settings };
+  const readDeployed = async () =>
+    deployedEngine((needsState ? state : await readState(stack, env)).resources);
+  return { ...state, stack, env, settings: await settings.withProviderEngine(readDeployed) };
 }
 
 /** The parts of an export that commands change. */

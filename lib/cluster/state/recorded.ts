@@ -225,6 +225,12 @@ export function readRecordedState(allResources: readonly RecordedResource[]): Re
   };
 }
 
+/** Undefined if nothing is deployed. A refused first `up` records a provider, but nothing on its engine. */
+export function deployedEngine(resources: readonly RecordedResource[]): EngineHost | undefined {
+  const { hasResources, engineHost } = readRecordedState(resources);
+  return hasResources ? engineHost : undefined;
+}
+
 /** The JSON input of each command whose URN matches. */
 export function commandInputs(resources: readonly RecordedResource[], command: RegExp): unknown[] {
   return resources.flatMap(({ urn, outputs: { stdin } = {} }) =>

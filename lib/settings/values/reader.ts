@@ -1,4 +1,5 @@
 import { isMap, isNestedTooDeeply, nestingError, parseJson } from "../../host/json.ts";
+import { similarName } from "../../host/spelling.ts";
 
 /** The allowed values of a string, and its parser. */
 export interface Form<T> {
@@ -120,12 +121,18 @@ export class SettingsReader {
   /**
    * Reports each key that is not a setting.
    *
-   * @param adviceFor what to write instead of a key. Default: the list of settings.
+   * @param adviceFor what to write instead of a key. Default: a setting with a similar name.
+   * @param otherwise the advice for any other key.
    */
-  refuseOthers(settings: readonly string[], adviceFor?: (key: string) => string | undefined): void {
+  refuseOthers(
+    settings: readonly string[],
+    adviceFor?: (key: string) => string | undefined,
+    otherwise = `the settings are ${settings.join(", ")}`,
+  ): void {
     for (const key of Object.keys(this.values)) {
       if (settings.includes(key)) continue;
-      const advice = adviceFor?.(key) ?? `the settings are ${settings.join(", ")}`;
+      const similar = similarName(key, settings);
+      const advice = adviceFor?.(key) ?? (similar ? `did you mean ${similar}?` : otherwise);
       this.report(`${this.prefix}${key} is not a setting; ${advice}`);
     }
   }

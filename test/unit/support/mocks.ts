@@ -70,7 +70,7 @@ export interface Mode {
   readonly preview?: boolean;
   /** Default: `test`. */
   readonly stack?: string;
-  /** The configuration, without the project's namespace. Default: empty. */
+  /** The configuration. A key without a namespace is the project's. Default: empty. */
   readonly config?: Readonly<Record<string, string>>;
   /** The value of `pulumi:autonaming`. Default: not set. */
   readonly autonaming?: object | undefined;
@@ -140,7 +140,12 @@ export async function declare<T>(
   hideMocks();
   pulumi.runtime.setAllConfig(
     {
-      ...Object.fromEntries(Object.entries(config).map(([key, value]) => [`serf:${key}`, value])),
+      ...Object.fromEntries(
+        Object.entries(config).map(([key, value]) => [
+          key.includes(":") ? key : `serf:${key}`,
+          value,
+        ]),
+      ),
       ...(autonaming && { "pulumi:autonaming": JSON.stringify(autonaming) }),
     },
     [],

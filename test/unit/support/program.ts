@@ -85,9 +85,10 @@ function run(
     // Import the stack's components only after Pulumi's mocks are set.
     const { default: stack, ...others } = await import("../../../index.ts");
     const { stackCluster } = await import("../../../components/stack/cluster.ts");
+    const { withProviderEngine } = await import("../../../components/stack/providerEngine.ts");
     // Pulumi refuses a program that exports both.
     expect(others).toEqual({});
-    const cluster = stackCluster();
+    const cluster = await withProviderEngine(stackCluster());
     const engines = withFakes(cluster.engines, deployment);
     const { outputs, isDone } = await (other ?? stack).declare({ ...cluster, engines, options });
     await isDone;

@@ -18,9 +18,12 @@ test.each(Object.entries(settingsFiles))(
 
 test("generated text is replaced, and the rest is kept", () => {
   const yaml = settingsFiles["Pulumi.yaml"]!;
-  const text = yaml("name: serf\nconfig:\n  gone:\n    type: string\n");
+  const text = yaml("name: serf\nconfig:\n  joiners:\n    default: gone\n  own: 1\n");
   expect(text).toMatch(/^name: serf\nconfig:\n {2}joiners:\n {4}description: /);
   expect(text).not.toContain("gone");
+  expect(text).toContain("\n  own: 1\n");
+  const edited = text.replace("config:\n", "config:\n  # Mine.\n  other: { default: a }\n");
+  expect(yaml(edited)).toBe(edited);
   const marks = [
     "before <!-- settings: made by `npm run generate` -->",
     "what was there <!-- end of settings --> after",

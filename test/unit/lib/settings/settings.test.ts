@@ -181,9 +181,9 @@ test("an owner may be a name in any language, and a ttl is kept as written", () 
   expect(parseSettings(lease, place)).toMatchObject(lease);
 });
 
-test("all errors are reported at once, also an unknown key with the known keys", () => {
+test("all errors are reported at once, also an unknown key", () => {
   expect(() => parseSettings({ joiners: "-1", hostAgent: "maybe", joinerz: "3" }, place)).toThrow(
-    /^The configuration has 3 errors:\n {2}- joiners .*\n.*\n {2}- joinerz is not a setting; the settings are joiners, /,
+    /^The configuration has 3 errors:\n {2}- joiners .*\n.*\n {2}- joinerz is not a setting; did you mean joiners\?$/,
   );
 });
 

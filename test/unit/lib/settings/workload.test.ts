@@ -45,7 +45,7 @@ test.for([
   [{ workload: { image, handlers: {} } }, /workload.handlers is not a setting; move it up/],
   [{ workload: { image, env_file: ".env" } }, /workload.env_file is not a setting; use `envFile`/],
   [{ workload: { image, cap_add: [] } }, /workload.cap_add is not a setting; only apps have that/],
-  [{ workload: { image, file: {} } }, /workload.file is not a setting; the settings are .*files/],
+  [{ workload: { image, file: {} } }, /workload.file is not a setting; did you mean files\?/],
   [
     { workload: { image, joinFirst: true }, tags: { ready: "yes" } },
     /^groups.web.tags.ready is "yes", but groups.web.workload has check/,

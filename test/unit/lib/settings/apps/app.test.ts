@@ -87,7 +87,7 @@ describe("the app of a group", () => {
     [".timeZone is set, but schedule is not; set it, for example", { timeZone: "UTC" }],
     [`.command[0] must be a string, but is [1]`, { command: [[1]] }],
     [".environment.VERSION is 1.1, which is not a string, and", { environment: { VERSION: 1.1 } }],
-    [".prot is not a setting; the settings are image, build, container, port", { prot: 1 }],
+    [".colour is not a setting; the settings are image, build, container, port", { colour: 1 }],
     [".secrets has token, which is not in secrets; set it with `pulumi", { secrets: ["token"] }],
     [
       ".secretEnvironment.TOKEN is not the name of an entry of secrets",

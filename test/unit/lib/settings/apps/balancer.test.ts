@@ -62,8 +62,8 @@ test.each<[string, Values]>([
     { address: "localhost" },
   ],
   [
-    `balancer.prot is not a setting; the settings are ${Object.keys(balancerSettings).join(", ")}, tls`,
-    { prot: 80 },
+    `balancer.colour is not a setting; the settings are ${Object.keys(balancerSettings).join(", ")}, tls`,
+    { colour: 80 },
   ],
   [`balancer.tls must be a map, but is "true"`, { tls: true }],
   [

@@ -1,0 +1,115 @@
+// The keys of a stack's configuration that are no settings.
+import * as pulumi from "@pulumi/pulumi";
+import { writeFileSync } from "node:fs";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { StackSettings } from "../../cli/support/stack/settings.ts";
+import { stackCluster } from "../../components/stack/cluster.ts";
+import { withProviderEngine } from "../../components/stack/providerEngine.ts";
+import { deployedEngine } from "../../lib/cluster/state/recorded.ts";
+import { declare, ofType, stateOf, types } from "./support/mocks.ts";
+import { deploy } from "./support/program.ts";
+import { settingsErrorsOf } from "./support/settings.ts";
+import { temporaryFolder } from "./support/temporaryFolder.ts";
+
+test("a key that Pulumi.yaml declares is the user's own, and any other gets advice", async () => {
+  const before = process.cwd();
+  onTestFinished(() => process.chdir(before));
+  process.chdir(temporaryFolder());
+  writeFileSync(
+    "Pulumi.yaml",
+    "config: { joiners: {}, greeting: {}, serf:zone: a, aws:colour: a }",
+  );
+  const config = { joiners: "-1", greeting: "a", zone: "b", colour: "c", max_unavailable: "1" };
+  const { returned } = await declare(() => settingsErrorsOf(stackCluster().configuration.values), {
+    config,
+  });
+  expect(returned).toEqual([
+    expect.stringMatching(/^joiners must be/),
+    expect.stringMatching(/^colour is not a setting; .* below `config:` in Pulumi.yaml/),
+    "max_unavailable is not a setting; did you mean maxUnavailable?",
+  ]);
+});
+
+describe("docker:host", () => {
+  const [named, other] = ["tcp://named.example:2375", "ssh://other.example"];
+  const provider = (outputs: object) => [types.provider, "default-engine", outputs] as const;
+  const deployedOn = (outputs: object) =>
+    stateOf([provider(outputs), [types.network, "network", {}]]);
+
+  test("gives its engine to the provider", async () => {
+    const { declared } = await deploy({ config: { "docker:host": named } });
+    expect(ofType(declared, types.provider)["default-engine"]!.inputs).toMatchObject({
+      host: named,
+    });
+  });
+
+  test.each([
+    { title: "a new stack", host: named },
+    { title: "a refused first up", state: stateOf([provider({})]), host: named },
+    {
+      title: "another spelling",
+      config: { "docker:host": "named.example" },
+      state: deployedOn({ host: named }),
+      host: named,
+    },
+    { title: "TLS", config: { "docker:certPath": "/tls" }, host: named, certPath: "/tls" },
+    {
+      title: "TLS that the environment had set",
+      state: deployedOn({ host: named, certPath: "/tls" }),
+      host: named,
+      certPath: "/tls",
+    },
+    {
+      title: "a local stack",
+      state: deployedOn({}),
+      warning: "runs on unix:///var/run/docker.sock",
+    },
+    {
+      title: "a remote stack",
+      state: deployedOn({ host: other }),
+      host: other,
+      warning: `runs on ${other}`,
+    },
+    {
+      title: "an invalid value that was ignored",
+      config: { "docker:host": "npipe://x" },
+      state: deployedOn({}),
+      warning: "is ignored",
+    },
+    {
+      title: "dockerHost",
+      config: { "serf:dockerHost": other },
+      host: other,
+      warning: "dockerHost is set",
+    },
+    {
+      title: "engines",
+      config: { "serf:engines": JSON.stringify([{ name: "a", host: other }]) },
+      warning: "engines is set",
+    },
+  ])("means the same to the program and the scripts with $title", async (row) => {
+    const { state = [], host, certPath, warning } = row;
+    const config = { "docker:host": named, ...row.config } as Record<string, string>;
+    const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
+    onTestFinished(() => warn.mockRestore());
+    const keys = ["dockerHost", "dockerCertPath"];
+    const program = async () => {
+      const { values } = (await withProviderEngine(stackCluster())).configuration;
+      return keys.map((key) => values[key]);
+    };
+    expect((await declare(program, { config, state })).returned).toEqual([host, certPath]);
+    expect(warn.mock.calls).toEqual(warning ? [[expect.stringContaining(warning)]] : []);
+
+    const printed = Object.entries(config).map(([key, value]) => [key, { value }] as const);
+    const settings = await new StackSettings(Object.fromEntries(printed)).withProviderEngine(() =>
+      Promise.resolve(deployedEngine(state)),
+    );
+    expect(keys.map((key) => settings.value(key))).toEqual([host, certPath]);
+  });
+
+  test("is refused in a new stack if it is no address", async () => {
+    await expect(deploy({ config: { "docker:host": "npipe://x" } })).rejects.toThrow(
+      /^docker:host must be unix:.*, but is "npipe:\/\/x"\.$/,
+    );
+  });
+});
