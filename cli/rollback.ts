@@ -3,7 +3,6 @@ import {
   changedImages,
   currentImagesOfJobs,
   imagesOfJobs,
-  jobsOf,
   previousImages,
   rollbackVariable,
 } from "../lib/apps/rollback.ts";
@@ -90,8 +89,8 @@ await command(
 
 /** The images to restore, and the apps with data that would otherwise have been rolled back as well. */
 function chooseImages(
-  { stack, settings }: Stack,
-  { versions, withData, unsettled }: History,
+  { stack }: Stack,
+  { versions, takingOver, unsettled }: History,
   named: readonly string[],
   to: string | undefined,
 ): { readonly restored: Version; readonly spared: readonly string[] } {
@@ -111,10 +110,9 @@ function chooseImages(
   const aim = to === undefined ? undefined : keptVersion(versions, to);
   const imagesOf = (groups: readonly string[]) =>
     aim === undefined ? previousImages(versions, groups) : changedImages(current, aim, groups);
-  const hasData = (group: string) =>
-    [group, ...jobsOf(settings.groups, group)].some((name) => withData.has(name));
-  const restored = imagesOf(named.length > 0 ? named : all.filter((group) => !hasData(group)));
-  const spared = named.length > 0 ? [] : Object.keys(imagesOf(all)).filter(hasData);
+  const needsName = (group: string) => takingOver.has(group);
+  const restored = imagesOf(named.length > 0 ? named : all.filter((group) => !needsName(group)));
+  const spared = named.length > 0 ? [] : Object.keys(imagesOf(all)).filter(needsName);
   if (Object.keys(restored).length > 0) return { restored, spared };
   if (spared.length > 0) throw new UserError(`Nothing was changed. ${sparedNote(spared)}`);
   const apps = named.length > 0 ? named.join(", ") : "its apps";
@@ -154,7 +152,7 @@ function keptVersion(versions: readonly Version[], number: string): Version {
 
 function sparedNote(groups: readonly string[]): string {
   return (
-    "An app keeps its image if it or one of its jobs has data, which the previous version may not be able to read: " +
+    "An app keeps its image if it has taken over data, which the previous version may not be able to read: " +
     `${groups.join(", ")}. If it can, run ${rollbackCommand(groups)}.`
   );
 }

@@ -5,6 +5,7 @@ import type { AppContext } from "../../lib/apps/plan/context.ts";
 import type { GroupApp } from "../../lib/apps/plan/groupApps.ts";
 import type { AppImagePlan } from "../../lib/apps/plan/images.ts";
 import { hasGroupAlias, unchangedContainer } from "../../lib/apps/plan/instanceSpec.ts";
+import { takesOverData } from "../../lib/apps/rollback.ts";
 import { irreversibleNote } from "../../lib/apps/releaseOutcome.ts";
 import { recordFact } from "../../lib/review/facts.ts";
 
@@ -32,14 +33,9 @@ function noteUnreleased({ appState, recordedApps }: AppContext, { instances }: G
 
 function noteIrreversible(context: AppContext, groupApp: GroupApp): void {
   const instance = groupApp.instances[0]!;
-  const { data = [], volumes } = context.recordedApps.apps.get(instance.name) ?? {};
-  const { sharedVolumes, stopFirst } = groupApp.app;
-  const shared = Object.values(sharedVolumes);
-  const stopsFirst =
-    stopFirst || [...(volumes?.keys() ?? [])].some((path) => !shared.includes(path));
+  const { data = [] } = context.recordedApps.apps.get(instance.name) ?? {};
   if (
-    stopsFirst &&
-    data.length > 0 &&
+    takesOverData(groupApp.app, data) &&
     unchangedContainer(context, groupApp, instance) === undefined
   ) {
     void pulumi.log.info(irreversibleNote(groupApp.group));

@@ -1,6 +1,7 @@
 /** Decides which images a rollback restores. The command decides, and passes the result to the Pulumi program. */
 import { isDeepStrictEqual } from "node:util";
 import type { FoundContainer } from "../docker/found.ts";
+import { isHostFolder, isSameFolder, type Mount } from "../docker/mounts.ts";
 import { appLabel, groupLabel, jobRole, memberLabel, roleLabel } from "../naming/labels.ts";
 import type { App } from "../settings/apps/app.ts";
 import type { AppGroup } from "../settings/apps/groups.ts";
@@ -39,6 +40,20 @@ export function previousImages(
 ): Version {
   const changes = earlier.map((version) => changedImages(current, version, groups));
   return changes.find((images) => Object.keys(images).length > 0) ?? {};
+}
+
+/**
+ * Whether a new version gets an app's data only after the old one has stopped. Otherwise the two use it side by side in every
+ * release, so each has to read what the other writes.
+ */
+export function takesOverData(
+  { stopFirst, sharedVolumes }: Pick<App, "stopFirst" | "sharedVolumes">,
+  data: readonly Mount[],
+): boolean {
+  const isShared = (mount: Mount) =>
+    isHostFolder(mount) ||
+    Object.values(sharedVolumes).some((path) => isSameFolder(path, mount.path));
+  return data.some((mount) => stopFirst || !isShared(mount));
 }
 
 /**

@@ -3,7 +3,7 @@ import { recordedApps } from "../../../lib/apps/recorded.ts";
 import { awaitRunningRelease } from "../../../lib/apps/releaseLock.ts";
 import { readMarks } from "../../../lib/apps/releaseMarks.ts";
 import { latestRecord } from "../../../lib/apps/releaseRecord.ts";
-import { changedImages, lastWriters } from "../../../lib/apps/rollback.ts";
+import { changedImages, lastWriters, takesOverData } from "../../../lib/apps/rollback.ts";
 import { type AppImage, type Version, versionOf } from "../../../lib/apps/versions.ts";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
 import { listOnEach } from "../../../lib/docker/engine.ts";
@@ -12,7 +12,7 @@ import { findImage } from "../../../lib/docker/images/pull.ts";
 import { listOwnContainers } from "../../../lib/docker/inventory.ts";
 import { upCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
-import { groupLabel, memberLabel } from "../../../lib/naming/labels.ts";
+import { groupLabel, memberLabel, stopFirstLabel } from "../../../lib/naming/labels.ts";
 import type { CommandStack } from "../stack/arguments.ts";
 import { ownerOf, type Stack } from "../stack/state.ts";
 
@@ -23,6 +23,8 @@ export interface History {
   readonly containers: readonly FoundContainer[];
   /** The apps and jobs that have data. */
   readonly withData: ReadonlySet<string>;
+  /** Those of them that take their data over from the previous version, and so may have upgraded it. */
+  readonly takingOver: ReadonlySet<string>;
   /** The apps on whose data a failed release has started another image. Without any container, that is not known. */
   readonly unsettled: readonly string[];
   /** The apps whose newest container a failed release has rejected. The state has that one, so any `up` replaces theirs. */
@@ -55,21 +57,27 @@ export async function readHistory(
     );
   }
   // A container may have been removed, and after a failed release the state's is not the one that runs.
-  const withData = new Set([
-    ...containers.flatMap(({ labels, data }) =>
-      memberLabel in labels && data?.length ? labels[groupLabel]! : [],
-    ),
-    ...[...apps.values()].flatMap(({ labels, data }) =>
-      data.length > 0 ? labels.get(groupLabel)! : [],
-    ),
-  ]);
+  const instances = [
+    ...containers.filter(({ labels }) => memberLabel in labels),
+    ...[...apps.values()].map(({ labels, data }) => ({ labels: Object.fromEntries(labels), data })),
+  ];
+  const [withData, takingOver] = [new Set<string>(), new Set<string>()];
+  for (const { labels, data = [] } of instances) {
+    const group = labels[groupLabel]!;
+    const app = target.settings.groups.find(({ name }) => name === group)?.app;
+    const stopFirst = stopFirstLabel in labels || app?.stopFirst === true;
+    if (data.length > 0) withData.add(group);
+    if (takesOverData({ stopFirst, sharedVolumes: app?.sharedVolumes ?? {} }, data))
+      takingOver.add(group);
+  }
   const current = versions[0]!;
   const marks = await readMarks(containers);
-  const attempted = await attemptedImages(versions, lastWriters(containers, marks));
+  const exclusive = containers.filter(({ labels }) => takingOver.has(labels[groupLabel]!));
+  const attempted = await attemptedImages(versions, lastWriters(exclusive, marks));
   const hasContainer = (group: string) =>
     containers.some(({ id, labels }) => marks.has(id) && labels[groupLabel] === group);
   const unsettled = Object.keys(current).filter(
-    (group) => Object.hasOwn(attempted, group) || (withData.has(group) && !hasContainer(group)),
+    (group) => Object.hasOwn(attempted, group) || (takingOver.has(group) && !hasContainer(group)),
   );
   const rejected = Object.keys(current).filter((group) => {
     const newest = containers.find(
@@ -80,7 +88,14 @@ export async function readHistory(
   const unrecorded = Object.keys(attempted).length > 0 ? [{ ...current, ...attempted }] : [];
   return {
     target,
-    history: { versions: [...unrecorded, ...versions], containers, withData, unsettled, rejected },
+    history: {
+      versions: [...unrecorded, ...versions],
+      containers,
+      withData,
+      takingOver,
+      unsettled,
+      rejected,
+    },
   };
 }
 

@@ -56,7 +56,7 @@ function rollBack(
   args: string[],
   previous: Version = { web: image("web:1"), db: image("db:1") },
   recorded: Parameters<typeof stateOf>[0] = [],
-  configured = groups,
+  configured: object = groups,
 ) {
   const stdout = JSON.stringify({ checks: {}, versions: [current, previous] });
   const resources = stateOf([[types.command, "release", { stdout }], ...recorded]);
@@ -67,25 +67,52 @@ function rollBack(
 const deployed = (): unknown =>
   JSON.parse(vi.mocked(bringUp).mock.lastCall![0].env[rollbackVariable]!);
 
-test.each<[string, Partial<FakeContainer>]>([
-  ["a volume", {}],
-  ["a shared volume", { volumes: { "/data": "serf-test-db-0-data" } }],
-  ["a host folder", { volumes: {}, hostFolders: { "/data": "/srv/db" } }],
+const sharedData: [string, Partial<FakeContainer>, object][] = [
+  [
+    "a shared volume",
+    { volumes: { "/data": "serf-test-db-0-data" } },
+    { sharedVolumes: { data: "/data" } },
+  ],
+  [
+    "a host folder",
+    { volumes: {}, hostFolders: { "/data": "/srv/db" } },
+    { hostFolders: { "/data": "/srv/db" } },
+  ],
+];
+const withDb = (app: object) => ({ ...groups, db: { count: 1, app: { image: "db:2", ...app } } });
+
+test.each<(typeof sharedData)[number]>([
+  ["a volume", {}, { ...groups.db.app, stopFirst: false }],
+  ...sharedData,
 ])(
-  "an app with %s keeps its image, which may have upgraded the data, unless it is named",
-  async (_, mounts) => {
+  "an app that takes over %s keeps its image, which may have upgraded the data, unless it is named",
+  async (_, mounts, app) => {
     Object.assign(db, mounts);
-    expect(await rollBack([])).toBe(0);
+    const configured = withDb({ stopFirst: true, ...app });
+    expect(await rollBack([], undefined, [], configured)).toBe(0);
     expect(deployed()).toEqual({ ...current, web: image("web:1"), report: image("web:1") });
     expect(printed.join()).toMatch(/to read: db\. If it can, run `npm run rollback -- .*db`/);
-    await rollBack(["db"]);
+    expect(printed.join()).not.toContain("Warning");
+    await rollBack(["db"], undefined, [], configured);
     expect(deployed()).toEqual({ ...current, db: image("db:1") });
   },
 );
 
-test("an app keeps its image if a job that would go along has data", async () => {
+test.each(sharedData)(
+  "as in 0.3.0, an app whose versions overlap on %s goes back unnamed",
+  async (_, mounts, app) => {
+    Object.assign(db, mounts);
+    expect(await rollBack([], { ...current, db: image("db:1") }, [], withDb(app))).toBe(0);
+    expect(deployed()).toEqual({ ...current, db: image("db:1") });
+    expect(printed.join()).toContain("Warning: the data of db is not rolled back.");
+  },
+);
+
+test("as in 0.3.0, a job with data goes along", async () => {
   add("report", "report", { hostFolders: { "/out": "/srv/reports" } }, "job");
-  await expect(rollBack([])).rejects.toThrow("to read: web, db.");
+  expect(await rollBack([])).toBe(0);
+  expect(deployed()).toMatchObject({ report: image("web:1") });
+  expect(printed.join()).toContain("Warning: the data of report is not rolled back.");
 });
 
 test("after a failed release has started another image on its data, an app goes back only if it is named", async () => {
