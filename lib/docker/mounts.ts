@@ -42,6 +42,11 @@ export function isHostFolder({ name }: Pick<Mount, "name">): boolean {
   return name.startsWith("/");
 }
 
+/** The path on the host of a folder that the engine reports. Docker Desktop has the host's files below a folder of its own. */
+export function hostPathOf(reported: string): string {
+  return reported.replace(/^\/(host_mnt|run\/desktop\/mnt\/host)(\/|$)/, "/");
+}
+
 /** Whether the content of a folder may be lost at any time, by the Filesystem Hierarchy Standard. */
 export function isTemporary(folder: string): boolean {
   return /^\/(tmp|run|var\/(tmp|run|cache))(\/|$)/.test(folder);

@@ -87,6 +87,23 @@ describe.each(Object.entries(modes))("%s", (_, mode) => {
     await accepted(site, { db: { ...swapped, detachedVolumes: { "/srv/db-1-a.b": "/files" } } });
   });
 
+  test("knows a host folder that Docker Desktop reports below /host_mnt", async () => {
+    const reported = { hostFolders: { "/files": "/host_mnt/srv/db" }, user: "1" };
+    const site = mode(await running({ db: reported }));
+    await accepted(site, { db: { hostFolders: { "/files": "/srv/db" } } });
+    await accepted(site, { db: { ...reported, user: "2" } });
+    await accepted(site, {
+      db: {
+        kind: "workload",
+        volumes: { data: "/data" },
+        detachedVolumes: { "/srv/db": "/files" },
+      },
+    });
+    expect(await refusal(site, { db: { hostFolders: { "/files": "/db" } } })).toContain(
+      "`detachedVolumes: { /srv/db: /files }`",
+    );
+  });
+
   test("refuses a renamed group whose image declares the folder", async () => {
     const site = mode(await running({ db, "db-2": {} }));
     const message = await refusal(site, { db, store: {} });

@@ -1,7 +1,7 @@
 import type { LastContainer } from "../../cluster/data/stackData.ts";
 import { Generations, labelledGeneration } from "../../cluster/observe/generations.ts";
 import type { ObservedCluster } from "../../cluster/observe/observedCluster.ts";
-import { isHostFolder, isSameFolder } from "../../docker/mounts.ts";
+import { hostPathOf, isHostFolder, isSameFolder } from "../../docker/mounts.ts";
 import {
   engineLabel,
   generationLabel,
@@ -101,7 +101,7 @@ export class AppState {
     if (found === undefined) return undefined;
     // An engine may report another path than the settings had. The host folders that the candidate lacks were given up.
     const kept = hostFolders.filter(({ name }) =>
-      found.data?.some((mount) => isSameFolder(mount.name, name)),
+      found.data?.some((mount) => isSameFolder(hostPathOf(mount.name), hostPathOf(name))),
     );
     return {
       engine: found.engine.name,

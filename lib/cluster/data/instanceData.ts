@@ -1,5 +1,5 @@
 /** Collects what the state and the engines know about the data of one container, for `dataGuard.ts` to check. */
-import { isHostFolder, type Mount } from "../../docker/mounts.ts";
+import { hostPathOf, isHostFolder, isSameFolder, type Mount } from "../../docker/mounts.ts";
 import { pathLabel, stackLabel } from "../../naming/labels.ts";
 import type { Names } from "../../naming/names.ts";
 import { ownMounts } from "../containers/volumes.ts";
@@ -49,9 +49,14 @@ export function instanceData(context: DataContext, instance: Instance): Instance
       isOfUser: !(stackLabel in labels),
       otherEngine: otherEngineWith(name),
     }));
+  // The state has what the engine reports, too. A Linux host may really have such a folder.
+  const written = [...declared.map(({ name }) => name), ...Object.keys(own.detached)];
+  const asDeclared = (name: string) =>
+    written.some((other) => isSameFolder(other, name)) ? name : hostPathOf(name);
   // A workload gets no volume by itself for a folder of its image.
   const withOrigin = (mount: Mount) => ({
     ...mount,
+    name: asDeclared(mount.name),
     isDeclared:
       kind === "workload" || isHostFolder(mount) || data.recorded(mount.name) !== undefined,
   });
