@@ -30,22 +30,23 @@ const unknownEnvFiles =
   "env_file: this Compose does not say which files it has read. Check that none is outside the project, or install version 2.35 or newer.";
 
 export function importReport(source: Source, imported: ImportedStack): ImportReport {
-  const linesOf = (needsDecision: boolean) =>
-    noteLines(imported.notes.filter((note) => note.needsDecision === needsDecision));
+  const linesOf = (level: ImportNote["level"]) =>
+    noteLines(imported.notes.filter((note) => note.level === level));
   const unseen = unseenProject(source);
   const leftOut = leftOutServices(source, imported);
   const decisions = [
-    ...(imported.hasData ? unseen : []),
     ...unnamedFiles(source),
     ...leftOut.flatMap(({ text, isSerious }) => (isSerious ? text : [])),
-    ...linesOf(true),
+    ...linesOf("decision"),
     ...(source.listsEnvFiles ? [] : [unknownEnvFiles]),
   ];
   const disabled = leftOut.flatMap(({ text, isSerious }) => (isSerious ? [] : text));
-  const others = [...(imported.hasData ? [] : unseen), ...linesOf(false), ...disabled];
+  const others = [...(imported.hasData ? [] : unseen), ...linesOf("note"), ...disabled];
+  const warnings = [...(imported.hasData ? unseen : []), ...linesOf("warning")];
   const text = [
     list("Decide before you start, or the site may break or lose data:", decisions),
-    hintsFor(decisions.join(), source),
+    list("Warnings:", warnings),
+    hintsFor([decisions, warnings].join(), source),
     stepsOf(source, imported),
     list("What else differs from Compose:", [...others, ...ofAllApps]),
   ].join("");

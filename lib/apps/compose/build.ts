@@ -35,10 +35,9 @@ export interface ImageTag {
  * it is among Docker Hub's official names, where no stranger can publish it. Undefined if the image needs no such name.
  */
 function localTagOf(service: Service): ImageTag | undefined {
-  const { compose, build, image } = service;
-  if (build || image.id === undefined || image.digest || compose.image!.includes("@"))
-    return undefined;
-  return tagFor(shortName(service), image.id);
+  const { compose, build, image, containers } = service;
+  const isLocal = !build && !image.digest && !compose.image!.includes("@");
+  return isLocal && image.id && containers[0] ? tagFor(shortName(service), image.id) : undefined;
 }
 
 function tagFor(name: string, imageId: string): ImageTag {
@@ -55,18 +54,16 @@ export function missingTags(service: Service): ImageTag[] {
 function pinImage(conversion: Conversion, service: Service): string | undefined {
   const { compose, image, note, requireDecision } = service;
   if (compose.image?.includes("@") ?? true) return compose.image;
-  if (image.id !== undefined) {
-    note("image", "is pinned to the one that ran. To upgrade, write a tag in its place.");
-    return localTagOf(service)?.name ?? `${compose.image!}@${image.digest!}`;
-  }
+  const pinned = image.digest ? `${compose.image!}@${image.digest}` : localTagOf(service)?.name;
+  if (pinned) note("image", "is pinned. To upgrade, replace the whole value with NAME:TAG.");
   // If the engine has no containers of the project, the report says this once for all services.
-  if (conversion.engine?.containers.length) {
+  if (image.id === undefined && conversion.engine?.containers.length) {
     (hasData(conversion) ? requireDecision : note)(
       "image",
       "is not on this Docker engine, so the stack follows the tag, which may upgrade your data. Name the version that ran.",
     );
   }
-  return compose.image;
+  return pinned ?? compose.image;
 }
 
 /** No image records which one it was built from, so the import cannot pin that. */

@@ -19,8 +19,8 @@ export interface ImportNote {
   readonly key: string;
   /** The reason, and what to do. It never contains the value of a variable or a command. */
   readonly text: string;
-  /** Whether the site may break or lose data unless the user acts. */
-  readonly needsDecision: boolean;
+  /** After a `decision` the site may break or lose data unless the user acts. A `warning` names a risk, but stops no script. */
+  readonly level: "decision" | "warning" | "note";
 }
 
 export interface ImportOptions {
@@ -50,13 +50,11 @@ export interface Conversion extends ImportOptions {
   readonly secrets: Secrets;
 }
 
-/** What notes are about: a service, or a Compose file. */
-export interface Subject {
+type Reporter = (key: string, text: string) => void;
+
+/** What notes are about: a service, or a Compose file. It has a reporter for each {@link ImportNote.level}. */
+export interface Subject extends Readonly<Record<"requireDecision" | "warn" | "note", Reporter>> {
   readonly name: string;
-  /** Reports a difference with which the site still works. */
-  readonly note: (key: string, text: string) => void;
-  /** Reports a difference that needs a decision; see {@link ImportNote.needsDecision}. */
-  readonly requireDecision: (key: string, text: string) => void;
 }
 
 export interface Service extends Subject {

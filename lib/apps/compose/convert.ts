@@ -103,9 +103,14 @@ export function convertProject(project: ComposeProject, options: ImportOptions):
 
 /** @param notes receives what is reported. */
 function subject(name: string, notes: ImportNote[]): Subject {
-  const reporter = (needsDecision: boolean) => (key: string, text: string) =>
-    void notes.push({ service: name, key, text, needsDecision });
-  return { name, note: reporter(false), requireDecision: reporter(true) };
+  const reporter = (level: ImportNote["level"]) => (key: string, text: string) =>
+    void notes.push({ service: name, key, text, level });
+  return {
+    name,
+    note: reporter("note"),
+    warn: reporter("warning"),
+    requireDecision: reporter("decision"),
+  };
 }
 
 function describeServices(project: ComposeProject, { engine }: ImportOptions, notes: ImportNote[]) {

@@ -11,7 +11,7 @@ export interface DataMove {
   readonly to: string;
   /** Whether the copy of an empty source gets a file. Docker gives an empty volume the owner of the image's folder. Default: no. */
   readonly needsPlaceholder?: boolean | undefined;
-  /** Whether the source is known not to exist here. Default: no. */
+  /** Whether the source is known to have nothing to take along. Default: no. */
   readonly isMissing?: boolean | undefined;
 }
 

@@ -83,7 +83,8 @@ export function convertEntrance(entrance: Entrance): object {
     );
   }
   if (address === undefined) {
-    service.requireDecision(
+    // Only a site that is meant to be public has port 80 or 443.
+    (published === "80" ? service.requireDecision : service.warn)(
       "ports",
       `${published} is published on 127.0.0.1 only. For other hosts, set balancer.address to 0.0.0.0.`,
     );
@@ -113,7 +114,7 @@ export function convertPorts(
 }
 
 /** The entry of `ports`; undefined if there is no equivalent. */
-function publish({ note, requireDecision }: Service, port: ComposePort): string | undefined {
+function publish({ note, warn, requireDecision }: Service, port: ComposePort): string | undefined {
   const { host_ip: address, published, target, protocol = "tcp" } = port;
   const text = `${address === undefined ? "" : `${address}:`}${published ?? ""}:${target}${protocol === "tcp" ? "" : `/${protocol}`}`;
   if (parsePort(text) === undefined) {
@@ -126,7 +127,7 @@ function publish({ note, requireDecision }: Service, port: ComposePort): string 
   }
   // Without an address, Compose opens a port to other hosts.
   if (address === undefined) {
-    requireDecision(
+    (published === "443" ? requireDecision : warn)(
       "ports",
       `${text} is published on 127.0.0.1 only. For other hosts, write 0.0.0.0:${text} and relax the policy no-open-ports.`,
     );

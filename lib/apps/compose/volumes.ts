@@ -121,8 +121,12 @@ export function planMoves(conversion: Conversion, volumes: readonly Volume[]): D
     if (isInUse(conversion, to)) return [];
     if (mount.type === "volume") return volumeMove(conversion, volume.owner, to);
     if (!mayMove(conversion, service, mount.source, "starts with an empty volume")) return [];
-    reportFolder(conversion, volume);
-    return folderMove(volume.owner, to);
+    // Only a container could still fill an empty folder.
+    const isUnused =
+      conversion.engine?.containers.length === 0 && contentOf(mount.source)?.length === 0;
+    reportFolder(conversion, volume, isUnused);
+    const move = folderMove(volume.owner, to);
+    return isUnused && !move.needsPlaceholder ? { ...move, isMissing: true } : move;
   });
   const ofImages = conversion.services.flatMap((service) =>
     imageFolders(service).flatMap((folder) =>
@@ -182,7 +186,7 @@ function folderMove({ service, mount: { source = "" } }: Use, to: string): DataM
 }
 
 /** Somebody on the host may use any folder, except that in which a database keeps its own files. */
-function reportFolder(conversion: Conversion, { owner, uses }: Volume): void {
+function reportFolder(conversion: Conversion, { owner, uses }: Volume, isUnused: boolean): void {
   const { service, mount } = owner;
   const { source = "", target } = mount;
   const subject = `${projectPath(source)} becomes a volume`;
@@ -194,7 +198,7 @@ function reportFolder(conversion: Conversion, { owner, uses }: Volume): void {
     const others = uses.some((use) => use.service !== service)
       ? ", and likewise in the other apps"
       : "";
-    service.requireDecision(
+    (isUnused ? service.warn : service.requireDecision)(
       "volumes",
       `${subject}. If you add or fetch files on the host, replace it with ${setting}${others}.` +
         (hasFiles ? " If the app only reads it, add :ro and import again." : ""),

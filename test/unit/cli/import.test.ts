@@ -12,6 +12,7 @@ import {
   composeLabels,
   enterEmptyFolder,
   image,
+  published,
   volume,
   write,
 } from "../lib/apps/compose/converted.ts";
@@ -139,20 +140,48 @@ test("the stack's file names the project that Compose was asked to read", async 
 });
 
 test.for([
-  { has: "no mounts", code: 0, volumes: [], declared: {} },
-  { has: "a cache", code: 0, volumes: [volume("cache", "/var/cache")], declared: {} },
-  { has: "the time zone", code: 0, volumes: [bind("/etc/localtime", "/tz")], declared: {} },
-  { has: "a volume", code: 2, volumes: [volume("data", "/data")], declared: {} },
-  { has: "a volume of its image", code: 2, volumes: [], declared: { "/data": {} } },
+  { has: "no mounts", warns: false, volumes: [], declared: {} },
+  { has: "a cache", warns: false, volumes: [volume("cache", "/var/cache")], declared: {} },
+  { has: "the time zone", warns: false, volumes: [bind("/etc/localtime", "/tz")], declared: {} },
+  { has: "a volume", warns: true, volumes: [volume("data", "/data")], declared: {} },
+  { has: "a volume of its image", warns: true, volumes: [], declared: { "/data": {} } },
 ])(
-  "a project with $has and no containers exits with $code",
-  async ({ code, volumes, declared }) => {
+  "as in 0.3.0, a project with $has that never ran can start at once",
+  async ({ warns, volumes, declared }) => {
     engine = new FakeEngine();
     engine.addImage("sha256:0123", { names: [image], config: { Volumes: declared } });
-    expect(await importServices({ db: { image, volumes } })).toBe(code);
+    expect(await importServices({ db: { image, volumes } })).toBe(0);
+    expect(readFileSync(file, "utf8")).toContain(image);
+    expect(printed.join().includes("Warnings:")).toBe(warns);
     expect(printed.join()).toContain("shop: no container of this project was found");
   },
 );
+
+test.for([
+  ["missing", 0],
+  ["data/.gitkeep", 0],
+  ["data/rows", 2],
+] as const)(
+  "as in 0.3.0, a project that never ran and mounts ./data (%s) exits with %i",
+  async ([path, code]) => {
+    engine.containers = [];
+    write(path);
+    expect(await importServices({ db: { image, volumes: [bind("data", "/data")] } })).toBe(code);
+    expect(printed.join()).toMatch(/data becomes a volume[^]*What else/);
+  },
+);
+
+test.for([
+  [8080, 0],
+  [5432, 0],
+  [80, 2],
+  [443, 2],
+] as const)("as in 0.3.0, port %i exits with %i", async ([port, code]) => {
+  expect(await importServices({ db: { image, ports: [published(String(port), port)] } })).toBe(
+    code,
+  );
+  expect(printed.join()).toMatch(/is published on 127.0.0.1 only[^]*What else/);
+});
 
 test("the import asks for a file with which the project was started", async () => {
   engine.containers[0]!.labels = composeLabels("db", "shop", "/srv/compose.yaml,/srv/prod.yaml");

@@ -34,7 +34,6 @@ describeUnless(skipReason, "a site's own repository", () => {
   const folder = temporaryFolder();
   const packages = temporaryFolder();
   const path = (file: string) => join(folder, file);
-  let pinnedImage: string | undefined;
   const read = (file: string) => readFileSync(path(file), "utf8");
 
   /** Runs a line as in a terminal, and returns all of its output. */
@@ -69,7 +68,6 @@ describeUnless(skipReason, "a site's own repository", () => {
   afterAll(async () => {
     await serf("stop --yes --volumes").catch(() => undefined);
     await removeRemains(stack);
-    if (pinnedImage !== undefined) await sh(`docker image rm ${pinnedImage}`);
   });
 
   test("init writes a project once", async () => {
@@ -96,13 +94,10 @@ describeUnless(skipReason, "a site's own repository", () => {
       `DB_PASSWORD='${password}' npx serf-cluster import compose.yaml || echo "exit $?"`,
     );
     expect(output).toMatch(
-      /Decide before[^]*front, ports: \d+ is published on 127[^]*php, volumes: \/app is a copy of \.\/app[^]*exit 2\n$/,
+      /Decide before[^]*php, volumes: \/app is a copy of \.\/app[^]*Warnings:[^]*front, ports: \d+ is published on 127[^]*exit 2\n$/,
     );
     expect(output).toContain("debug: is left out, since only a profile enables it");
     expect(output + read(stackFile)).not.toContain("horse");
-    // Compose has never run here, so the other commands have nothing to retire or to copy.
-    [, pinnedImage] = /docker tag \w+ (\S+)/.exec(output)!;
-    await sh(/docker tag .*/.exec(output)![0]);
     await expect(serf("import compose.yaml")).rejects.toThrow("has settings already");
     expect(
       await serf(`pulumi config get --stack ${stack} --path secrets.postgres_password`),
@@ -141,7 +136,7 @@ describeUnless(skipReason, "a site's own repository", () => {
     writeFileSync(path("app/index.php"), page(2));
     expect((await servedDuring(url, 200, () => serf("start"), 100)).failures).toEqual({});
     expect(await get()).toBe("Notes 2: first");
-    expect((await servedDuring(url, 200, () => serf("rollback php"), 100)).failures).toEqual({});
+    expect((await servedDuring(url, 200, () => serf("rollback"), 100)).failures).toEqual({});
     expect(await get()).toBe("Notes 1: first");
   });
 

@@ -80,8 +80,9 @@ export function convert(
   const apps = Object.fromEntries(groups.map(([name, { app }]) => [name, app]));
   const text = (selected: typeof notes) =>
     selected.map(({ service, key, text }) => `${service}, ${key}: ${text}`).join("\n");
-  const decisions = text(notes.filter(({ needsDecision }) => needsDecision));
-  return { ...imported, apps, listed: text(notes), decisions };
+  const decisions = text(notes.filter(({ level }) => level === "decision"));
+  const warnings = text(notes.filter(({ level }) => level === "warning"));
+  return { ...imported, apps, listed: text(notes), decisions, warnings };
 }
 
 export const image = "site:1";

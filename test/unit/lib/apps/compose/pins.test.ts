@@ -59,8 +59,11 @@ test("an image that no registry has gets a tag of its own", async () => {
   });
 });
 
-test("without a container, or after a change of the file, it is the image that Compose would start", async () => {
-  expect((await importDb({ image: "team/db" })).image).toBe("imported-db:fedcba987654");
+test("a local image that never ran keeps its name", async () => {
+  expect(await importDb({ image: "team/db" })).toMatchObject({ image: "team/db", tags: [] });
+});
+
+test("after a change of the file, it is the image that Compose would start", async () => {
   run("team/db:1", old);
   engine.addImage(old);
   expect((await importDb({ image: "team/db:2" })).image).toBe("imported-db:fedcba987654");

@@ -99,13 +99,13 @@ EXPOSE 9229
 });
 
 test.for([undefined, "127.0.0.1"])(
-  "a port on the address %s needs a decision if other hosts lose it",
+  "a port on the address %s gets a warning if other hosts lose it",
   (address) => {
     const ports = [published("8000", 8000), published("2222", 22)].map((port) => ({
       ...port,
       ...(address && { host_ip: address }),
     }));
-    const lost = convert({ web: { image, ports } }).decisions.match(/\S+(?= is published on 127)/g);
+    const lost = convert({ web: { image, ports } }).warnings.match(/\S+(?= is published on 127)/g);
     expect(lost).toEqual(address ? null : ["8000", "2222:22"]);
   },
 );

@@ -1,7 +1,18 @@
 import { mkdirSync } from "node:fs";
 import { beforeEach, expect, test } from "vitest";
 import { importReport } from "../../../../../cli/support/importReport.ts";
-import { bind, convert, engineWith, enterEmptyFolder, image, volume, write } from "./converted.ts";
+import { observeEngine } from "../../../../../lib/apps/compose/observe.ts";
+import { FakeEngine } from "../../../support/fakeEngine.ts";
+import {
+  bind,
+  composeLabels,
+  convert,
+  engineWith,
+  enterEmptyFolder,
+  image,
+  volume,
+  write,
+} from "./converted.ts";
 
 beforeEach(enterEmptyFolder);
 
@@ -67,14 +78,19 @@ test("a running stack gets copy commands only for its new volumes", () => {
   expect(targets(true)).toEqual(["new"]);
 });
 
-test("a running stack gets the command that names a local image, until that has the name", () => {
+test("a running stack gets the command that names a local image, until that has the name", async () => {
   const name = "imported-site:0123456789ab";
-  const reportWith = (...names: string[]) => {
-    const engine = engineWith({ [image]: { id: "sha256:0123456789abcdef", names } });
-    return report({ web: { image } }, {}, { ...engine, isDeployed: true });
+  const reportWith = async (...names: string[]) => {
+    const docker = new FakeEngine();
+    docker.addImage("sha256:0123456789abcdef", { names });
+    docker.addContainer("shop-web-1", { image, labels: composeLabels("web") });
+    const engine = await observeEngine(docker, { name: "shop" });
+    return report({ web: { image } }, {}, { engine, isDeployed: true });
   };
-  expect(reportWith(image).match(/(?<=^ {4}).*/gm)).toEqual([`docker tag 0123456789ab ${name}`]);
-  expect(reportWith(image, name)).not.toContain("docker tag");
+  expect((await reportWith(image)).match(/(?<=^ {4}).*/gm)).toEqual([
+    `docker tag 0123456789ab ${name}`,
+  ]);
+  expect(await reportWith(image, name)).not.toContain("docker tag");
 });
 
 test("what holds for several services is said once", () => {
