@@ -1,5 +1,5 @@
 /** Declares what must exist before the first member, and decides what the members wait for. */
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import { containersOf, specOf } from "../../lib/cluster/plan/agents.ts";
 import { checkExtraJoiners, extraGroupSettings } from "../../lib/cluster/plan/extraJoiners.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
@@ -12,13 +12,18 @@ import type { Images } from "./images.ts";
 import type { Members } from "./member.ts";
 import type { MemberBase } from "./memberBase.ts";
 import { memberLifecycle } from "./memberLifecycle.ts";
-import { Seed } from "./seed.ts";
+import type { Seed } from "./seed.ts";
 import { declareCleanup, declareOwnership, declareSecrets, networkArgs } from "./wiring.ts";
 
 export interface ClusterBase extends MemberBase {
+  /** The name of the cluster's Docker network, for containers of your own. */
+  readonly network: pulumi.Output<string>;
+  /** The provider of the Docker engine that runs the seed, for resources of your own. */
+  readonly provider: pulumi.ProviderResource;
+  readonly images: Images;
   readonly seedOptions: pulumi.ComponentResourceOptions;
   readonly joinersOptions: pulumi.ComponentResourceOptions;
-  /** The address that the setting `join` chooses instead of the seed's IP address; undefined by default. */
+  /** For the `index.ts` of releases before 0.5.0. `Joiners` applies the setting `join` itself. */
   readonly configuredJoinAddress: (seed: Seed) => pulumi.Input<string> | undefined;
   /**
    * Declares the host agent; undefined if the host does not join.
@@ -48,13 +53,20 @@ export function declareBase(plan: StackPlan, images: Images): ClusterBase {
     : undefined;
   const [{ link, storage }] = engines;
   const seedOptions = { ...link, dependsOn: [storage, ...unlessRolling(plan, firstHost)] };
+  const joinAddressOf = (given: pulumi.Input<string>) => {
+    if (settings.join === "gateway") return agents.gateway;
+    return settings.join === "dns" ? pulumi.output(given).apply(() => agents.seed.name) : given;
+  };
   return {
     ...base,
+    network: network.networkName,
+    provider: link.providers.docker,
+    images,
     seedOptions,
     // With several engines a joiner depends on its own engine only, so that a lost engine can be dropped from the state.
     joinersOptions: hasEngineList(settings) ? cluster.options : seedOptions,
-    configuredJoinAddress: (seed) =>
-      ({ ip: undefined, dns: seed.memberName, gateway: agents.gateway })[settings.join],
+    joinAddressOf,
+    configuredJoinAddress: (seed) => (settings.join === "ip" ? undefined : joinAddressOf(seed.ip)),
     joinHost: (joinAddress, joiners) =>
       firstHost ?? declareHostAgent(plan, base, { joinAddress, secrets, joiners }),
     resources: [secrets, ownership, network, ...engines.map(({ storage }) => storage)],
@@ -93,6 +105,7 @@ function memberBaseOf(plan: StackPlan, engines: StackEngines): MemberBase {
     groupSettings: (name) =>
       agents.joinerGroups.find(({ group }) => group === name) ?? extraGroupSettings(settings, name),
     checkCount: (group) => checkExtraJoiners(settings, group),
+    groups: agents.groups,
     planned: new Map(members.map((member) => [member.name, member])),
     lifecycleOf: (member) => memberLifecycle(plan, member, volumes),
   };

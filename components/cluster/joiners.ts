@@ -3,6 +3,8 @@ import type { GracefulLeaveInput } from "../../lib/cluster/membership/leave.ts";
 import type { PlannedMember, SizedGroup } from "../../lib/cluster/plan/agents.ts";
 import { assignAddresses, changesSingly } from "../../lib/cluster/plan/members.ts";
 import { storedEngines, storedVariables } from "../../lib/docker/storedEngines.ts";
+import { setAdvice } from "../../lib/host/advice.ts";
+import { UserError } from "../../lib/host/errors.ts";
 import {
   joinerId,
   joinerName,
@@ -14,18 +16,25 @@ import { sourcesOf } from "../stack/pulumiInternals.ts";
 import { runScript } from "../stack/runScript.ts";
 import { writeJoinConfig } from "./engines.ts";
 import { declareMember, type MemberArgs, type MemberContainer, type Members } from "./member.ts";
-import { describeMember, memberArgs, type MemberBase, settingsOfGroup } from "./memberBase.ts";
+import {
+  componentName,
+  componentOptions,
+  describeMember,
+  memberArgs,
+  type MemberBase,
+  settingsOfGroup,
+} from "./memberBase.ts";
 
 export interface JoinersArgs {
   /** How many joiners there are. They are named `joiner-1`, `joiner-2` and so on. */
   readonly count: number;
   /** The name by which the Docker engines know their image. */
   readonly image: string;
-  /** The `host` or `host:port` of the member that all joiners join. */
+  /** The `host` or `host:port` of the member that all joiners join, unless the setting `join` chooses another. */
   readonly joinAddress: pulumi.Input<string>;
   /** The network, the volumes and the names. */
   readonly base: MemberBase;
-  /** More joiners, in groups with their own names and images. Default: none. */
+  /** More joiners, in groups with their own names and images. Default: those in the setting `groups`. */
   readonly groups?: readonly SizedGroup[];
 }
 
@@ -40,8 +49,11 @@ export class Joiners extends pulumi.ComponentResource implements Members {
   readonly containers: readonly MemberContainer[];
 
   constructor(name: string, args: JoinersArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { count, image, joinAddress, base } = args;
-    const groups = [{ name: defaultGroup, count, image }, ...(args.groups ?? [])].filter(
+    const { count, image, base, groups: otherGroups = base.groups ?? [] } = args;
+    refuseSecondJoiners(name, args);
+    const fullName = componentName(base, name);
+    const joinAddress = base.joinAddressOf?.(args.joinAddress) ?? args.joinAddress;
+    const groups = [{ name: defaultGroup, count, image }, ...otherGroups].filter(
       ({ count }) => count > 0,
     );
     for (const group of groups) base.checkCount?.(group);
@@ -50,12 +62,13 @@ export class Joiners extends pulumi.ComponentResource implements Members {
       name: container.name,
       ip: container.address,
     }));
-    super("serf:cluster:Joiners", name, { joiners: addresses, joinAddress }, opts);
+    const options = componentOptions(base.joinersOptions, opts);
+    super("serf:cluster:Joiners", fullName, { joiners: addresses, joinAddress }, options);
 
     const settings = groups.map((group) => settingsOfGroup(base, group.name));
     const config = { part: "joiners", groups: settings, joinAddress } as const;
     const writtenConfigs = new Map(
-      base.engines.map((engine) => [engine, writeJoinConfig(name, engine, config, this)]),
+      base.engines.map((engine) => [engine, writeJoinConfig(fullName, engine, config, this)]),
     );
     this.members = members;
     this.containers = members.map((member) => {
@@ -99,6 +112,19 @@ export class Joiners extends pulumi.ComponentResource implements Members {
     const run = { delete: "converge leave", input, environment: storedVariables(engine) };
     return runScript(leaveResourceName(id), run, { parent: this, ...removalOf(joiner, []) });
   }
+}
+
+const basesWithJoiners = new WeakSet<MemberBase>();
+
+/** Addresses, checks and rolling changes need all joiners of a cluster together. */
+function refuseSecondJoiners(name: string, { base, count }: JoinersArgs): void {
+  if (basesWithJoiners.has(base)) {
+    throw new UserError(
+      `index.ts declares a second Joiners, ${name}, but a cluster has one. For more kinds of joiners, use the setting ` +
+        `groups: remove ${name} from index.ts, and ${setAdvice(`groups.${name}.count`, count)}.`,
+    );
+  }
+  basesWithJoiners.add(base);
 }
 
 type Dependencies = pulumi.Input<pulumi.Resource>[];

@@ -1,4 +1,5 @@
 /** What `Seed` and `Joiners` are built on, and how they turn their arguments into members. */
+import * as pulumi from "@pulumi/pulumi";
 import type { PlannedMember, SizedGroup } from "../../lib/cluster/plan/agents.ts";
 import type { PlacedMember } from "../../lib/cluster/plan/members.ts";
 import { type ContainerDefaults, plainContainer } from "../../lib/cluster/plan/plainContainer.ts";
@@ -22,6 +23,14 @@ export interface MemberBase extends ContainerDefaults {
   readonly engines: StackEngines;
   /** Returns the name of a member's resource, for example of `joiner-2`. Default: that name. */
   readonly nameOf?: (resource: string) => string;
+  /** The options of `Seed`, to which its own are added. Default: none. */
+  readonly seedOptions?: pulumi.ComponentResourceOptions;
+  /** The options of `Joiners`, to which its own are added. Default: none. */
+  readonly joinersOptions?: pulumi.ComponentResourceOptions;
+  /** The groups in the setting `groups`. Default: none. */
+  readonly groups?: readonly SizedGroup[];
+  /** Returns the address that the setting `join` chooses in place of the given one. Default: the given one. */
+  readonly joinAddressOf?: (given: pulumi.Input<string>) => pulumi.Input<string>;
   /** Returns the tags and event handlers of a group. Default: a group has only the tag `role`. */
   readonly groupSettings?: (group: string) => GroupSettings;
   /** Throws if a group cannot have that many members. Default: it can have any number. */
@@ -33,6 +42,24 @@ export interface MemberBase extends ContainerDefaults {
   readonly planned?: ReadonlyMap<string, PlannedMember>;
   /** Returns how a member is created, replaced and removed. Default: at once. */
   readonly lifecycleOf?: (member: PlannedMember) => MemberLifecycle;
+}
+
+/** Adds the prefix of a `SerfCluster`, unless the caller has. */
+export function componentName({ nameOf }: MemberBase, name: string): string {
+  return nameOf === undefined || name.startsWith(nameOf("")) ? name : nameOf(name);
+}
+
+/** Adds a caller's options to the base's. A caller may pass the base's again, whose transforms must not run twice. */
+export function componentOptions(
+  defaults: pulumi.ComponentResourceOptions = {},
+  given: pulumi.ComponentResourceOptions = {},
+): pulumi.ComponentResourceOptions {
+  const merged: pulumi.ComponentResourceOptions = pulumi.mergeOptions(defaults, given);
+  return {
+    ...merged,
+    transforms: [...new Set(merged.transforms)],
+    transformations: [...new Set(merged.transformations)],
+  };
 }
 
 /** @param place where the member runs unless it is planned. */

@@ -6,7 +6,13 @@ import { seedType } from "../../lib/naming/resourceTypes.ts";
 import type { AgentContainer } from "../../lib/cluster/containers/description.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import { declareMember, type MemberContainer, type Members } from "./member.ts";
-import { describeMember, memberArgs, type MemberBase } from "./memberBase.ts";
+import {
+  componentName,
+  componentOptions,
+  describeMember,
+  memberArgs,
+  type MemberBase,
+} from "./memberBase.ts";
 
 export interface SeedArgs {
   /** The name by which the seed's Docker engine knows the Serf image. */
@@ -29,7 +35,8 @@ export class Seed extends pulumi.ComponentResource implements Members {
     const { image, base } = args;
     const place = { name: base.names.seed, id: "seed", group: "seed", address: base.subnet.seed };
     const member = memberArgs(base, describeMember(base, place, image));
-    super(seedType, name, { container: member.container }, opts);
+    const options = componentOptions(base.seedOptions, opts);
+    super(seedType, componentName(base, name), { container: member.container }, options);
 
     const container = declareMember(member, { parent: this });
     const requested = addressesOf(member.container);

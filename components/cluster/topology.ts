@@ -1,4 +1,5 @@
 /** Members as containers: on one Docker engine, or on those in the setting `engines`. */
+import type * as pulumi from "@pulumi/pulumi";
 import { checkNeighbourTable } from "../../lib/cluster/neighbourTable/check.ts";
 import { withJoiners } from "../../lib/cluster/plan/agents.ts";
 import {
@@ -19,6 +20,7 @@ import {
   joinerOutput,
   seedOutput,
   type StackOutputs,
+  withOwnOutputs,
 } from "../stack/outputs.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import { warnOfPeers } from "../stack/peerWarnings.ts";
@@ -42,12 +44,15 @@ import { declareProtection } from "./wiring.ts";
 
 /** What `index.ts` declares. */
 export interface DeclaredMembers {
-  readonly images: Images;
+  /** Default: those of the base. */
+  readonly images?: Images;
   readonly base: ClusterBase;
   readonly seed: Seed;
   readonly joiners: Joiners;
   /** Undefined if the host does not join. */
   readonly host: Members | undefined;
+  /** More outputs of the stack, by name. Default: none. */
+  readonly outputs?: pulumi.Inputs;
 }
 
 export type DeclareOnContainers<Plan> = (
@@ -114,9 +119,23 @@ const listedEngines: EngineSteps = {
 /** Declares what follows the members: the convergence check, the layer, and the protection of it all. */
 function completeCluster<Plan extends StackPlan>(
   planned: Plan,
-  { images, base, seed, joiners, host }: DeclaredMembers,
+  {
+    base,
+    images = base.images,
+    seed,
+    joiners,
+    host,
+    outputs: own = {},
+    ...unknown
+  }: DeclaredMembers,
   declareLayer: DeclareOnContainers<Plan>,
 ): DeclaredCluster {
+  warn(
+    Object.keys(unknown).map(
+      (key) =>
+        `index.ts returns ${key}, which is ignored. For a stack output, return \`outputs: { ${key} }\`.`,
+    ),
+  );
   const { engines } = base;
   const agents = withJoiners(planned.agents, joiners.members, planned.engines);
   const plan = { ...planned, agents };
@@ -144,6 +163,7 @@ function completeCluster<Plan extends StackPlan>(
     joiners: agents.joiners.map(joinerOutput),
     host: hostAgent ? hostOutput(hostAgent) : null,
     members: formed.whole.members,
+    network: base.network,
   };
   const deployed = [
     startMembers(plan, joiners, formed.agents),
@@ -155,9 +175,8 @@ function completeCluster<Plan extends StackPlan>(
     if (plan.change && (await knownValue(formed.whole.printed))) await plan.change.verify();
   };
   return {
-    outputs,
+    outputs: withOwnOutputs(outputs, own),
     stableSeed: seedOutput(agents.seed, agents.endpoint),
-    network: engines[0].network.networkName,
     isDone: Promise.all(deployed).then(verify),
   };
 }

@@ -142,11 +142,11 @@ export class SerfCluster extends pulumi.ComponentResource<Outputs> {
     const finish = pulumi.runtime.rpcKeepAlive();
     try {
       const planned = await programCluster(this, name, options, { ...args });
-      const { outputs, stableSeed, network, isDone, plan } = await cluster.declare(planned);
+      const { outputs, stableSeed, isDone, plan } = await cluster.declare(planned);
+      const { members, network } = outputs;
       this.#engine = plan.providerEngine;
       this.#declared.resolve({ network });
       await isDone;
-      const { members } = outputs;
       return {
         members,
         groups: members.apply(byGroup),

@@ -11,3 +11,4 @@ export const seed = outputs.then((stack) => stack.seed);
 export const joiners = outputs.then((stack) => stack.joiners);
 export const host = outputs.then((stack) => stack.host);
 export const members = outputs.then((stack) => stack.members);
+export const network = outputs.then((stack) => stack.network);

@@ -2,6 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
 import type { Member } from "../../lib/serf/members.ts";
 import { advertisedEndpoint } from "../../lib/serf/start.ts";
+import { runError } from "./inputError.ts";
 
 type MemberAddress = Pick<Member, "name" | "address">;
 
@@ -46,6 +47,20 @@ export interface StackOutputs {
   readonly host: pulumi.Input<MemberAddress> | null;
   /** The members as the cluster saw them at the end of the last `up`. */
   readonly members: pulumi.Output<readonly Member[]>;
+  /** The name of the cluster's network; resolves once the network exists. */
+  readonly network: pulumi.Output<string>;
+}
+
+/** Adds the outputs of an edited `index.ts`. The scripts read the cluster's outputs, so none of those may be replaced. */
+export function withOwnOutputs<Outputs extends object>(
+  outputs: Outputs,
+  own: pulumi.Inputs,
+): Outputs {
+  const taken = Object.keys(own).find((name) => Object.hasOwn(outputs, name));
+  if (taken === undefined) return { ...outputs, ...own };
+  throw runError(
+    `index.ts adds the output ${taken}, which the stack already has; choose another name.`,
+  );
 }
 
 /** The result of declaring a cluster. */
@@ -53,8 +68,6 @@ export interface DeclaredCluster {
   readonly outputs: StackOutputs;
   /** The output `seed` without a dependency on a container, whose replacement would replace what uses the output. */
   readonly stableSeed: StackOutputs["seed"];
-  /** The name of the cluster's network; resolves once the network exists. */
-  readonly network: pulumi.Output<string>;
   /** Resolves when no resource of the cluster is waiting for its rollout slot any more. */
   readonly isDone?: Promise<unknown>;
 }

@@ -124,8 +124,8 @@ export function declareServices(
     events,
     ...resources,
   ]);
-  const outputs = outputsOf(formation.result, images);
-  return { outputs, stableSeed: outputs.seed, network: network.name, isDone };
+  const outputs = { ...outputsOf(formation.result, images), network: network.name };
+  return { outputs, stableSeed: outputs.seed, isDone };
 }
 
 function declareNetwork(plan: StackPlan, images: Images): OverlayNetwork {
@@ -156,7 +156,7 @@ function tasksOf(
 function outputsOf(
   { members, view }: pulumi.Output<SwarmFormationResult>,
   images: Images,
-): StackOutputs {
+): Omit<StackOutputs, "network"> {
   return {
     image: images.main.id,
     seed: members.apply((all) => {

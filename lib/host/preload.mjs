@@ -1,8 +1,9 @@
 // Runs in the program's process before Pulumi's SDK is loaded; see Pulumi.yaml. It speeds up the start (measured in
-// test/bench/README.md) and exits the process if its output is closed. It does not change the declared resources.
+// test/bench/README.md), lets index.ts export outputs, and exits the process if its output is closed. It does not
+// change the declared resources.
 import "./compileCache.mjs";
 import { withLoopback } from "./proxies.mjs";
-import { stubUnusedModules } from "./sdkPatches.mjs";
+import { allowNamedExports, stubUnusedModules } from "./sdkPatches.mjs";
 
 // The SDK uses gRPC on loopback, which would go through a proxy if the environment names one.
 const { no_grpc_proxy, no_proxy } = process.env;
@@ -13,3 +14,4 @@ process.env["no_grpc_proxy"] = withLoopback(no_grpc_proxy || no_proxy);
 for (const stream of [process.stdout, process.stderr]) stream.on("error", () => process.exit(1));
 
 stubUnusedModules();
+allowNamedExports();

@@ -41,6 +41,15 @@ export function stubUnusedModules() {
   stubImportsOfSdk((specifier) => stubs.get(specifier));
 }
 
+/** Makes the SDK, which alone imports `index.ts` by its URL, import `components/package/entry.ts` instead. */
+export function allowNamedExports() {
+  const index = new URL("../../index.ts", import.meta.url).href;
+  const entry = new URL("components/package/entry.ts", index).href;
+  module.registerHooks({
+    resolve: (specifier, context, next) => next(specifier === index ? entry : specifier, context),
+  });
+}
+
 /** The SDK loads a TypeScript compiler for every policy pack, although Node.js runs ours as it is. */
 export function stubCompiler() {
   const source = () => "exports.version = null; exports.register = () => {};";

@@ -113,6 +113,7 @@ test("the outputs are the documented ones", async () => {
   const { outputs } = await deploy({ config: { joiners: "2", gossipPort: "7979" } });
   expect(outputs).toEqual({
     image: "sha256:0123",
+    network: "serf-test",
     seed: { name: "serf-test-seed", ip: "172.30.0.2", endpoint: "127.0.0.1:7979" },
     joiners: [
       { name: "serf-test-joiner-1", ip: "172.30.0.3" },

@@ -8,7 +8,8 @@ import program040 from "../../interface/released/4d5701c6.index.ts";
 import { appsLayer } from "../../../components/apps/appsLayer.ts";
 import { declareBase } from "../../../components/cluster/base.ts";
 import { declareImages } from "../../../components/cluster/images.ts";
-import { Joiners } from "../../../components/cluster/joiners.ts";
+import { Joiners, type JoinersArgs } from "../../../components/cluster/joiners.ts";
+import { joinHost } from "../../../components/cluster/joinHost.ts";
 import { Seed } from "../../../components/cluster/seed.ts";
 import { stackProgram } from "../../../components/program.ts";
 
@@ -91,7 +92,7 @@ describe.each([
   ["0.3.0", program030],
   ["0.4.0", program040],
 ])("the index.ts of %s", (_, released) => {
-  test.each([{}, { join: "gateway" }, { groups, balancer: '{"port": 8080}' }])(
+  test.each([{}, { join: "gateway" }, { join: "dns" }, { groups, balancer: '{"port": 8080}' }])(
     "declares what today's does with %o",
     async (config) => {
       const [before, today] = [await deployProgram(released, { config }), await deploy({ config })];
@@ -107,4 +108,47 @@ test("as a stack, a program returns its outputs, and its errors have no stack tr
   expect(returned).toMatchObject({ seed: { name: "serf-test-seed" } });
   const invalid = declare(fiveJoiners, { preview: true, config: { dockerHost: "http://there" } });
   await expect(invalid).rejects.toThrow(pulumi.RunError);
+});
+
+describe("an edited index.ts", () => {
+  const edited = (edit: (args: JoinersArgs) => object, options = {}) =>
+    stackProgram(appsLayer, (plan) => {
+      const images = declareImages(plan);
+      const common = { image: images.memberImage, base: declareBase(plan, images) };
+      const { base } = common;
+      const seed = new Seed("seed", common);
+      const args = { ...common, count: 2, joinAddress: seed.ip };
+      const joiners = new Joiners("joiners", args, options);
+      const host = joinHost("host", { base, joinAddress: seed.endpoint, after: joiners });
+      return { base, seed, joiners, host, ...edit(args) };
+    });
+
+  test("adds outputs, but replaces none", async () => {
+    const { outputs } = await deployProgram(
+      edited(({ joinAddress }) => ({ outputs: { joinAddress } })),
+    );
+    expect(outputs).toMatchObject({ joinAddress: "172.30.0.2", network: "serf-test" });
+    await expect(deployProgram(edited(() => ({ outputs: { seed: 1 } })))).rejects.toThrow(
+      "index.ts adds the output seed, which the stack already has; choose another name.",
+    );
+  });
+
+  test("is told where a returned key belongs", async () => {
+    const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue();
+    await deployProgram(edited(() => ({ url: "x" })));
+    expect(warn).toHaveBeenCalledWith(expect.stringContaining("return `outputs: { url }`"));
+  });
+
+  test("is sent to the setting groups for a second Joiners", async () => {
+    await expect(deployProgram(edited((args) => new Joiners("web", args)))).rejects.toThrow(
+      /second Joiners, web.*pulumi config set .*--path groups.web.count 2`/,
+    );
+  });
+
+  test("keeps the base's options beside its own", async () => {
+    const spy = vi.fn(() => undefined);
+    const { declared } = await deployProgram(edited(() => ({}), { transformations: [spy] }));
+    expect(spy).toHaveBeenCalledWith(expect.objectContaining({ name: "joiner-2" }));
+    expect(sorted(declared)).toEqual(sorted((await deploy({ config: { joiners: "2" } })).declared));
+  });
 });

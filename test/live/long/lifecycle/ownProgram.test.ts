@@ -6,10 +6,17 @@ import { projectWith } from "../../support/stack.ts";
 const stack = "e2e-own-program";
 const project = projectWith({ [stack]: { joiners: 1, hostAgent: false } }, { isUp: false });
 
-test("a joiner that only index.ts adds is repaired like the others", async () => {
+test("index.ts adds outputs, and a joiner that only it adds is repaired like the others", async () => {
   const joiner = `serf-${stack}-joiner-2`;
-  project.write("index.ts", project.read("index.ts").replace("settings.joiners", "2"));
+  const program = project
+    .read("index.ts")
+    .replace("plan.settings.joiners", "2")
+    .replace("outputs: {}", "outputs: { count }");
+  project.write("index.ts", `${program}\nexport const team = "ops";\n`);
   await project.succeed("start", "--stack", stack);
+  expect(await project.succeed("pulumi", "stack", "output", "--stack", stack)).toMatch(
+    /count +2\n.*network +serf-e2e-own-program\n.*team +ops\n/s,
+  );
   const memory = await fieldOf(joiner, "HostConfig.Memory");
   const { [joiner]: edited, ...others } = await containersOf(stack);
   await docker(["update", "--memory=100m", joiner]);
