@@ -83,8 +83,8 @@ func (a *agent) start(output *os.File, variables ...string) (err error) {
 // awaitTags returns the agent's tags once it answers requests, or false if it has exited.
 func (a *agent) awaitTags() (map[string]string, bool) {
 	for pause := 20 * time.Millisecond; ; pause = min(2*pause, time.Second) {
-		if _, tags, err := describeAgent(); err == nil {
-			return tags, true
+		if stats, err := local().stats(); err == nil {
+			return stats.Tags, true
 		}
 		if closesWithin(a.exited, pause) {
 			return nil, false

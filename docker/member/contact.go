@@ -41,7 +41,7 @@ func (a *agent) firstEventClock() int {
 		}
 	}
 	clock, isPlain := 0, func(name string) bool { return !stackSuffix.MatchString(name) }
-	for _, state := range syncWithAll(addresses, object{}) {
+	for _, state := range syncWithAll(addresses, serfState{}) {
 		// The stacks of version 0.3.0 all start at 1.
 		if isLeap(1, state.eventClock) || slices.ContainsFunc(slices.Collect(maps.Keys(state.alive)), isPlain) {
 			clock = max(clock, state.eventClock)
@@ -60,15 +60,15 @@ func prepareContact(peer string) {
 	if lock, err := openLocked(filepath.Join(runFolder(), "contact"), os.O_CREATE); err == nil {
 		defer lock.Close()
 	}
-	theirs, peerErr := syncWith(peer, object{})
-	own, err := readClock(call, "event_time")
+	theirs, peerErr := syncWith(peer, serfState{})
+	own, err := local().stats()
 	switch {
 	case peerErr != nil || err != nil:
 		return
-	case isLeap(own, theirs.eventClock):
-		syncWithAll(aliveAddresses(), object{"EventLTime": theirs.eventClock})
-	case isLeap(theirs.eventClock, own):
-		syncWithAll(slices.Collect(maps.Values(theirs.alive)), object{"EventLTime": own})
+	case isLeap(own.EventClock, theirs.eventClock):
+		syncWithAll(aliveAddresses(), serfState{EventLTime: theirs.eventClock})
+	case isLeap(theirs.eventClock, own.EventClock):
+		syncWithAll(slices.Collect(maps.Values(theirs.alive)), serfState{EventLTime: own.EventClock})
 	default:
 		return
 	}
@@ -78,27 +78,28 @@ func prepareContact(peer string) {
 // spreadEventClock runs in the seed, for contacts that no seed has prepared. Gossip carries no clock, so a member could stay behind
 // for a minute, and all others would drop the events that it sends meanwhile.
 func spreadEventClock() {
-	var rpc session
+	rpc := newSession()
 	// The addresses of the live members that have got the clock since its last leap.
 	var informed []string
 	for previous := 0; ; time.Sleep(clockInterval) {
-		clock, err := readClock(rpc.call, "event_time")
+		stats, err := rpc.stats()
 		if err != nil {
 			continue
 		}
+		clock := stats.EventClock
 		if isLeap(previous, clock) {
 			informed = nil
 		}
 		previous = clock
-		members, _ := readMembers(rpc.call)
+		members, _ := rpc.members()
 		alive := aliveAmong(members)
 		fresh := without(alive, informed...)
 		informed = without(alive, fresh...)
-		for address, state := range syncWithAll(fresh, object{"EventLTime": clock}) {
+		for address, state := range syncWithAll(fresh, serfState{EventLTime: clock}) {
 			informed, clock = append(informed, address), max(clock, state.eventClock)
 		}
 		if isLeap(previous, clock) {
-			syncWithAll(alive, object{"EventLTime": clock})
+			syncWithAll(alive, serfState{EventLTime: clock})
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 func (m *testMember) streamEvents() func() string {
 	connection, err := net.Dial("tcp", m.rpcAddress())
 	must(m.t, err)
-	connection.Write(responses(
+	connection.Write(pack(nil,
 		object{"Command": "handshake", "Seq": 0}, object{"Version": 1}, object{"Command": "auth", "Seq": 1}, object{"AuthKey": rpcToken},
 		object{"Command": "stream", "Seq": 2}, object{"Type": "user"},
 	))

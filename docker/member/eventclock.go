@@ -112,12 +112,12 @@ func admitEvent() bool {
 	updateEventRecord(func(record *eventRecord) {
 		if isLeap(record.Clock, lamportTime) {
 			// The agent takes the other side's clock before the first of its events.
-			clock, err := readClock(call, "event_time")
+			stats, err := local().stats()
 			if err != nil {
 				isAdmitted = false
 				return
 			}
-			record.advance(clock)
+			record.advance(stats.EventClock)
 		}
 		record.advance(lamportTime + 1)
 		isAdmitted = !record.skips(lamportTime)
@@ -126,8 +126,9 @@ func admitEvent() bool {
 }
 
 // recordEventClock returns the agent's clock, or the previous one if the agent does not answer.
-func recordEventClock(call caller, previous int) int {
-	clock, _ := readClock(call, "event_time")
+func recordEventClock(rpc *client, previous int) int {
+	stats, _ := rpc.stats()
+	clock := stats.EventClock
 	if clock > previous {
 		updateEventRecord(func(record *eventRecord) { record.advance(clock) })
 	}
@@ -136,12 +137,12 @@ func recordEventClock(call caller, previous int) int {
 
 // followEventClock notices a leap before the first event after it, which a handler could not tell from the last one before it.
 func (a *agent) followEventClock() {
-	var rpc session
-	previous := recordEventClock(rpc.call, 0)
+	rpc := newSession()
+	previous := recordEventClock(rpc, 0)
 	// A new member leaps when it joins its stack, whose deployment may send events right afterwards.
 	for pause := clockInterval / 20; ; pause = min(pause+pause/50, clockInterval) {
 		time.Sleep(pause)
-		clock := recordEventClock(rpc.call, previous)
+		clock := recordEventClock(rpc, previous)
 		if isLeap(previous, clock) {
 			// From now on the agent drops earlier events itself, and without a warning for each.
 			go joinAny([]string{a.argument("bind")}, false)

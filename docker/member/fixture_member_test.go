@@ -3,14 +3,12 @@ package main
 import (
 	"encoding/base64"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 )
 
 const rpcToken = "token-of-the-tests"
@@ -166,36 +164,24 @@ func (m *testMember) killAgent() {
 	must(m.t, syscall.Kill(pid, syscall.SIGKILL))
 }
 
-// request sends a command to the agent from outside its container.
-func (m *testMember) request(command string, body object) (object, error) {
-	connection, err := net.Dial("tcp", m.rpcAddress())
-	if err != nil {
-		return nil, err
-	}
-	defer connection.Close()
-	connection.SetDeadline(time.Now().Add(patience))
-	packed := responses(
-		object{"Command": "handshake", "Seq": 0}, object{"Version": 1},
-		object{"Command": "auth", "Seq": 1}, object{"AuthKey": rpcToken},
-		object{"Command": command, "Seq": 2},
-	)
-	if body != nil {
-		packed = pack(packed, body)
-	}
-	connection.Write(packed)
-	connection.(*net.TCPConn).CloseWrite()
-	answer, err := io.ReadAll(connection)
-	if err != nil {
-		return nil, err
-	}
-	return resultOf(answer)
+// An object stands for JSON, or for a message that the program itself never sends.
+type object = map[string]any
+
+// rpc reaches the agent from outside its container.
+func (m *testMember) rpc() *client {
+	return &client{Address: m.rpcAddress(), TokenPath: m.root + tokenPath}
 }
 
-func (m *testMember) mustRequest(command string, body object) object {
+func (m *testMember) stats() agentStats {
 	m.t.Helper()
-	result, err := m.request(command, body)
+	stats, err := m.rpc().stats()
 	must(m.t, err)
-	return result
+	return stats
+}
+
+func (m *testMember) mustRequest(command string, body object) {
+	m.t.Helper()
+	must(m.t, m.rpc().call(command, body, nil))
 }
 
 func (m *testMember) sendEvent(name string) {
@@ -203,19 +189,19 @@ func (m *testMember) sendEvent(name string) {
 	m.mustRequest("event", object{"Name": name, "Coalesce": false})
 }
 
-// entryOf returns what the agent knows of a member, or nil.
-func (m *testMember) entryOf(name string) object {
-	result, _ := m.request("members", nil)
-	for _, item := range field[[]any](result, "Members") {
-		if entry := item.(object); entry["Name"] == name {
+// entryOf returns what the agent knows of a member, or the zero value.
+func (m *testMember) entryOf(name string) member {
+	members, _ := m.rpc().members()
+	for _, entry := range members {
+		if entry.Name == name {
 			return entry
 		}
 	}
-	return nil
+	return member{}
 }
 
 // statusOf is empty for a member that the agent does not know, and if the agent does not answer.
-func (m *testMember) statusOf(name string) string { return field[string](m.entryOf(name), "Status") }
+func (m *testMember) statusOf(name string) string { return m.entryOf(name).Status }
 
 func (m *testMember) awaitStatus(other *testMember, status string) {
 	m.t.Helper()
@@ -232,7 +218,7 @@ func (m *testMember) awaitJoin(other *testMember) {
 func (m *testMember) awaitTags(other *testMember, tags object) {
 	m.t.Helper()
 	await(m.t, fmt.Sprintf("%s to see %s with %v", m.name, other.name, tags), func() bool {
-		return toJSON(m.entryOf(other.name)["Tags"]) == toJSON(tags)
+		return toJSON(m.entryOf(other.name).Tags) == toJSON(tags)
 	})
 }
 

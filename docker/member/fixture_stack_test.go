@@ -49,9 +49,7 @@ func (m *testMember) notedEvents() []string { return strings.Fields(m.read("/eve
 
 func (m *testMember) eventClock() int {
 	m.t.Helper()
-	clock, err := readClock(m.request, "event_time")
-	must(m.t, err)
-	return clock
+	return m.stats().EventClock
 }
 
 // list makes the member a peer of this seed, as a deployment does.
@@ -68,7 +66,7 @@ func (m *testMember) syncWith(others ...*testMember) {
 	for _, other := range others {
 		addresses = append(addresses, other.address())
 	}
-	m.request("join", object{"Existing": addresses, "Replay": true})
+	m.rpc().join(addresses, true)
 }
 
 func (s testStack) start() testStack {
@@ -134,9 +132,7 @@ func (s testStack) rekey(from, to string) {
 		connection, err := net.Dial("udp4", member.address())
 		must(member.t, err)
 		for _, query := range []keyQuery{{"install-key", to}, {"use-key", to}, {"remove-key", from}} {
-			clock, err := readClock(member.request, "query_time")
-			must(member.t, err)
-			packet, err := query.packet(clock, connection.LocalAddr().(*net.UDPAddr), from)
+			packet, err := query.packet(member.stats().QueryClock, connection.LocalAddr().(*net.UDPAddr), from)
 			must(member.t, err)
 			connection.Write(packet)
 			connection.SetReadDeadline(time.Now().Add(patience))

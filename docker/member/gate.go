@@ -7,6 +7,8 @@ package main
 // port that their sender opens only afterwards.
 
 import (
+	"bufio"
+	"bytes"
 	"io"
 	"net"
 	"net/netip"
@@ -31,13 +33,13 @@ func addressBehindGate() string {
 }
 
 // openGate accepts connections for as long as the agent does.
-func (a *agent) openGate() error {
+func openGate(agentExited, joined <-chan struct{}) error {
 	for {
 		if connection, err := net.Dial("tcp", addressBehindGate()); err == nil {
 			connection.Close()
 			break
 		}
-		if closesWithin(a.exited, 20*time.Millisecond) {
+		if closesWithin(agentExited, 20*time.Millisecond) {
 			return nil
 		}
 	}
@@ -46,13 +48,13 @@ func (a *agent) openGate() error {
 		return err
 	}
 	go func() {
-		<-a.exited
+		<-agentExited
 		listener.Close()
 	}()
 	go func() {
-		for !isClosed(a.exited) {
+		for !isClosed(agentExited) {
 			if client, err := listener.Accept(); err == nil {
-				go passGate(client.(*net.TCPConn), a.joined)
+				go passGate(client.(*net.TCPConn), joined)
 			} else {
 				time.Sleep(100 * time.Millisecond)
 			}
@@ -81,8 +83,14 @@ func passGate(client *net.TCPConn, joined <-chan struct{}) {
 	copyValues(client, connection, onResponse)
 }
 
+// An anyHeader is that of a request or of a response. A body has none of its fields.
+type anyHeader struct {
+	Command, Error string
+	Seq            *uint64
+}
+
 // A rewrite returns what to pass on for a header or a body, or nil to pass it on as it is.
-type rewrite func(value object) []byte
+type rewrite func(value anyHeader) []byte
 
 // An earlyClient has connected before the join.
 type earlyClient struct {
@@ -95,59 +103,48 @@ type earlyClient struct {
 
 // onRequest replaces a refused request with one that does nothing: it stops a stream that does not exist. The agent's
 // response to it has the right place among the others, and the connection stays usable.
-func (c *earlyClient) onRequest(value object) (replacement []byte) {
+func (c *earlyClient) onRequest(value anyHeader) (replacement []byte) {
 	if replacement, c.nextBody = c.nextBody, nil; replacement != nil {
 		return replacement
 	}
-	command, sequence := field[string](value, "Command"), field[int](value, "Seq")
-	if command != "event" && command != "query" || closesWithin(c.joined, joinPatience) {
+	if value.Seq == nil || value.Command != "event" && value.Command != "query" || closesWithin(c.joined, joinPatience) {
 		return nil
 	}
-	c.refused.Store(sequence, true)
-	c.nextBody = pack(nil, object{"Stop": sequence})
-	return pack(nil, object{"Command": "stop", "Seq": sequence})
+	c.refused.Store(*value.Seq, true)
+	c.nextBody = pack(nil, struct{ Stop uint64 }{*value.Seq})
+	return pack(nil, requestHeader{"stop", *value.Seq})
 }
 
-func (c *earlyClient) onResponse(value object) []byte {
-	sequence, isHeader := value["Seq"].(int)
-	if !isHeader {
+func (c *earlyClient) onResponse(value anyHeader) []byte {
+	if value.Seq == nil {
 		return nil
 	}
 	// An error is about the authentication, and comes first.
-	if _, isRefused := c.refused.LoadAndDelete(sequence); !isRefused || field[string](value, "Error") != "" {
+	if _, isRefused := c.refused.LoadAndDelete(*value.Seq); !isRefused || value.Error != "" {
 		return nil
 	}
-	return pack(nil, object{"Seq": sequence, "Error": notJoined})
+	return pack(nil, responseHeader{*value.Seq, notJoined})
 }
 
 // copyValues copies until one side fails. It leaves what it cannot decode, and all that follows, to the receiver.
 func copyValues(to io.Writer, from io.Reader, change rewrite) {
-	var pending []byte
-	for buffer := make([]byte, 4096); ; {
-		size, readErr := from.Read(buffer)
-		pending = append(pending, buffer[:size]...)
-		for len(pending) > 0 {
-			packed, replacement := pending, []byte(nil)
-			if change != nil {
-				reader := unpacker{rest: pending}
-				value, _ := reader.value().(object)
-				if reader.err == io.ErrUnexpectedEOF && len(pending) < maxValueSize {
-					break
-				} else if reader.err != nil {
-					change = nil
-				} else {
-					packed, replacement = pending[:len(pending)-len(reader.rest)], change(value)
-				}
-			}
-			if pending = pending[len(packed):]; replacement != nil {
-				packed = replacement
-			}
-			if _, err := to.Write(packed); err != nil {
-				return
-			}
+	source := &io.LimitedReader{R: bufio.NewReader(from)}
+	var original bytes.Buffer
+	for values := newDecoder(io.TeeReader(source, &original)); change != nil; original.Reset() {
+		source.N = maxValueSize
+		var value anyHeader
+		if values.Decode(&value) != nil {
+			break
 		}
-		if readErr != nil {
+		packed := change(value)
+		if packed == nil {
+			packed = original.Bytes()
+		}
+		if _, err := to.Write(packed); err != nil {
 			return
 		}
 	}
+	to.Write(original.Bytes())
+	// With the wrappers, each connection takes this small buffer instead of one of 32 KiB or a pipe.
+	io.CopyBuffer(struct{ io.Writer }{to}, struct{ io.Reader }{source.R}, make([]byte, 4096))
 }

@@ -30,9 +30,9 @@ func TestEventsAndQueriesAreRefusedWhileTheJoinWaitsForThePort(t *testing.T) {
 	defer connection.Close()
 	connection.SetDeadline(time.Now().Add(patience))
 	event := func(sequence int, payload string) []byte {
-		return responses(object{"Command": "event", "Seq": sequence}, object{"Name": "hello", "Payload": payload})
+		return pack(nil, object{"Command": "event", "Seq": sequence}, object{"Name": "hello", "Payload": payload})
 	}
-	connection.Write(responses(
+	connection.Write(pack(nil,
 		object{"Command": "handshake", "Seq": 0}, object{"Version": 1},
 		object{"Command": "auth", "Seq": 1}, object{"AuthKey": rpcToken},
 		// Its response has floating-point numbers.
@@ -53,20 +53,22 @@ func TestEventsAndQueriesAreRefusedWhileTheJoinWaitsForThePort(t *testing.T) {
 	connection.(*net.TCPConn).CloseWrite()
 	answer, err = io.ReadAll(connection)
 	must(t, err)
-	values, _ := unpackAll(answer)
-	expectEqual(t, "the response on the same connection", toJSON(values), `[{"Error":"","Seq":4}]`)
+	expectEqual(t, "the response on the same connection", string(answer), string(pack(nil, struct {
+		Error string
+		Seq   int
+	}{"", 4})))
 	seed.awaitText("/greetings", "late")
 	expectEqual(t, "the events", seed.read("/greetings"), "late\n")
 }
 
 func TestTheGatePassesOnEveryByteThatItDoesNotReplace(t *testing.T) {
-	values := responses(object{"Seq": 1}, object{"Old": true}, object{"Text": strings.Repeat("x", 5000)})
+	values := pack(nil, responseHeader{Seq: 1}, requestHeader{Command: "Old"}, struct{ Text string }{strings.Repeat("x", 5000)})
 	const garbage = "\xc1 and the rest"
 	for _, split := range []func(io.Reader) io.Reader{iotest.OneByteReader, iotest.DataErrReader} {
 		var passed bytes.Buffer
-		copyValues(&passed, split(strings.NewReader(string(values)+garbage)), func(value object) []byte {
-			if value["Old"] == true {
-				return pack(nil, object{"New": true})
+		copyValues(&passed, split(strings.NewReader(string(values)+garbage)), func(value anyHeader) []byte {
+			if value.Command == "Old" {
+				return pack(nil, requestHeader{Command: "New"})
 			}
 			return nil
 		})

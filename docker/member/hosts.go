@@ -23,7 +23,7 @@ func writeHosts([]string) int {
 		}
 	}
 	for {
-		members, err := listMembers()
+		members, err := local().members()
 		if err != nil {
 			return failure(err)
 		}

@@ -31,7 +31,7 @@ func endIsolation(ownKey, address string) error {
 	}
 	queries = append(queries, keyQuery{"use-key", keys[0]}, keyQuery{"remove-key", ownKey})
 	for _, query := range queries {
-		if err := query.sendTo(address, ownKey); err != nil {
+		if err := changeKeys(query, address, ownKey); err != nil {
 			return err
 		}
 	}

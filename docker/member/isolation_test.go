@@ -6,16 +6,22 @@ import (
 	"testing"
 )
 
+// listKeys returns how many members have each key, or nil if one of them does not answer.
+func (m *testMember) listKeys() map[string]int {
+	var response struct{ Keys map[string]int }
+	m.rpc().call("list-keys", nil, &response)
+	return response.Keys
+}
+
 // awaitKeys waits until the given number of members have exactly these keys.
 func (m *testMember) awaitKeys(members int, keys ...string) {
 	m.t.Helper()
-	want := object{}
+	want := map[string]int{}
 	for _, key := range keys {
 		want[key] = members
 	}
 	await(m.t, "the keys "+toJSON(want), func() bool {
-		result, err := m.request("list-keys", nil)
-		return err == nil && maps.Equal(field[object](result, "Keys"), want)
+		return maps.Equal(m.listKeys(), want)
 	})
 }
 
@@ -48,7 +54,7 @@ func TestOthersCannotReachAMemberBeforeItsWorkloadListens(t *testing.T) {
 			prepare(web, seed.start())
 
 			web.start().awaitText("/running", "yes")
-			if _, err := seed.request("join", object{"Existing": []string{web.address()}}); err == nil {
+			if err := seed.rpc().join([]string{web.address()}, false); err == nil {
 				t.Fatal("the seed has reached it")
 			}
 			web.expectUnknown(seed)
@@ -86,8 +92,7 @@ func TestAMembersStartChangesNoOtherMembersKeys(t *testing.T) {
 			}
 			// Any query that the agent had queued would go out with this one, or before it.
 			await(t, "the keys of all members", func() bool {
-				result, _ := web.request("list-keys", nil)
-				return field[object](result, "Keys")[newKey] == len(others)+1
+				return web.listKeys()[newKey] == len(others)+1
 			})
 
 			expectEqual(t, "its own keys", toJSON(web.currentKeys()), toJSON(test.own))
@@ -126,8 +131,7 @@ func TestAKeyThatAnotherStackHasRotatedLastsAsLongAsTheContainer(t *testing.T) {
 	for _, step := range [][2]string{{"install-key", otherKey}, {"use-key", otherKey}, {"remove-key", gossipKey}} {
 		// A member may answer too late on a busy machine, and each step can be repeated.
 		await(t, step[0], func() bool {
-			_, err := foreign.request(step[0], object{"Key": step[1]})
-			return err == nil
+			return foreign.rpc().call(step[0], object{"Key": step[1]}, nil) == nil
 		})
 	}
 	const saved = "/var/lib/serf/rotated-keys"

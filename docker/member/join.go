@@ -25,7 +25,7 @@ func joinCluster(file string, known []string, ownAddress string, resumesEvents b
 		for _, address := range slices.Concat(config.RetryJoin, others) {
 			if joinAny([]string{address}, replays) == nil {
 				// Before the workload can send an event, which must not look like one from before the join.
-				recordEventClock(call, 0)
+				recordEventClock(local(), 0)
 				joinMissing(known, replays)
 				return
 			}
@@ -63,7 +63,7 @@ func goIn(group *sync.WaitGroup, work func()) {
 }
 
 func aliveAddresses() []string {
-	members, _ := listMembers()
+	members, _ := local().members()
 	return aliveAmong(members)
 }
 

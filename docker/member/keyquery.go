@@ -34,10 +34,10 @@ type keyQuery struct {
 	key  string
 }
 
-// sendTo returns when this container's agent has changed its keys. It gossips at the address, and can decrypt with agentKey.
-func (q keyQuery) sendTo(address, agentKey string) error {
+// changeKeys returns when this container's agent has changed its keys. It gossips at the address, and can decrypt with agentKey.
+func changeKeys(q keyQuery, address, agentKey string) error {
 	// The agent ignores a query whose Lamport time is too far behind its own.
-	lamportTime, err := readClock(call, "query_time")
+	stats, err := local().stats()
 	if err != nil {
 		return err
 	}
@@ -46,7 +46,7 @@ func (q keyQuery) sendTo(address, agentKey string) error {
 		return err
 	}
 	defer connection.Close()
-	packet, err := q.packet(lamportTime, connection.LocalAddr().(*net.UDPAddr), agentKey)
+	packet, err := q.packet(stats.QueryClock, connection.LocalAddr().(*net.UDPAddr), agentKey)
 	if err != nil {
 		return err
 	}
@@ -71,20 +71,28 @@ func (q keyQuery) sendTo(address, agentKey string) error {
 	return errors.New("it has not handled " + q.name)
 }
 
+// A serfQuery has some fields of Serf's messageQuery.
+type serfQuery struct {
+	Name               string
+	Payload, Addr      []byte
+	Flags, LTime, Port int
+	Timeout            time.Duration
+}
+
 func (q keyQuery) packet(lamportTime int, respondTo *net.UDPAddr, agentKey string) ([]byte, error) {
 	key, keyErr := base64.StdEncoding.DecodeString(q.key)
 	gcm, cipherErr := cipherFor(agentKey)
 	if err := errors.Join(keyErr, cipherErr); err != nil {
 		return nil, err
 	}
-	message := pack([]byte{userMessage, queryMessage}, object{
-		"Name":    "_serf_" + q.name,
-		"Payload": string(pack([]byte{keyRequestMessage}, object{"Key": string(key)})),
-		"Flags":   noBroadcastFlag,
-		"LTime":   lamportTime,
-		"Addr":    string(respondTo.IP),
-		"Port":    respondTo.Port,
-		"Timeout": int(keyQueryTimeout),
+	message := pack([]byte{userMessage, queryMessage}, serfQuery{
+		Name:    "_serf_" + q.name,
+		Payload: pack([]byte{keyRequestMessage}, struct{ Key []byte }{key}),
+		Flags:   noBroadcastFlag,
+		LTime:   lamportTime,
+		Addr:    respondTo.IP,
+		Port:    respondTo.Port,
+		Timeout: keyQueryTimeout,
 	})
 	nonce := make([]byte, gcm.NonceSize())
 	rand.Read(nonce)

@@ -126,9 +126,9 @@ func finishRotation(started []string, address string) {
 			return
 		}
 		// The next round shows whether it has worked.
-		keyQuery{"use-key", key}.sendTo(address, key)
+		changeKeys(keyQuery{"use-key", key}, address, key)
 		for _, old := range previous {
-			keyQuery{"remove-key", old}.sendTo(address, key)
+			changeKeys(keyQuery{"remove-key", old}, address, key)
 		}
 	}
 }

@@ -12,10 +12,10 @@ const leavingInterval = 5 * time.Second
 // status in all views. Serf would keep it for good: only agents that see a member as left pass its leave on in a state sync, and
 // they may all see it return before one of them has told the member itself.
 func recoverLeavingMembers() {
-	var rpc session
+	rpc := newSession()
 	var leaving []string
 	for ; ; time.Sleep(leavingInterval) {
-		members, _ := readMembers(rpc.call)
+		members, _ := rpc.members()
 		previous := leaving
 		leaving = nil
 		for _, member := range members {
@@ -23,8 +23,8 @@ func recoverLeavingMembers() {
 				continue
 			}
 			leaving = append(leaving, member.Name)
-			if clock, err := readClock(rpc.call, "member_time"); err == nil && slices.Contains(previous, member.Name) {
-				syncWith(member.Addr, object{"LeftMembers": []string{member.Name}, "StatusLTimes": object{member.Name: clock}})
+			if stats, err := rpc.stats(); err == nil && slices.Contains(previous, member.Name) {
+				syncWith(member.Addr, leaveOf(member.Name, stats.MemberClock))
 			}
 		}
 	}

@@ -72,7 +72,7 @@ type departureWatch struct{ events net.Conn }
 // haveHappened reports whether a member may have failed or left since the last call.
 func (w *departureWatch) haveHappened() bool {
 	if w.events == nil {
-		if events, err := startRequest(rpcRequest{"stream", object{"Type": "member-failed,member-leave"}}); err == nil {
+		if events, err := stream("member-failed,member-leave"); err == nil {
 			w.events = events
 		}
 		return true
@@ -98,7 +98,7 @@ func causeOf(err error) string {
 
 // reportPeers joins the given peers if necessary, and prints the error for each as JSON, by nameOf: empty if it is a member.
 func reportPeers(peers []string) int {
-	if _, err := listMembers(); err != nil {
+	if _, err := local().members(); err != nil {
 		return failure(err)
 	}
 	report := map[string]string{}
@@ -140,7 +140,7 @@ func reportPeers(peers []string) int {
 
 // joinPeer does nothing if a live member has the address.
 func joinPeer(address string) error {
-	members, err := listMembers()
+	members, err := local().members()
 	if err != nil || slices.Contains(aliveAmong(members), address) {
 		return err
 	}
@@ -191,8 +191,8 @@ func checkAgent(address string) error {
 
 // ownSuffix returns the end of the names of this stack's members; see memberSuffix in lib/naming/names.ts.
 func ownSuffix() string {
-	name, _, _ := describeAgent()
-	return name[max(strings.LastIndexByte(name, '.'), 0):]
+	stats, _ := local().stats()
+	return stats.Name[max(strings.LastIndexByte(stats.Name, '.'), 0):]
 }
 
 // othersAmong returns the addresses of the live members of other stacks.
@@ -210,7 +210,7 @@ func othersAmong(members []member, suffix string) (addresses []string) {
 func greetOthers() {
 	for _, seconds := range []time.Duration{1, 2, 4, 8} {
 		time.Sleep(seconds * time.Second)
-		members, _ := listMembers()
+		members, _ := local().members()
 		for _, address := range sample(othersAmong(members, ownSuffix()), 2) {
 			if checkAgent(address) == nil && joinAny([]string{address}, true) == nil {
 				return

@@ -104,15 +104,8 @@ func TestALiveMemberDoesNotStayLeaving(t *testing.T) {
 	other := newMember(t, "laptop", viewer).start()
 	viewer.awaitJoin(other)
 	// What an agent sends that has forced the member to leave, and has not seen it return yet.
-	clock, err := readClock(viewer.request, "member_time")
+	_, err := syncState(viewer.address(), leaveOf(other.name, viewer.stats().MemberClock), viewer.keys)
 	must(t, err)
-	leave := object{"LeftMembers": []string{other.name}, "StatusLTimes": object{other.name: clock}}
-	request, err := syncRequest(leave, viewer.keys)
-	must(t, err)
-	connection, err := net.Dial("tcp", viewer.address())
-	must(t, err)
-	defer connection.Close()
-	connection.Write(request)
 	viewer.awaitStatus(other, "leaving")
 	viewer.awaitStatus(other, "alive")
 }

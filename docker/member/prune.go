@@ -7,13 +7,13 @@ import (
 
 // pruneMembers is the handler "prune".
 func pruneMembers([]string) int {
-	members, err := listMembers()
+	members, err := local().members()
 	if err != nil {
 		return failure(err)
 	}
 	for _, name := range replacedMembers(members) {
 		// It fails if the announcement takes long to send, but the announcement is sent all the same.
-		call("force-leave", object{"Node": name, "Prune": true})
+		local().prune(name)
 	}
 	return 0
 }

@@ -105,11 +105,11 @@ func keepReadyTag(updates <-chan struct{}) {
 		case <-updates:
 		case <-ticks:
 		}
-		_, tags, err := describeAgent()
-		if value := strconv.FormatBool(recordedReadiness() == ""); err == nil && tags[readyTag] != value {
-			_, err := call("tags", object{"Tags": object{readyTag: value}})
+		stats, err := local().stats()
+		if value := strconv.FormatBool(recordedReadiness() == ""); err == nil && stats.Tags[readyTag] != value {
+			err := local().setTag(readyTag, value)
 			// Serf also reports an error if it has set the tag, but was slow to gossip it.
-			if _, tags, _ := describeAgent(); tags != nil && tags[readyTag] != value && err != nil && causeOf(err) != lastCause {
+			if stats, statsErr := local().stats(); statsErr == nil && stats.Tags[readyTag] != value && err != nil && causeOf(err) != lastCause {
 				logf("ERR", "the tag %s cannot be set to %s: %v", readyTag, value, err)
 				lastCause = causeOf(err)
 			}

@@ -31,7 +31,7 @@ func TestRetainedDataLeadsOnlyItsOwnStackBackIntoTheCluster(t *testing.T) {
 				start(m.advertised(), test.before)
 				m.awaitLog("EventMemberJoin")
 				await(t, "the join", func() bool {
-					m.request("join", object{"Existing": []string{foreign.address()}})
+					m.rpc().join([]string{foreign.address()}, false)
 					return m.statusOf(foreign.name) == "alive"
 				})
 				m.awaitText("/var/lib/serf/advertised-snapshot", "alive: "+foreign.name)

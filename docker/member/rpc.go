@@ -1,12 +1,12 @@
 package main
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"os"
-	"slices"
 	"strings"
 	"time"
 )
@@ -17,127 +17,105 @@ import (
 // The agent runs one join at a time, and waits 10 s for each address that does not answer.
 const rpcTimeout = 2 * time.Minute
 
-type rpcRequest struct {
-	command string
-	// Nil for a command that takes none.
-	body object
+type requestHeader struct {
+	Command string
+	Seq     uint64
 }
 
-func (r rpcRequest) pack(packed []byte, sequence int) []byte {
-	packed = pack(packed, object{"Command": r.command, "Seq": sequence})
-	if r.body != nil {
-		packed = pack(packed, r.body)
-	}
-	return packed
-}
-
-// A caller is call, or that of a session.
-type caller func(command string, body object) (object, error)
-
-// call runs one command, and returns the body of its response, if the command has one.
-func call(command string, body object) (object, error) {
-	responses, err := sendRequest(rpcRequest{command, body})
-	var result object
-	if err == nil {
-		result, err = resultOf(responses)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("serf %s: %w", command, err)
-	}
-	return result, nil
+type responseHeader struct {
+	Seq   uint64
+	Error string
 }
 
 var errIncomplete = errors.New("the agent's response is incomplete")
 
-// resultOf reads the responses to the handshake, the authentication and one command: three headers, and perhaps a body.
-func resultOf(responses []byte) (object, error) {
-	const headers = 3
-	values, err := unpackAll(responses)
-	if err != nil {
-		return nil, err
-	}
-	for _, value := range values[:min(headers, len(values))] {
-		header, _ := value.(object)
-		if message := field[string](header, "Error"); message != "" {
-			return nil, errors.New(strings.TrimSpace(message))
-		}
-	}
-	if len(values) < headers {
-		return nil, errIncomplete
-	}
-	if len(values) == headers {
-		return nil, nil
-	}
-	body, _ := values[headers].(object)
-	return body, nil
+// A client connects when it needs to, also after an error. It is for one goroutine.
+type client struct {
+	Address, TokenPath string
+	keepsConnection    bool
+	// Nil while it is not connected.
+	connection *net.TCPConn
+	responses  *decoder
 }
 
-// sendRequest returns all responses when the agent has handled the request.
-func sendRequest(request rpcRequest) ([]byte, error) {
-	connection, err := startRequest(request)
-	if err != nil {
-		return nil, err
-	}
-	defer connection.Close()
-	connection.SetDeadline(time.Now().Add(rpcTimeout))
-	// The agent closes the connection after the last request.
-	connection.CloseWrite()
-	return io.ReadAll(connection)
+// local returns a client of this container's agent that connects for each command.
+func local() *client { return &client{Address: rpcAddress(), TokenPath: tokenPath} }
+
+// newSession is local for polling. It keeps its connection, because the agent logs each new one.
+func newSession() *client {
+	session := local()
+	session.keepsConnection = true
+	return session
 }
 
-// startRequest returns the connection on which the agent answers the request.
-func startRequest(request rpcRequest) (*net.TCPConn, error) {
-	token, err := readToken()
+// call runs one command. The request or the response is nil if the command has no such body.
+func (c *client) call(command string, request, response any) error {
+	err := c.connect()
+	if err == nil {
+		err = c.exchange(command, request, response)
+	}
+	if err != nil || !c.keepsConnection {
+		c.disconnect()
+	}
 	if err != nil {
-		return nil, err
+		return fmt.Errorf("serf %s: %w", command, err)
 	}
-	opening := []rpcRequest{{"handshake", object{"Version": 1}}, {"auth", object{"AuthKey": token}}}
-	var packed []byte
-	for sequence, request := range append(opening, request) {
-		packed = request.pack(packed, sequence)
-	}
-	connection, err := net.Dial("tcp", rpcAddress())
-	if err != nil {
-		return nil, err
-	}
-	if _, err := connection.Write(packed); err != nil {
-		connection.Close()
-		return nil, err
-	}
-	return connection.(*net.TCPConn), nil
+	return nil
 }
 
-// A session keeps its connection, because the agent logs each new one. It is for polling.
-type session struct{ connection *net.TCPConn }
-
-// call is for commands whose response has a body. After an error, the next call connects again.
-func (s *session) call(command string, body object) (result object, err error) {
-	// A header and the body, at first after the headers for the handshake and the authentication.
-	count := 2
-	if s.connection == nil {
-		if s.connection, err = startRequest(rpcRequest{command, body}); err != nil {
-			return nil, err
-		}
-		count += 2
-	} else {
-		s.connection.Write(rpcRequest{command, body}.pack(nil, 0))
+func (c *client) connect() error {
+	if c.connection != nil {
+		return nil
 	}
-	s.connection.SetDeadline(time.Now().Add(rpcTimeout))
-	for responses := make([]byte, 0, 2048); err == nil; responses = slices.Grow(responses, len(responses)) {
-		var size int
-		size, err = s.connection.Read(responses[len(responses):cap(responses)])
-		responses = responses[:len(responses)+size]
-		if values, partErr := unpackAll(responses); partErr == nil && len(values) == count {
-			result, _ = values[count-1].(object)
-			return result, nil
-		}
+	token, err := readToken(c.TokenPath)
+	if err != nil {
+		return err
 	}
-	s.connection.Close()
-	s.connection = nil
-	return nil, err
+	connection, err := net.Dial("tcp", c.Address)
+	if err != nil {
+		return err
+	}
+	c.connection, c.responses = connection.(*net.TCPConn), newDecoder(bufio.NewReader(connection))
+	if err := c.exchange("handshake", struct{ Version int }{1}, nil); err != nil {
+		return err
+	}
+	return c.exchange("auth", struct{ AuthKey string }{token}, nil)
 }
 
-func readToken() (string, error) {
-	token, err := os.ReadFile(tokenPath)
+func (c *client) exchange(command string, request, response any) error {
+	packed := pack(nil, requestHeader{Command: command})
+	if request != nil {
+		packed = pack(packed, request)
+	}
+	c.connection.SetDeadline(time.Now().Add(rpcTimeout))
+	if _, err := c.connection.Write(packed); err != nil {
+		return err
+	}
+	var header responseHeader
+	err := c.responses.Decode(&header)
+	if header.Error != "" {
+		return errors.New(strings.TrimSpace(header.Error))
+	}
+	if err == nil && response != nil {
+		err = c.responses.Decode(response)
+	}
+	if errors.Is(err, io.EOF) {
+		return errIncomplete
+	}
+	return err
+}
+
+// disconnect lets the agent close first. Unread data would reset the connection, which the agent logs as an error.
+func (c *client) disconnect() {
+	if c.connection != nil {
+		c.connection.CloseWrite()
+		io.Copy(io.Discard, c.connection)
+		c.connection.Close()
+		c.connection = nil
+	}
+}
+
+func readToken(path string) (string, error) {
+	token, err := os.ReadFile(path)
 	return strings.TrimSpace(string(token)), err
 }

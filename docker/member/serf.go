@@ -17,7 +17,7 @@ func runSerf(arguments []string) int {
 
 // useToken puts the RPC token into the environment of this process, if its user may read the token.
 func useToken() {
-	if token, err := readToken(); err == nil {
+	if token, err := readToken(tokenPath); err == nil {
 		os.Setenv("SERF_RPC_AUTH", token)
 	}
 }
@@ -30,57 +30,79 @@ type member struct {
 	Tags   map[string]string
 }
 
-func listMembers() ([]member, error) { return readMembers(call) }
-
-func readMembers(call caller) ([]member, error) {
-	result, err := call("members", nil)
-	if err != nil {
+// members never returns an empty list, since an agent knows at least itself.
+func (c *client) members() (members []member, err error) {
+	var response struct {
+		Members []struct {
+			Name, Status string
+			Addr         []byte
+			Port         int
+			Tags         map[string]string
+		}
+	}
+	if err := c.call("members", nil, &response); err != nil {
 		return nil, err
 	}
-	return membersOf(result)
-}
-
-func membersOf(result object) (members []member, err error) {
-	for _, item := range field[[]any](result, "Members") {
-		entry, _ := item.(object)
-		host, port := net.IP(field[string](entry, "Addr")).String(), strconv.Itoa(field[int](entry, "Port"))
-		name, status := field[string](entry, "Name"), field[string](entry, "Status")
-		members = append(members, member{name, net.JoinHostPort(host, port), status, stringsOf(field[object](entry, "Tags"))})
+	for _, entry := range response.Members {
+		address := net.TCPAddr{IP: entry.Addr, Port: entry.Port}
+		members = append(members, member{entry.Name, address.String(), entry.Status, entry.Tags})
 	}
-	// An agent knows at least itself.
 	if len(members) == 0 {
 		return nil, errIncomplete
 	}
 	return members, nil
 }
 
-// describeAgent returns the name and the current tags of this container's agent.
-func describeAgent() (name string, tags map[string]string, err error) {
-	stats, err := call("stats", nil)
-	if err != nil {
-		return "", nil, err
-	}
-	if stats == nil {
-		return "", nil, errIncomplete
-	}
-	return field[string](field[object](stats, "agent"), "name"), stringsOf(field[object](stats, "tags")), nil
+// agentStats is what an agent says of itself.
+type agentStats struct {
+	Name string
+	Tags map[string]string
+	// Its Lamport clocks.
+	MemberClock, EventClock, QueryClock int
 }
 
-// readClock returns one of the agent's Lamport clocks: member_time, event_time or query_time.
-func readClock(call caller, name string) (int, error) {
-	stats, err := call("stats", nil)
-	if err != nil {
-		return 0, err
+func (c *client) stats() (agentStats, error) {
+	var sections map[string]map[string]string
+	if err := c.call("stats", nil, &sections); err != nil {
+		return agentStats{}, err
 	}
-	return strconv.Atoi(field[string](field[object](stats, "serf"), name))
+	memberClock, memberErr := strconv.Atoi(sections["serf"]["member_time"])
+	eventClock, eventErr := strconv.Atoi(sections["serf"]["event_time"])
+	queryClock, queryErr := strconv.Atoi(sections["serf"]["query_time"])
+	if errors.Join(memberErr, eventErr, queryErr) != nil {
+		return agentStats{}, errIncomplete
+	}
+	return agentStats{sections["agent"]["name"], sections["tags"], memberClock, eventClock, queryClock}, nil
 }
 
-func stringsOf(tags object) map[string]string {
-	texts := map[string]string{}
-	for key, value := range tags {
-		texts[key], _ = value.(string)
+func (c *client) join(addresses []string, replays bool) error {
+	type request struct {
+		Existing []string
+		Replay   bool
 	}
-	return texts
+	return c.call("join", request{addresses, replays}, &struct{ Num int }{})
+}
+
+func (c *client) setTag(key, value string) error {
+	return c.call("tags", struct{ Tags map[string]string }{map[string]string{key: value}}, nil)
+}
+
+// prune removes a member that has failed or left from the lists of all agents.
+func (c *client) prune(name string) error {
+	type request struct {
+		Node  string
+		Prune bool
+	}
+	return c.call("force-leave", request{name, true}, nil)
+}
+
+// stream returns a connection on which this container's agent sends the events of these types.
+func stream(types string) (net.Conn, error) {
+	session := newSession()
+	if err := session.call("stream", struct{ Type string }{types}, nil); err != nil {
+		return nil, err
+	}
+	return session.connection, nil
 }
 
 // joinAny succeeds if one of the addresses answers. Without replays the agent ignores the events that precede the join.
@@ -89,8 +111,7 @@ func joinAny(addresses []string, replays bool) error {
 		return errors.New("there is no address to join")
 	}
 	defer lockJoins()()
-	_, err := call("join", object{"Existing": addresses, "Replay": replays})
-	return err
+	return local().join(addresses, replays)
 }
 
 // lockJoins keeps all other processes and goroutines of this program from joining. The agent runs one join at a time anyway.
@@ -102,7 +123,7 @@ func lockJoins() (unlock func() error) {
 
 // reportResponsive is the health check of a Swarm's seed: it succeeds if the agent answers.
 func reportResponsive([]string) int {
-	if _, _, err := describeAgent(); err != nil {
+	if _, err := local().stats(); err != nil {
 		return failure(err)
 	}
 	return 0
@@ -110,7 +131,7 @@ func reportResponsive([]string) int {
 
 // reportJoined is the health check of the other Swarm tasks: it succeeds if the agent knows another member.
 func reportJoined([]string) int {
-	members, err := listMembers()
+	members, err := local().members()
 	if err == nil && len(members) < 2 {
 		err = errors.New("the agent knows no other member")
 	}

@@ -14,8 +14,6 @@ import (
 	"errors"
 	"io"
 	"net"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 )
@@ -42,12 +40,31 @@ type agentState struct {
 	alive map[string]string
 }
 
-// syncWith sends some fields of Serf's messagePushPull to an agent, and returns the state that it had before.
-func syncWith(address string, fields object) (agentState, error) {
+type syncHeader struct{ Nodes, UserStateLen int }
+
+// A serfState has some fields of Serf's messagePushPull. The zero value changes nothing in the agent that gets it.
+type serfState struct {
+	EventLTime   int
+	LeftMembers  []string
+	StatusLTimes map[string]int
+}
+
+// leaveOf returns the state of an agent that has seen the member leave.
+func leaveOf(name string, lamportTime int) serfState {
+	return serfState{LeftMembers: []string{name}, StatusLTimes: map[string]int{name: lamportTime}}
+}
+
+// syncWith is syncState with the keys of this container's agent.
+func syncWith(address string, fields serfState) (agentState, error) {
 	keys, err := readKeys(keyringPath())
 	if err != nil {
 		return agentState{}, err
 	}
+	return syncState(address, fields, keys)
+}
+
+// syncState sends the fields to an agent, and returns the state that it had before.
+func syncState(address string, fields serfState, keys []string) (agentState, error) {
 	request, err := syncRequest(fields, keys)
 	if err != nil {
 		return agentState{}, err
@@ -75,7 +92,7 @@ func syncWith(address string, fields object) (agentState, error) {
 }
 
 // syncWithAll returns the states of the agents that answer, by address.
-func syncWithAll(addresses []string, fields object) map[string]agentState {
+func syncWithAll(addresses []string, fields serfState) map[string]agentState {
 	states := map[string]agentState{}
 	var syncs sync.WaitGroup
 	var mutex sync.Mutex
@@ -92,9 +109,9 @@ func syncWithAll(addresses []string, fields object) map[string]agentState {
 	return states
 }
 
-func syncRequest(fields object, keys []string) ([]byte, error) {
+func syncRequest(fields serfState, keys []string) ([]byte, error) {
 	state := pack([]byte{serfStateMessage}, fields)
-	message := append(pack([]byte{syncMessage}, object{"UserStateLen": len(state)}), state...)
+	message := append(pack([]byte{syncMessage}, syncHeader{UserStateLen: len(state)}), state...)
 	if len(keys) == 0 {
 		return message, nil
 	}
@@ -130,29 +147,41 @@ func decompress(message []byte) []byte {
 	if !isCompressed {
 		return message
 	}
-	wrapper, _ := (&unpacker{rest: rest}).value().(object)
-	plain, _ := io.ReadAll(io.LimitReader(lzw.NewReader(strings.NewReader(field[string](wrapper, "Buf")), lzw.LSB, 8), maxStateSize))
+	var wrapper struct{ Buf []byte }
+	if newDecoder(bytes.NewReader(rest)).Decode(&wrapper) != nil {
+		return nil
+	}
+	plain, _ := io.ReadAll(io.LimitReader(lzw.NewReader(bytes.NewReader(wrapper.Buf), lzw.LSB, 8), maxStateSize))
 	return plain
 }
 
 // parseState reads a header, the members, the type of Serf's part, and that part.
 func parseState(message []byte) (agentState, error) {
 	rest, isSync := bytes.CutPrefix(message, []byte{syncMessage})
-	if !isSync {
+	values := newDecoder(bytes.NewReader(rest))
+	var header syncHeader
+	if !isSync || values.Decode(&header) != nil {
 		return agentState{}, errNoState
 	}
-	values, err := unpackAll(rest)
-	if err != nil || len(values) < 3 {
-		return agentState{}, errNoState
-	}
-	ofSerf, _ := values[len(values)-1].(object)
-	state := agentState{field[int](ofSerf, "EventLTime"), map[string]string{}}
-	for _, value := range values[1 : len(values)-2] {
+	alive := map[string]string{}
+	for range header.Nodes {
 		const aliveState = 0
-		if node, _ := value.(object); node["State"] == aliveState {
-			host := net.IP(field[string](node, "Addr")).String()
-			state.alive[field[string](node, "Name")] = net.JoinHostPort(host, strconv.Itoa(field[int](node, "Port")))
+		var node struct {
+			Name        string
+			Addr        []byte
+			Port, State int
+		}
+		if values.Decode(&node) != nil {
+			return agentState{}, errNoState
+		}
+		if node.State == aliveState {
+			alive[node.Name] = (&net.TCPAddr{IP: node.Addr, Port: node.Port}).String()
 		}
 	}
-	return state, nil
+	var messageType int
+	var ofSerf serfState
+	if values.Decode(&messageType) != nil || messageType != serfStateMessage || values.Decode(&ofSerf) != nil {
+		return agentState{}, errNoState
+	}
+	return agentState{ofSerf.EventLTime, alive}, nil
 }

@@ -36,7 +36,7 @@ func runWithWorkload(serfAgent *agent, command []string, signals chan os.Signal,
 	if err := serfAgent.start(log.agent, "GOMAXPROCS=1"); err != nil {
 		return failure(err)
 	}
-	if err := serfAgent.openGate(); err != nil {
+	if err := openGate(serfAgent.exited, serfAgent.joined); err != nil {
 		return failure(err)
 	}
 	if _, isRunning := serfAgent.awaitTags(); !isRunning {

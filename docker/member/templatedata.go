@@ -145,7 +145,7 @@ func (m *templateMember) Tag(key any) any { return m.tag(key) }
 
 // MarshalJSON omits a missing endpoint, for which the member would be left out.
 func (m *templateMember) MarshalJSON() ([]byte, error) {
-	fields := object{"Name": m.Name, "Group": m.Group, "Address": m.Address, "Ready": m.Ready, "Tags": m.Tags}
+	fields := map[string]any{"Name": m.Name, "Group": m.Group, "Address": m.Address, "Ready": m.Ready, "Tags": m.Tags}
 	if _, isAbsent := m.Endpoint.(absent); !isAbsent {
 		fields["Endpoint"], fields["Port"] = m.Endpoint, m.Port
 	}

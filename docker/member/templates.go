@@ -162,7 +162,7 @@ func (t *templates) update(files []*renderedFile) {
 
 // liveMembers returns them in the order in which templates get them.
 func (t *templates) liveMembers() ([]member, error) {
-	members, err := listMembers()
+	members, err := local().members()
 	if err != nil {
 		return nil, fmt.Errorf("the agent does not answer: %w", err)
 	}

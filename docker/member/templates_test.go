@@ -226,7 +226,7 @@ func TestTheEarlierTemplateFollowsMembersThatWereSeenBeforeTheJoinEnded(t *testi
 	template.Text = "{{ index members 9 }}"
 	lb.withTemplates("second", template).start()
 	await(t, "web-1 to find lb", func() bool {
-		web.request("join", object{"Existing": []string{lb.address()}})
+		web.rpc().join([]string{lb.address()}, false)
 		return lb.statusOf(web.name) == "alive"
 	})
 	time.Sleep(4 * memberPollInterval)
