@@ -19,7 +19,7 @@ async function formatErrors(go: Go, folders: readonly string[]): Promise<string[
 
 async function compileErrors(go: Go, folder: string): Promise<string[]> {
   await runGo(go, folder, ["build", "-o", join(outputFolder, basename(folder))]);
-  await runGo(go, folder, ["vet"]);
+  await runGo(go, folder, ["vet", "./..."]);
   return [];
 }
 

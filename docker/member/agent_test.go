@@ -6,6 +6,10 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"serf-member/internal/container"
+	"serf-member/internal/expect"
+	"serf-member/internal/keyring"
 )
 
 func TestAMemberJoinsASeedThatStartsLaterAndLeavesWhenStopped(t *testing.T) {
@@ -13,17 +17,17 @@ func TestAMemberJoinsASeedThatStartsLaterAndLeavesWhenStopped(t *testing.T) {
 	seed := newMember(t, "seed", nil)
 	joiner := newMember(t, "joiner", seed).start()
 	joiner.succeed("responsive")
-	expectEqual(t, "joined", joiner.run("joined"), outcome{1, "", "serf-member: the agent knows no other member\n"})
+	expect.Equal(t, "joined", joiner.run("joined"), outcome{1, "", "serf-member: the agent knows no other member\n"})
 
 	seed.start().awaitTags(joiner, object{"role": "test"})
 	joiner.awaitStatus(seed, "alive")
 	joiner.succeed("joined")
-	expectText(t, joiner.succeed("serf", "members"), seed.address())
+	expect.Text(t, joiner.succeed("serf", "members"), seed.address())
 
 	joiner.stop()
 	seed.awaitStatus(joiner, "left")
 	for _, check := range []string{"responsive", "joined"} {
-		expectEqual(t, check+" without an agent", joiner.run(check).code, 1)
+		expect.Equal(t, check+" without an agent", joiner.run(check).code, 1)
 	}
 }
 
@@ -35,7 +39,7 @@ func TestTheLeaveSignalKeepsTheContainerRunning(t *testing.T) {
 	joiner.signal(syscall.SIGUSR1)
 	seed.awaitStatus(joiner, "left")
 	await(t, "the agent's exit", func() bool { return joiner.agentID() == 0 })
-	expectEqual(t, "responsive", joiner.run("responsive").code, 1)
+	expect.Equal(t, "responsive", joiner.run("responsive").code, 1)
 	if !joiner.isRunning() {
 		t.Fatal("the container has exited, so Docker would start it again")
 	}
@@ -52,7 +56,7 @@ func TestTheContainerExitsWithItsAgent(t *testing.T) {
 	refused.config["no_such_key"] = true
 	refused.deploy()
 	refused.boot().expectExit(1)
-	expectText(t, refused.log(), "no_such_key")
+	expect.Text(t, refused.log(), "no_such_key")
 }
 
 func TestAReloadKeepsTheMembersOwnTags(t *testing.T) {
@@ -68,7 +72,7 @@ func TestAReloadKeepsTheMembersOwnTags(t *testing.T) {
 	reload(object{"role": "new", "rack": "7"})
 	m.awaitTags(m, object{"role": "new", "rack": "7", "own": "1"})
 
-	m.write(configFolder+"/seed.json", "{", 0o444)
+	m.write(container.ConfigFolder+"/seed.json", "{", 0o444)
 	m.signal(syscall.SIGUSR2)
 	m.awaitLog("the configuration was not reloaded: seed.json")
 
@@ -126,11 +130,11 @@ func TestAnUnreadableKeyringDoesNotTurnEncryptionOff(t *testing.T) {
 	inSandbox(t)
 	m := newMember(t, "seed", nil)
 	m.deploy()
-	m.write(declaredKeyringPath, `["`+gossipKey, 0o444)
+	m.write(keyring.DeclaredPath, `["`+gossipKey, 0o444)
 	m.boot().expectExit(1)
-	must(t, os.Remove(m.root+declaredKeyringPath))
+	expect.NoError(t, os.Remove(m.root+keyring.DeclaredPath))
 	m.boot().expectExit(1)
-	expectText(t, m.log(), declaredKeyringPath)
+	expect.Text(t, m.log(), keyring.DeclaredPath)
 	if strings.Contains(m.log(), "Serf agent running") || strings.Contains(m.log(), gossipKey) {
 		t.Error("the agent has run, or its key is in the log")
 	}
@@ -156,8 +160,8 @@ func TestTheTokenAndTheKeyStayInPrivateFiles(t *testing.T) {
 	m.expectMode("/run/serf/agent.json", 0o600)
 	m.expectMode("/var/lib/serf", 0o711)
 
-	m.write(tokenPath, "wrong", 0o444)
-	expectEqual(t, "a wrong token", m.run("responsive"), outcome{1, "", "serf-member: serf stats: Invalid authentication token\n"})
+	m.write(container.TokenPath, "wrong", 0o444)
+	expect.Equal(t, "a wrong token", m.run("responsive"), outcome{1, "", "serf-member: serf stats: Invalid authentication token\n"})
 }
 
 func TestATaskIsNamedAndTaggedBySwarm(t *testing.T) {
@@ -167,18 +171,18 @@ func TestATaskIsNamedAndTaggedBySwarm(t *testing.T) {
 	delete(task.config, "rpc_auth")
 	task.config["keyring_file"] = taskFolder + "/keyring"
 	task.deploy()
-	task.write(configFolder+"/rpc.json", toJSON(object{"rpc_auth": rpcToken}), 0o444)
-	expectEqual(t, "without SERF_TASK", task.run("task", "seed", "192.0.2.0/24", "1").code, 2)
+	task.write(container.ConfigFolder+"/rpc.json", toJSON(object{"rpc_auth": rpcToken}), 0o444)
+	expect.Equal(t, "without SERF_TASK", task.run("task", "seed", "192.0.2.0/24", "1").code, 2)
 	task.env = append(task.env, "SERF_TASK=web.2.abc 2 node-1 abc")
-	expectEqual(t, "another subnet", task.run("task", "seed", "198.51.100.0/24", "1"),
+	expect.Equal(t, "another subnet", task.run("task", "seed", "198.51.100.0/24", "1"),
 		outcome{1, "", "serf-member: no interface has an address in 198.51.100.0/24\n"})
 
-	task.launch(linkFolder+"/task", "seed", "192.0.2.0/24", "1", "-tag", "more=1")
+	task.launch(container.LinkFolder+"/task", "seed", "192.0.2.0/24", "1", "-tag", "more=1")
 	seed.awaitTags(task, object{"role": "test", "host": "node-1", "task": "abc", "slot": "2", "more": "1"})
-	expectText(t, seed.succeed("serf", "members"), containerAddress+":7946")
+	expect.Text(t, seed.succeed("serf", "members"), containerAddress+":7946")
 	if task.has("/run/serf/keyring") || task.has("/var/lib/serf/snapshot") || !task.has(taskFolder+"/data/snapshot") {
 		t.Error("the task writes outside its only writable folder")
 	}
-	task.write(tokenPath, "wrong", 0o444)
-	expectText(t, task.run("responsive").stderr, "Invalid authentication token")
+	task.write(container.TokenPath, "wrong", 0o444)
+	expect.Text(t, task.run("responsive").stderr, "Invalid authentication token")
 }

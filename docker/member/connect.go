@@ -12,6 +12,9 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"serf-member/internal/container"
+	"serf-member/internal/exit"
 )
 
 const connectTimeout = 5 * time.Second
@@ -20,7 +23,7 @@ const connectTimeout = 5 * time.Second
 // exits when either side closes. lib/docker/tunnel.ts reads its output.
 func connect(arguments []string) int {
 	if len(arguments) != 1 {
-		return usage("connect HOST:PORT")
+		return exit.Usage("connect HOST:PORT")
 	}
 	connection, err := net.DialTimeout("tcp", arguments[0], connectTimeout)
 	if err != nil {
@@ -67,11 +70,11 @@ func connectToAgent(paths []string) int {
 			return nil
 		})
 	}
-	token, err := os.ReadFile(tokenPath)
+	token, err := os.ReadFile(container.TokenPath)
 	if err != nil {
 		fmt.Println("tunnel: failed:", err)
 		return 1
 	}
 	fmt.Println("token", strings.TrimSpace(string(token)))
-	return connect([]string{rpcAddress()})
+	return connect([]string{container.RPCAddress()})
 }

@@ -8,13 +8,17 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"serf-member/internal/events"
+	"serf-member/internal/expect"
+	"serf-member/internal/msgpack"
 )
 
 // streamEvents returns a function that ends the RPC stream, and returns all that it has delivered.
 func (m *testMember) streamEvents() func() string {
 	connection, err := net.Dial("tcp", m.rpcAddress())
-	must(m.t, err)
-	connection.Write(pack(nil,
+	expect.NoError(m.t, err)
+	connection.Write(msgpack.Append(nil,
 		object{"Command": "handshake", "Seq": 0}, object{"Version": 1}, object{"Command": "auth", "Seq": 1}, object{"AuthKey": rpcToken},
 		object{"Command": "stream", "Seq": 2}, object{"Type": "user"},
 	))
@@ -56,8 +60,8 @@ func TestAFirstContactReplaysNothing(t *testing.T) {
 			ahead.expectEvents("ahead-1", "ahead-2", "after-1", "after-2")
 			behind.expectEvents("behind-1", "after-1", "after-2")
 			streamed := endStream()
-			expectText(t, streamed, "after-1")
-			expectEqual(t, "a past event in the stream", strings.Contains(streamed, "ahead-"), name == "no seed prepares it")
+			expect.Text(t, streamed, "after-1")
+			expect.Equal(t, "a past event in the stream", strings.Contains(streamed, "ahead-"), name == "no seed prepares it")
 		})
 	}
 }
@@ -90,7 +94,7 @@ func TestANewStackLeavesTheClockOfPlainAgentsAlone(t *testing.T) {
 	both.settle()
 	both.send(stack[1], "after")
 	stack.expectEvents("after")
-	expectEqual(t, "the clock of the plain agents", plain[0].eventClock(), 3)
+	expect.Equal(t, "the clock of the plain agents", plain[0].eventClock(), 3)
 }
 
 func TestAnUpgradedStackGetsAClockOfItsOwnUnlessItHasPlainAgents(t *testing.T) {
@@ -110,7 +114,7 @@ func TestAnUpgradedStackGetsAClockOfItsOwnUnlessItHasPlainAgents(t *testing.T) {
 			both.settle()
 			both.send(other, "after")
 			both.expectEvents("before", "after")
-			expectEqual(t, "a leap", isLeap(1, other.eventClock()), leaps)
+			expect.Equal(t, "a leap", events.IsLeap(1, other.eventClock()), leaps)
 		})
 	}
 }
@@ -150,27 +154,4 @@ func TestNoEventRunsAgainAfterACrash(t *testing.T) {
 	stack.settle()
 	stack.send(stack[1], "after")
 	stack.expectEvents(append(names, "after")...)
-}
-
-func TestOnlyTheTimesThatALeapHasPassedAreSkipped(t *testing.T) {
-	const own, second, third = 10 * leap, 20 * leap, 30 * leap
-	record := eventRecord{Clock: own}
-	for _, clock := range []int{own + 600, second, second - 5, second + 2, third} {
-		record.advance(clock)
-	}
-	for lamportTime, want := range map[int]bool{
-		own - 1: false, own + 601: false, second - 512: true, second - 1: true, second: false, third - 1: true, third: false,
-	} {
-		expectEqual(t, fmt.Sprint("skips ", lamportTime), record.skips(lamportTime), want)
-	}
-}
-
-func TestAnOlderStackIsALeapAhead(t *testing.T) {
-	now := time.Now()
-	for range 10_000 {
-		older, newer := newEventClock(now), newEventClock(now.Add(time.Minute))
-		if !isLeap(newer, older) || !isLeap(1, newer) || older >= 1<<53 {
-			t.Fatal(older, newer)
-		}
-	}
 }

@@ -6,57 +6,48 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"serf-member/internal/agent"
+	"serf-member/internal/container"
+	"serf-member/internal/exit"
+	"serf-member/internal/workload"
 )
-
-// controlSignals returns the signals with which a deployment makes the agent leave while the container keeps running, and
-// reload its configuration; see lib/cluster/containers/lifecycle.ts. To remove many members, a deployment lets all agents
-// leave at once, and then removes the containers one by one.
-//
-// A workload has its own use for SIGUSR1 and SIGUSR2, so its container takes two real-time signals instead.
-func controlSignals() (leave, reload syscall.Signal) {
-	if hasWorkload() {
-		return 61, 62
-	}
-	return syscall.SIGUSR1, syscall.SIGUSR2
-}
-
-var leaveSignal, reloadSignal = controlSignals()
 
 // runAgent is the first process of a member's container. FILE is the configuration of the member's group, ARGUMENT
 // identifies the member to Serf, and COMMAND replaces the default command of a workload's image.
 func runAgent(arguments []string) int {
 	if len(arguments) == 0 {
-		return usage("agent FILE [ARGUMENT...] [-- COMMAND...]")
+		return exit.Usage("agent FILE [ARGUMENT...] [-- COMMAND...]")
 	}
 	var command []string
 	if separator := slices.Index(arguments, "--"); separator > 0 {
 		arguments, command = arguments[:separator], arguments[separator+1:]
 	}
 	signals, reloads := make(chan os.Signal, 8), make(chan os.Signal, 1)
-	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, leaveSignal, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGWINCH)
-	signal.Notify(reloads, reloadSignal)
+	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, container.LeaveSignal, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGWINCH)
+	signal.Notify(reloads, container.ReloadSignal)
 	reserveThreads()
 
-	serfAgent := &agent{file: arguments[0], arguments: arguments[1:], joinsAtStart: !hasWorkload(), joined: make(chan struct{})}
-	if hasWorkload() {
-		signal.Notify(signals, forwardedSignals()...)
+	serfAgent := agent.New(arguments[0], arguments[1:])
+	if container.HasWorkload() {
+		signal.Notify(signals, workload.ForwardedSignals()...)
 		return runWithWorkload(serfAgent, command, signals, reloads)
 	}
-	if err := serfAgent.start(os.Stdout); err != nil {
-		return failure(err)
+	if err := serfAgent.Start(os.Stdout); err != nil {
+		return exit.Failure(err)
 	}
-	go serfAgent.reloadOn(reloads)
-	go serfAgent.stayInCluster()
-	for agentExit := serfAgent.exited; ; {
+	go serfAgent.ReloadOn(reloads)
+	go serfAgent.StayInCluster()
+	for agentExit := serfAgent.Exited; ; {
 		select {
 		case <-agentExit:
-			return serfAgent.code
+			return serfAgent.Code
 		case received := <-signals:
 			switch received {
 			case syscall.SIGTERM, syscall.SIGINT:
-				return serfAgent.leave()
-			case leaveSignal:
-				serfAgent.leave()
+				return serfAgent.Leave()
+			case container.LeaveSignal:
+				serfAgent.Leave()
 				agentExit = nil
 			}
 		}

@@ -1,6 +1,10 @@
 package main
 
-import "testing"
+import (
+	"testing"
+
+	"serf-member/internal/expect"
+)
 
 func TestAnExitSaysWhatToChange(t *testing.T) {
 	inSandbox(t)
@@ -16,10 +20,10 @@ func TestAnExitSaysWhatToChange(t *testing.T) {
 		t.Run(test.log, func(t *testing.T) {
 			inSandbox(t)
 			web := newMember(t, "web", nil).withWorkload(script)
-			web.write(cgroupV2+"max", "67108864\n", 0o644)
+			web.write("/sys/fs/cgroup/memory.max", "67108864\n", 0o644)
 			web.deploy()
 			web.boot().expectExit(test.code)
-			expectText(t, web.log(), test.log)
+			expect.Text(t, web.log(), test.log)
 		})
 	}
 }

@@ -14,6 +14,11 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"serf-member/internal/container"
+	"serf-member/internal/expect"
+	"serf-member/internal/proc"
+	"serf-member/internal/wait"
 )
 
 // How long a test waits for something that takes seconds at most on an idle machine.
@@ -22,8 +27,8 @@ const patience = 60 * time.Second
 // The machine's libraries, which the race detector needs, and its shell with the usual tools.
 const libraryFolders, toolFolders = "/lib:/lib64:/usr/lib:/usr/lib64", "/bin:/usr/bin"
 
-// A container is a root file system in which commands run, each as the first process of a namespace; see sandbox_test.go.
-type container struct {
+// A testContainer is a root file system in which commands run, each as the first process of a namespace; see sandbox_test.go.
+type testContainer struct {
 	t    *testing.T
 	root string
 	// Unique in the sandbox.
@@ -32,7 +37,7 @@ type container struct {
 	hasShell bool
 	env      []string
 	// The process that `launch` has started last.
-	first *process
+	first *proc.Process
 }
 
 var containerCount atomic.Int32
@@ -45,9 +50,9 @@ func inSandbox(t *testing.T) {
 	t.Parallel()
 }
 
-func newContainer(t *testing.T) *container {
+func newContainer(t *testing.T) *testContainer {
 	number := int(containerCount.Add(1))
-	c := &container{t: t, root: t.TempDir(), number: number, hostname: fmt.Sprint("container-", number), hasShell: true}
+	c := &testContainer{t: t, root: t.TempDir(), number: number, hostname: fmt.Sprint("container-", number), hasShell: true}
 	t.Cleanup(func() {
 		c.crash()
 		races, _ := filepath.Glob(c.root + "/race.*")
@@ -62,7 +67,7 @@ func newContainer(t *testing.T) *container {
 	return c
 }
 
-func (c *container) command(arguments ...string) *exec.Cmd {
+func (c *testContainer) command(arguments ...string) *exec.Cmd {
 	folders := libraryFolders
 	if c.hasShell {
 		folders += ":" + toolFolders
@@ -85,19 +90,19 @@ type outcome struct {
 }
 
 // run runs a command of serf-member until it exits.
-func (c *container) run(arguments ...string) outcome {
+func (c *testContainer) run(arguments ...string) outcome {
 	c.t.Helper()
 	var stdout, stderr bytes.Buffer
-	command := c.command(append([]string{ownPath}, arguments...)...)
+	command := c.command(append([]string{container.OwnPath}, arguments...)...)
 	command.Stdout, command.Stderr = &stdout, &stderr
-	must(c.t, command.Start())
+	expect.NoError(c.t, command.Start())
 	defer time.AfterFunc(patience, func() { command.Process.Kill() }).Stop()
 	command.Wait()
 	return outcome{command.ProcessState.ExitCode(), stdout.String(), stderr.String()}
 }
 
 // succeed returns the standard output of a command that must exit with 0.
-func (c *container) succeed(arguments ...string) string {
+func (c *testContainer) succeed(arguments ...string) string {
 	c.t.Helper()
 	result := c.run(arguments...)
 	if result.code != 0 {
@@ -107,54 +112,54 @@ func (c *container) succeed(arguments ...string) string {
 }
 
 // launch is `docker start`.
-func (c *container) launch(arguments ...string) {
+func (c *testContainer) launch(arguments ...string) {
 	c.t.Helper()
 	log, err := os.OpenFile(c.root+"/log", os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
-	must(c.t, err)
+	expect.NoError(c.t, err)
 	defer log.Close()
 	command := c.command(arguments...)
 	command.Stdout, command.Stderr = log, log
-	must(c.t, command.Start())
-	first := &process{pid: command.Process.Pid, exited: make(chan struct{})}
+	expect.NoError(c.t, command.Start())
+	first := &proc.Process{PID: command.Process.Pid, Exited: make(chan struct{})}
 	c.first = first
 	go func() {
 		command.Wait()
-		first.code = command.ProcessState.ExitCode()
-		close(first.exited)
+		first.Code = command.ProcessState.ExitCode()
+		close(first.Exited)
 	}()
 }
 
-func (c *container) isRunning() bool { return c.first != nil && !isClosed(c.first.exited) }
+func (c *testContainer) isRunning() bool { return c.first != nil && !wait.IsClosed(c.first.Exited) }
 
-func (c *container) signal(signal syscall.Signal) { c.first.signal(signal) }
+func (c *testContainer) signal(signal syscall.Signal) { c.first.Signal(signal) }
 
-func (c *container) expectExit(code int) {
+func (c *testContainer) expectExit(code int) {
 	c.t.Helper()
-	if !closesWithin(c.first.exited, patience) {
+	if !wait.ClosesWithin(c.first.Exited, patience) {
 		c.t.Fatal("the container keeps running")
 	}
-	if c.first.code != code {
-		c.t.Fatalf("the container exited with %d, want %d", c.first.code, code)
+	if c.first.Code != code {
+		c.t.Fatalf("the container exited with %d, want %d", c.first.Code, code)
 	}
 }
 
 // crash ends all processes at once, so that the agent does not leave.
-func (c *container) crash() {
+func (c *testContainer) crash() {
 	if c.isRunning() {
 		c.signal(crashSignal)
 		// A process that has only just started ignores that signal.
-		closesWithin(c.first.exited, 2*time.Second)
-		c.first.stop(syscall.SIGKILL)
+		wait.ClosesWithin(c.first.Exited, 2*time.Second)
+		c.first.Stop(syscall.SIGKILL)
 	}
 }
 
 // processes returns the command lines of the container's processes by their IDs in the sandbox. A zombie's is empty.
-func (c *container) processes() map[int]string {
+func (c *testContainer) processes() map[int]string {
 	namespaceOf := func(pid int) string {
 		link, _ := os.Readlink(fmt.Sprintf("/proc/%d/ns/pid", pid))
 		return link
 	}
-	own, found := namespaceOf(c.first.pid), map[int]string{}
+	own, found := namespaceOf(c.first.PID), map[int]string{}
 	entries, _ := os.ReadDir("/proc")
 	for _, entry := range entries {
 		var pid int
@@ -167,7 +172,7 @@ func (c *container) processes() map[int]string {
 }
 
 // findProcess returns the ID of a process whose command line begins with the prefix, or zero.
-func (c *container) findProcess(prefix string) int {
+func (c *testContainer) findProcess(prefix string) int {
 	for pid, line := range c.processes() {
 		if strings.HasPrefix(line, prefix) {
 			return pid
@@ -176,50 +181,50 @@ func (c *container) findProcess(prefix string) int {
 	return 0
 }
 
-func (c *container) write(path, content string, mode os.FileMode) {
+func (c *testContainer) write(path, content string, mode os.FileMode) {
 	c.t.Helper()
-	must(c.t, errors.Join(os.MkdirAll(filepath.Dir(c.root+path), 0o755), replaceFile(c.root+path, []byte(content), mode)))
+	expect.NoError(c.t, errors.Join(os.MkdirAll(filepath.Dir(c.root+path), 0o755), container.ReplaceFile(c.root+path, []byte(content), mode)))
 }
 
-func (c *container) remove(path string) {
+func (c *testContainer) remove(path string) {
 	c.t.Helper()
-	must(c.t, os.Remove(c.root+path))
+	expect.NoError(c.t, os.Remove(c.root+path))
 }
 
 // read returns nothing for a missing file.
-func (c *container) read(path string) string {
+func (c *testContainer) read(path string) string {
 	content, _ := os.ReadFile(c.root + path)
 	return string(content)
 }
 
-func (c *container) has(path string) bool {
+func (c *testContainer) has(path string) bool {
 	_, err := os.Lstat(c.root + path)
 	return err == nil
 }
 
-func (c *container) expectMode(path string, want os.FileMode) {
+func (c *testContainer) expectMode(path string, want os.FileMode) {
 	c.t.Helper()
 	info, err := os.Stat(c.root + path)
-	must(c.t, err)
+	expect.NoError(c.t, err)
 	if got := info.Mode() &^ os.ModeDir; got != want {
 		c.t.Errorf("%s has the mode %v, want %v", path, got, want)
 	}
 }
 
 // log lags behind the workload and the agent, whose lines come through pipes. While they run, wait with awaitLog.
-func (c *container) log() string { return c.read("/log") }
+func (c *testContainer) log() string { return c.read("/log") }
 
-func (c *container) awaitText(path, text string) {
+func (c *testContainer) awaitText(path, text string) {
 	c.t.Helper()
 	await(c.t, fmt.Sprintf("%q in %s", text, path), func() bool { return c.has(path) && strings.Contains(c.read(path), text) })
 }
 
-func (c *container) awaitFile(path string) {
+func (c *testContainer) awaitFile(path string) {
 	c.t.Helper()
 	c.awaitText(path, "")
 }
 
-func (c *container) awaitLog(text string) {
+func (c *testContainer) awaitLog(text string) {
 	c.t.Helper()
 	c.awaitText("/log", text)
 }
@@ -230,27 +235,6 @@ func await(t *testing.T, what string, isDone func() bool) {
 		if time.Now().After(deadline) {
 			t.Fatal("timed out waiting for", what)
 		}
-	}
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-func expectText(t *testing.T, got, part string) {
-	t.Helper()
-	if !strings.Contains(got, part) {
-		t.Errorf("%q is missing from %q", part, got)
-	}
-}
-
-func expectEqual[T comparable](t *testing.T, what string, got, want T) {
-	t.Helper()
-	if got != want {
-		t.Errorf("%s: got %#v, want %#v", what, got, want)
 	}
 }
 

@@ -9,6 +9,12 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"serf-member/internal/container"
+	"serf-member/internal/expect"
+	"serf-member/internal/keyring"
+	"serf-member/internal/serfrpc"
+	"serf-member/internal/workload"
 )
 
 const rpcToken = "token-of-the-tests"
@@ -21,7 +27,7 @@ func keyOf(letter string) string {
 
 // A testMember is a container with a real Serf agent, on a loopback address of its own. Its fields may be changed until it starts.
 type testMember struct {
-	*container
+	*testContainer
 	name, host string
 	// The group's configuration, as lib/serf/config.ts writes it.
 	config object
@@ -29,14 +35,14 @@ type testMember struct {
 	// Follow the agent's name and address.
 	arguments []string
 	// Nil without a workload.
-	program     *imageProgram
-	settings    workloadSettings
+	program     *workload.ImageProgram
+	settings    workload.Settings
 	isInstalled bool
 }
 
 // newMember returns a member that joins the seed, or else is one.
 func newMember(t *testing.T, name string, seed *testMember) *testMember {
-	m := &testMember{container: newContainer(t), name: name, keys: []string{gossipKey}, settings: defaultSettings}
+	m := &testMember{testContainer: newContainer(t), name: name, keys: []string{gossipKey}, settings: workload.DefaultSettings}
 	m.host = fmt.Sprintf("127.1.%d.%d", m.number/250, 1+m.number%250)
 	if seed == nil {
 		seed = m
@@ -59,7 +65,7 @@ const idle = "\nwhile :; do sleep 1000 & wait; done"
 
 // withWorkload gives the member a shell script as its workload, which has started after a second.
 func (m *testMember) withWorkload(script string) *testMember {
-	m.program = &imageProgram{Entrypoint: []string{"sh", "-c", script, "workload"}}
+	m.program = &workload.ImageProgram{Entrypoint: []string{"sh", "-c", script, "workload"}}
 	return m
 }
 
@@ -72,7 +78,7 @@ func (m *testMember) withPort() *testMember {
 // listen opens the workload's port in its place, which works because all containers share the sandbox's network.
 func (m *testMember) listen(host string) net.Listener {
 	listener, err := net.Listen("tcp", fmt.Sprintf("%s:%d", host, m.settings.Port))
-	must(m.t, err)
+	expect.NoError(m.t, err)
 	m.t.Cleanup(func() { listener.Close() })
 	return listener
 }
@@ -86,12 +92,12 @@ func (m *testMember) advertised() *testMember {
 func (m *testMember) withHandler(name, events string, seconds int, script string) *testMember {
 	if script == "" {
 		builtIn, err := os.ReadFile("../handlers/" + name)
-		must(m.t, err)
+		expect.NoError(m.t, err)
 		script = string(builtIn)
 	}
-	m.write(handlerFolder+"/"+name, script, 0o755)
+	m.write(container.HandlerFolder+"/"+name, script, 0o755)
 	handlers, _ := m.config["event_handlers"].([]string)
-	m.config["event_handlers"] = append(handlers, fmt.Sprintf("%s=%s/handle %s %d", events, linkFolder, name, seconds))
+	m.config["event_handlers"] = append(handlers, fmt.Sprintf("%s=%s/handle %s %d", events, container.LinkFolder, name, seconds))
 	return m
 }
 
@@ -101,16 +107,16 @@ const membershipEvents = "member-join,member-leave,member-failed"
 func (m *testMember) deploy() {
 	m.t.Helper()
 	m.config["rpc_addr"] = m.rpcAddress()
-	m.write(configFolder+"/seed.json", toJSON(m.config), 0o444)
-	m.write(tokenPath, rpcToken+"\n", 0o444)
-	m.write(declaredKeyringPath, toJSON(m.keys), 0o444)
+	m.write(container.ConfigFolder+"/seed.json", toJSON(m.config), 0o444)
+	m.write(container.TokenPath, rpcToken+"\n", 0o444)
+	m.write(keyring.DeclaredPath, toJSON(m.keys), 0o444)
 	if m.isInstalled {
 		return
 	}
 	m.isInstalled = true
 	m.env = append(m.env, "SERF_RPC_ADDR="+m.rpcAddress())
 	if m.program != nil {
-		m.env = append(m.env, "WORKLOAD_PROGRAM="+toJSON(m.program), settingsVariable+"="+toJSON(m.settings))
+		m.env = append(m.env, "WORKLOAD_PROGRAM="+toJSON(m.program), container.SettingsVariable+"="+toJSON(m.settings))
 	}
 	m.succeed("install")
 }
@@ -119,10 +125,10 @@ func (m *testMember) deploy() {
 func (m *testMember) boot() *testMember {
 	m.t.Helper()
 	// A container has a tmpfs there.
-	must(m.t, os.RemoveAll(m.root+"/run/serf"))
-	entrypoint := []string{linkFolder + "/agent"}
+	expect.NoError(m.t, os.RemoveAll(m.root+"/run/serf"))
+	entrypoint := []string{container.LinkFolder + "/agent"}
 	if m.program != nil {
-		entrypoint = []string{ownPath, "agent"}
+		entrypoint = []string{container.OwnPath, "agent"}
 	}
 	m.launch(slices.Concat(entrypoint, []string{"seed.json", "-node=" + m.name, "-bind=" + m.address()}, m.arguments)...)
 	return m
@@ -140,7 +146,7 @@ func (m *testMember) awaitAgent() {
 	m.t.Helper()
 	await(m.t, "the agent of "+m.name, func() bool {
 		if !m.isRunning() {
-			m.t.Fatalf("%s exited with %d", m.name, m.first.code)
+			m.t.Fatalf("%s exited with %d", m.name, m.first.Code)
 		}
 		return m.statusOf(m.name) != ""
 	})
@@ -153,7 +159,7 @@ func (m *testMember) stop() {
 	m.expectExit(0)
 }
 
-func (m *testMember) agentID() int { return m.findProcess(serfPath + " agent") }
+func (m *testMember) agentID() int { return m.findProcess(container.SerfPath + " agent") }
 
 func (m *testMember) killAgent() {
 	m.t.Helper()
@@ -161,27 +167,27 @@ func (m *testMember) killAgent() {
 	if pid == 0 {
 		m.t.Fatal("there is no agent")
 	}
-	must(m.t, syscall.Kill(pid, syscall.SIGKILL))
+	expect.NoError(m.t, syscall.Kill(pid, syscall.SIGKILL))
 }
 
 // An object stands for JSON, or for a message that the program itself never sends.
 type object = map[string]any
 
 // rpc reaches the agent from outside its container.
-func (m *testMember) rpc() *client {
-	return &client{Address: m.rpcAddress(), TokenPath: m.root + tokenPath}
+func (m *testMember) rpc() *serfrpc.Client {
+	return &serfrpc.Client{Address: m.rpcAddress(), TokenPath: m.root + container.TokenPath}
 }
 
-func (m *testMember) stats() agentStats {
+func (m *testMember) stats() serfrpc.Stats {
 	m.t.Helper()
-	stats, err := m.rpc().stats()
-	must(m.t, err)
+	stats, err := m.rpc().Stats()
+	expect.NoError(m.t, err)
 	return stats
 }
 
 func (m *testMember) mustRequest(command string, body object) {
 	m.t.Helper()
-	must(m.t, m.rpc().call(command, body, nil))
+	expect.NoError(m.t, m.rpc().Call(command, body, nil))
 }
 
 func (m *testMember) sendEvent(name string) {
@@ -190,14 +196,14 @@ func (m *testMember) sendEvent(name string) {
 }
 
 // entryOf returns what the agent knows of a member, or the zero value.
-func (m *testMember) entryOf(name string) member {
-	members, _ := m.rpc().members()
+func (m *testMember) entryOf(name string) serfrpc.Member {
+	members, _ := m.rpc().Members()
 	for _, entry := range members {
 		if entry.Name == name {
 			return entry
 		}
 	}
-	return member{}
+	return serfrpc.Member{}
 }
 
 // statusOf is empty for a member that the agent does not know, and if the agent does not answer.

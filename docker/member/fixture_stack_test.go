@@ -7,6 +7,10 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"serf-member/internal/events"
+	"serf-member/internal/expect"
+	"serf-member/internal/gossip"
 )
 
 // A testStack is a seed, which comes first, and its joiners. Each notes the user events for which its handler runs.
@@ -66,7 +70,7 @@ func (m *testMember) syncWith(others ...*testMember) {
 	for _, other := range others {
 		addresses = append(addresses, other.address())
 	}
-	m.rpc().join(addresses, true)
+	m.rpc().Join(addresses, true)
 }
 
 func (s testStack) start() testStack {
@@ -102,7 +106,7 @@ func (s testStack) settle() {
 		}
 	}
 	// For the join with which each member follows a leap.
-	time.Sleep(clockInterval)
+	time.Sleep(events.ClockInterval)
 }
 
 // send returns when each member's handler has run the event.
@@ -121,7 +125,7 @@ func (s testStack) expectEvents(names ...string) {
 	s[0].t.Helper()
 	for _, member := range s {
 		got, want := slices.Sorted(slices.Values(member.notedEvents())), slices.Sorted(slices.Values(names))
-		expectEqual(member.t, "the events of "+member.name, strings.Join(got, " "), strings.Join(want, " "))
+		expect.Equal(member.t, "the events of "+member.name, strings.Join(got, " "), strings.Join(want, " "))
 	}
 }
 
@@ -130,14 +134,14 @@ func (s testStack) rekey(from, to string) {
 	for _, member := range s {
 		member.t.Helper()
 		connection, err := net.Dial("udp4", member.address())
-		must(member.t, err)
-		for _, query := range []keyQuery{{"install-key", to}, {"use-key", to}, {"remove-key", from}} {
-			packet, err := query.packet(member.stats().QueryClock, connection.LocalAddr().(*net.UDPAddr), from)
-			must(member.t, err)
+		expect.NoError(member.t, err)
+		for _, query := range []gossip.KeyQuery{{Name: "install-key", Key: to}, {Name: "use-key", Key: to}, {Name: "remove-key", Key: from}} {
+			packet, err := query.Packet(member.stats().QueryClock, connection.LocalAddr().(*net.UDPAddr), from)
+			expect.NoError(member.t, err)
 			connection.Write(packet)
 			connection.SetReadDeadline(time.Now().Add(patience))
 			_, err = connection.Read(make([]byte, 1))
-			must(member.t, err)
+			expect.NoError(member.t, err)
 		}
 		connection.Close()
 		member.keys = []string{to}

@@ -8,6 +8,9 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"serf-member/internal/container"
+	"serf-member/internal/expect"
 )
 
 // A program that takes its time to stop.
@@ -28,8 +31,8 @@ func TestSignalsReachTheProgramBehindAShell(t *testing.T) {
 			web.awaitLog("\nreloaded\n")
 			web.signal(syscall.SIGTERM)
 			web.expectExit(143)
-			expectText(t, web.log(), "\nstopped cleanly\n")
-			expectEqual(t, "the shell has continued", web.has("/continued"), false)
+			expect.Text(t, web.log(), "\nstopped cleanly\n")
+			expect.Equal(t, "the shell has continued", web.has("/continued"), false)
 		})
 	}
 }
@@ -48,7 +51,7 @@ func TestAShellSurvivesASignalThatNothingHandles(t *testing.T) {
 	web.start().awaitReadiness("")
 	web.signal(syscall.SIGHUP)
 	web.awaitLog("no process of the workload handles the signal 1 (hangup)")
-	expectEqual(t, "the workload has exited", strings.Contains(web.log(), "exited"), false)
+	expect.Equal(t, "the workload has exited", strings.Contains(web.log(), "exited"), false)
 }
 
 // runSlowProgram is a workload in Go that asks for a reload long before it handles one.
@@ -65,22 +68,13 @@ func runSlowProgram() {
 
 func TestAGoProgramSurvivesAnEarlySignalThatItNeedsToBecomeReady(t *testing.T) {
 	inSandbox(t)
-	web := newMember(t, "web", nil).withPort().joiningFirst(stageVariable + "=workload exec " + ownPath)
+	web := newMember(t, "web", nil).withPort().joiningFirst(stageVariable + "=workload exec " + container.OwnPath)
 	web.settings.CheckCommand, web.settings.MinUptime = []string{"test", "-e", "/reloaded"}, 0
 	web.listen(containerAddress)
 	web.start()
 	await(t, "the signal's effect", func() bool { return strings.Contains(web.log(), "\nreloaded\n") || !web.isRunning() })
-	expectText(t, web.log(), "\nreloaded\n")
+	expect.Text(t, web.log(), "\nreloaded\n")
 	web.awaitReadiness("")
-}
-
-func TestAProgramThatCatchesEverySignalGetsTimeToStart(t *testing.T) {
-	for _, test := range []struct {
-		age                  time.Duration
-		isPortOpen, mayStart bool
-	}{{4 * time.Second, true, true}, {6 * time.Second, true, false}, {29 * time.Second, false, true}, {31 * time.Second, false, false}} {
-		expectEqual(t, fmt.Sprint(test), mayBeStarting(test.age, func() bool { return test.isPortOpen }), test.mayStart)
-	}
 }
 
 func TestRareSignalsAreForwardedToo(t *testing.T) {

@@ -5,6 +5,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"serf-member/internal/container"
+	"serf-member/internal/expect"
 )
 
 // query returns the member's response to a query. Serf drops a response that is late, so a busy machine may need several.
@@ -12,7 +15,7 @@ func (m *testMember) query(name string) (response string) {
 	m.t.Helper()
 	await(m.t, "a response to "+name, func() bool {
 		var result struct{ Responses map[string]string }
-		must(m.t, json.Unmarshal([]byte(m.succeed("serf", "query", "-format=json", "-timeout=2s", name)), &result))
+		expect.NoError(m.t, json.Unmarshal([]byte(m.succeed("serf", "query", "-format=json", "-timeout=2s", name)), &result))
 		response = result.Responses[m.name]
 		return response != ""
 	})
@@ -32,22 +35,22 @@ func TestOnlyAHandlerThatSucceedsHasAResponse(t *testing.T) {
 		"bad":     {"#!/bin/sh\necho yes; echo a >&2; echo b >&2; exit 3", outcome{3, "", "[ERR] handler bad" + event + "exit code 3: a | b\n"}},
 		"bare":    {"echo yes", outcome{0, "yes\n", ""}},
 		"long":    {"yes | head -c 100000; echo end", outcome{0, strings.Repeat("y\n", 4094) + "end\n", ""}},
-		"missing": {"", outcome{127, "", "[ERR] handler missing" + event + "exit code 127: fork/exec " + handlerFolder + "/missing: no such file or directory\n"}},
+		"missing": {"", outcome{127, "", "[ERR] handler missing" + event + "exit code 127: fork/exec " + container.HandlerFolder + "/missing: no such file or directory\n"}},
 	} {
 		if test.script != "" {
-			c.write(handlerFolder+"/"+name, test.script, 0o755)
+			c.write(container.HandlerFolder+"/"+name, test.script, 0o755)
 		}
 		got := c.run("handle", name, "30")
 		got.stderr = regexp.MustCompile(`^ +[\d/]+ [\d:]+ `).ReplaceAllString(got.stderr, "")
-		expectEqual(t, name, got, test.want)
+		expect.Equal(t, name, got, test.want)
 	}
-	expectEqual(t, "without a timeout", c.run("handle", "good", "0").code, 2)
+	expect.Equal(t, "without a timeout", c.run("handle", "good", "0").code, 2)
 }
 
 func TestAHandlersErrorOutputGoesToTheLogAndNotToTheCluster(t *testing.T) {
 	inSandbox(t)
 	m := newMember(t, "seed", nil).withHandler("ask", "query:ask", 30, "#!/bin/sh\necho private >&2; echo public").start()
-	expectEqual(t, "the response", strings.TrimSpace(m.query("ask")), "public")
+	expect.Equal(t, "the response", strings.TrimSpace(m.query("ask")), "public")
 	m.awaitLog("[INFO] handler ask on query:ask: private\n")
 }
 
@@ -91,7 +94,7 @@ func TestTheBuiltInHandlersRunWithoutAShell(t *testing.T) {
 	if response := seed.query("load"); !regexp.MustCompile(`^load( [\d.]+){3}, memory [1-9]\d* of [1-9]\d* MiB\s*$`).MatchString(response) {
 		t.Errorf("got %q", response)
 	}
-	expectEqual(t, "another command", seed.run("sh", "-c", "true"), outcome{127, "", "serf-member: this image has no shell\n"})
+	expect.Equal(t, "another command", seed.run("sh", "-c", "true"), outcome{127, "", "serf-member: this image has no shell\n"})
 }
 
 func TestTheHostsFileHasTheLiveMembers(t *testing.T) {
@@ -99,7 +102,7 @@ func TestTheHostsFileHasTheLiveMembers(t *testing.T) {
 	const path = "/var/lib/serf/hosts"
 	seed := newMember(t, "seed", nil).withHandler("hosts", membershipEvents, 30, "")
 	seed.deploy()
-	expectText(t, seed.run("member-address", "seed").stderr, `turn on the handler "hosts"`)
+	expect.Text(t, seed.run("member-address", "seed").stderr, `turn on the handler "hosts"`)
 	seed.start()
 	web, unnamed := newMember(t, "web", seed).start(), newMember(t, "no host name", seed).start()
 	seed.awaitJoin(unnamed)
@@ -110,18 +113,18 @@ func TestTheHostsFileHasTheLiveMembers(t *testing.T) {
 	}
 	awaitEntries(seed.host + "\tseed\n" + web.host + "\tweb\n")
 	seed.expectMode(path, 0o644)
-	expectEqual(t, "the address", seed.succeed("member-address", "web"), web.host+"\n")
-	expectEqual(t, "a part of a name", seed.run("member-address", "eb").code, 1)
+	expect.Equal(t, "the address", seed.succeed("member-address", "web"), web.host+"\n")
+	expect.Equal(t, "a part of a name", seed.run("member-address", "eb").code, 1)
 
 	web.stop()
 	awaitEntries(seed.host + "\tseed\n")
-	expectEqual(t, "a member that has left", seed.run("member-address", "web"),
+	expect.Equal(t, "a member that has left", seed.run("member-address", "web"),
 		outcome{1, "", "member-address: there is no live member named web\n"})
 
 	seed.crash()
 	last := seed.read(path)
-	expectEqual(t, "the handler without an agent", seed.run("hosts").code, 1)
-	expectEqual(t, "the file after that", seed.read(path), last)
+	expect.Equal(t, "the handler without an agent", seed.run("hosts").code, 1)
+	expect.Equal(t, "the file after that", seed.read(path), last)
 }
 
 func TestOnlyAMemberWhoseSlotIsTakenIsPruned(t *testing.T) {
@@ -135,6 +138,6 @@ func TestOnlyAMemberWhoseSlotIsTakenIsPruned(t *testing.T) {
 	}
 	successor := newMember(t, "web.1.new", seed).start()
 	seed.awaitStatus(replaced, "")
-	expectEqual(t, "the member without a successor", seed.statusOf(waiting.name), "left")
-	expectEqual(t, "the successor", seed.statusOf(successor.name), "alive")
+	expect.Equal(t, "the member without a successor", seed.statusOf(waiting.name), "left")
+	expect.Equal(t, "the successor", seed.statusOf(successor.name), "alive")
 }

@@ -7,15 +7,17 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"serf-member/internal/container"
+	"serf-member/internal/exit"
+	"serf-member/internal/handler"
+	"serf-member/internal/workload"
 )
 
-// The folder of the links through which this program is run.
-const linkFolder = "/usr/local/bin"
-
 // install is the one step of a Dockerfile that turns any image into that of a member. For a workload, the build
-// argument WORKLOAD_PROGRAM has the imageProgram as JSON.
+// argument WORKLOAD_PROGRAM has the workload.ImageProgram as JSON.
 func install([]string) int {
-	steps := []error{createFolders(), eachHandlerFile(repairScript), provideShell(), link("serf"), link("member-address")}
+	steps := []error{createFolders(), eachHandlerFile(handler.RepairScript), provideShell(), link("serf"), link("member-address")}
 	if program := os.Getenv("WORKLOAD_PROGRAM"); program != "" {
 		steps = append(steps, installWorkload(program))
 	} else {
@@ -23,33 +25,33 @@ func install([]string) int {
 		steps = append(steps, os.MkdirAll("/tmp", 0o777), os.Chmod("/tmp", 0o777|os.ModeSticky))
 	}
 	if err := errors.Join(steps...); err != nil {
-		return failure(err)
+		return exit.Failure(err)
 	}
 	return 0
 }
 
 func installWorkload(program string) error {
-	if _, err := os.Stat(imageProgramPath); err == nil {
+	if _, err := os.Stat(workload.ImageProgramPath); err == nil {
 		return errors.New("the image is already that of a member with a workload; name the image that it was made from")
 	}
-	handlePath := filepath.Join(linkFolder, "handle")
-	if target, _ := os.Readlink(handlePath); target != ownPath && exists(handlePath) {
+	handlePath := filepath.Join(container.LinkFolder, "handle")
+	if target, _ := os.Readlink(handlePath); target != container.OwnPath && container.Exists(handlePath) {
 		return fmt.Errorf("the image has a file %s, but event handlers need that path; rename the file", handlePath)
 	}
-	return errors.Join(link("handle"), os.WriteFile(imageProgramPath, []byte(program), 0o644))
+	return errors.Join(link("handle"), os.WriteFile(workload.ImageProgramPath, []byte(program), 0o644))
 }
 
 // createFolders gives the agent's group write access, because a workload runs as any user, with that group added.
 func createFolders() error {
 	var steps []error
-	for _, folder := range []string{configFolder, handlerFolder, linkFolder, "/var/lib/serf", "/run/serf"} {
+	for _, folder := range []string{container.ConfigFolder, container.HandlerFolder, container.LinkFolder, "/var/lib/serf", "/run/serf"} {
 		steps = append(steps, os.MkdirAll(folder, 0o755))
 	}
 	for _, folder := range []string{"/var/lib/serf", "/run/serf"} {
-		steps = append(steps, os.Chown(folder, agentID, agentID), os.Chmod(folder, 0o775))
+		steps = append(steps, os.Chown(folder, container.AgentID, container.AgentID), os.Chmod(folder, 0o775))
 	}
 	// The image may have these folders already, for its owner alone.
-	for _, folder := range []string{filepath.Dir(handlerFolder), handlerFolder} {
+	for _, folder := range []string{filepath.Dir(container.HandlerFolder), container.HandlerFolder} {
 		if info, err := os.Stat(folder); err == nil {
 			steps = append(steps, os.Chmod(folder, info.Mode()|0o111))
 		}
@@ -59,7 +61,7 @@ func createFolders() error {
 
 // eachHandlerFile visits the handlers' folder and everything in it, except links.
 func eachHandlerFile(visit func(path string, mode fs.FileMode) error) error {
-	return filepath.Walk(handlerFolder, func(path string, info fs.FileInfo, err error) error {
+	return filepath.Walk(container.HandlerFolder, func(path string, info fs.FileInfo, err error) error {
 		if err != nil || info.Mode()&fs.ModeSymlink != 0 {
 			return err
 		}
@@ -76,52 +78,26 @@ func makeReadable(path string, mode fs.FileMode) error {
 	return os.Chmod(path, mode|0o444)
 }
 
-const byteOrderMark = "\ufeff"
-
-// repairScript undoes what editors and checkouts on Windows do to a script. A byte order mark hides its #! from the
-// kernel, and a CR becomes a part of the interpreter's name, or of a command's last word.
-func repairScript(path string, mode fs.FileMode) error {
-	if !mode.IsRegular() {
-		return nil
-	}
-	content, err := os.ReadFile(path)
-	script := bytes.TrimPrefix(content, []byte(byteOrderMark))
-	isScript := mode&0o111 != 0 || bytes.HasPrefix(script, []byte("#!"))
-	if err != nil || !isScript || bytes.IndexByte(script, 0) >= 0 {
-		return err
-	}
-	// A script that has a CR only in between, as in an HTTP request, means it.
-	firstLine, _, _ := bytes.Cut(script, []byte("\n"))
-	wholeLines := script[:bytes.LastIndexByte(script, '\n')+1]
-	if bytes.HasSuffix(firstLine, []byte("\r")) || bytes.HasSuffix(wholeLines, []byte("\r\n")) {
-		script = bytes.ReplaceAll(script, []byte("\r\n"), []byte("\n"))
-	}
-	if len(script) == len(content) {
-		return nil
-	}
-	return os.WriteFile(path, script, mode)
-}
-
-// provideShell lets Serf start handlers in an image without a shell; see runHandlerCommand.
+// provideShell lets Serf start handlers in an image without a shell; see handler.RunAsShell.
 func provideShell() error {
-	if exists(shellPath) {
+	if container.Exists(container.ShellPath) {
 		return nil
 	}
-	os.Remove(shellPath)
-	return errors.Join(os.MkdirAll(filepath.Dir(shellPath), 0o755), os.Symlink(ownPath, shellPath))
+	os.Remove(container.ShellPath)
+	return errors.Join(os.MkdirAll(filepath.Dir(container.ShellPath), 0o755), os.Symlink(container.OwnPath, container.ShellPath))
 }
 
 func link(command string) error {
-	path := filepath.Join(linkFolder, command)
+	path := filepath.Join(container.LinkFolder, command)
 	os.Remove(path)
-	return os.Symlink(ownPath, path)
+	return os.Symlink(container.OwnPath, path)
 }
 
 // addUser names the agent's user and group, for handlers that look them up.
 func addUser() error {
 	return errors.Join(
-		appendLine("/etc/group", fmt.Sprintf("serf:x:%d:", agentID)),
-		appendLine("/etc/passwd", fmt.Sprintf("serf:x:%d:%[1]d:Serf agent:/var/lib/serf:/bin/false", agentID)),
+		appendLine("/etc/group", fmt.Sprintf("serf:x:%d:", container.AgentID)),
+		appendLine("/etc/passwd", fmt.Sprintf("serf:x:%d:%[1]d:Serf agent:/var/lib/serf:/bin/false", container.AgentID)),
 	)
 }
 
@@ -131,9 +107,4 @@ func appendLine(path, line string) error {
 		content = append(content, '\n')
 	}
 	return os.WriteFile(path, append(content, line+"\n"...), 0o644)
-}
-
-func exists(path string) bool {
-	_, err := os.Stat(path)
-	return err == nil
 }

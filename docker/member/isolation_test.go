@@ -4,12 +4,15 @@ import (
 	"maps"
 	"strings"
 	"testing"
+
+	"serf-member/internal/expect"
+	"serf-member/internal/keyring"
 )
 
 // listKeys returns how many members have each key, or nil if one of them does not answer.
 func (m *testMember) listKeys() map[string]int {
 	var response struct{ Keys map[string]int }
-	m.rpc().call("list-keys", nil, &response)
+	m.rpc().Call("list-keys", nil, &response)
 	return response.Keys
 }
 
@@ -27,7 +30,7 @@ func (m *testMember) awaitKeys(members int, keys ...string) {
 
 // currentKeys returns the keys that the agent has recorded, the encrypting one first.
 func (m *testMember) currentKeys() []string {
-	keys, _ := readKeys(m.root + "/run/serf/keyring")
+	keys, _ := keyring.Read(m.root + "/run/serf/keyring")
 	return keys
 }
 
@@ -54,17 +57,17 @@ func TestOthersCannotReachAMemberBeforeItsWorkloadListens(t *testing.T) {
 			prepare(web, seed.start())
 
 			web.start().awaitText("/running", "yes")
-			if err := seed.rpc().join([]string{web.address()}, false); err == nil {
+			if err := seed.rpc().Join([]string{web.address()}, false); err == nil {
 				t.Fatal("the seed has reached it")
 			}
 			web.expectUnknown(seed)
 			// A deployment would take other keys for drift.
-			expectEqual(t, "the keyring while it is isolated", web.read("/run/serf/keyring"), toJSON(keys))
+			expect.Equal(t, "the keyring while it is isolated", web.read("/run/serf/keyring"), toJSON(keys))
 
 			web.listen(containerAddress)
 			web.awaitStatus(seed, "alive")
 			seed.awaitKeys(2, keys...)
-			expectEqual(t, "its keys", toJSON(web.currentKeys()), toJSON(keys))
+			expect.Equal(t, "its keys", toJSON(web.currentKeys()), toJSON(keys))
 		})
 	}
 }
@@ -95,10 +98,10 @@ func TestAMembersStartChangesNoOtherMembersKeys(t *testing.T) {
 				return web.listKeys()[newKey] == len(others)+1
 			})
 
-			expectEqual(t, "its own keys", toJSON(web.currentKeys()), toJSON(test.own))
+			expect.Equal(t, "its own keys", toJSON(web.currentKeys()), toJSON(test.own))
 			for _, other := range others {
-				expectEqual(t, "the keys of "+other.name, toJSON(other.currentKeys()), toJSON(test.cluster))
-				expectEqual(t, "a key query in the log of "+other.name, strings.Contains(other.log(), "-key query"), false)
+				expect.Equal(t, "the keys of "+other.name, toJSON(other.currentKeys()), toJSON(test.cluster))
+				expect.Equal(t, "a key query in the log of "+other.name, strings.Contains(other.log(), "-key query"), false)
 			}
 		})
 	}
@@ -117,10 +120,10 @@ func TestAnAgentThatCannotTakeTheClustersKeysExits(t *testing.T) {
 	inSandbox(t)
 	web := newMember(t, "web", nil).withWorkload("touch /running" + idle).withPort()
 	web.start().awaitFile("/running")
-	web.write(declaredKeyringPath, `["dG9vIHNob3J0"]`, 0o444)
+	web.write(keyring.DeclaredPath, `["dG9vIHNob3J0"]`, 0o444)
 	web.listen(containerAddress)
 	web.expectExit(137)
-	expectText(t, web.log(), "the agent cannot join: it has refused install-key")
+	expect.Text(t, web.log(), "the agent cannot join: it has refused install-key")
 }
 
 func TestAKeyThatAnotherStackHasRotatedLastsAsLongAsTheContainer(t *testing.T) {
@@ -131,7 +134,7 @@ func TestAKeyThatAnotherStackHasRotatedLastsAsLongAsTheContainer(t *testing.T) {
 	for _, step := range [][2]string{{"install-key", otherKey}, {"use-key", otherKey}, {"remove-key", gossipKey}} {
 		// A member may answer too late on a busy machine, and each step can be repeated.
 		await(t, step[0], func() bool {
-			return foreign.rpc().call(step[0], object{"Key": step[1]}, nil) == nil
+			return foreign.rpc().Call(step[0], object{"Key": step[1]}, nil) == nil
 		})
 	}
 	const saved = "/var/lib/serf/rotated-keys"
@@ -143,6 +146,6 @@ func TestAKeyThatAnotherStackHasRotatedLastsAsLongAsTheContainer(t *testing.T) {
 	m.crash()
 	m.hostname = "another-container"
 	m.boot().awaitAgent()
-	expectEqual(t, "the keys of a new container", m.read("/run/serf/keyring"), toJSON([]string{gossipKey}))
-	expectEqual(t, "the rotated keys are kept", m.has(saved), false)
+	expect.Equal(t, "the keys of a new container", m.read("/run/serf/keyring"), toJSON([]string{gossipKey}))
+	expect.Equal(t, "the rotated keys are kept", m.has(saved), false)
 }

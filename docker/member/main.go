@@ -3,20 +3,15 @@
 package main
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
-)
 
-const (
-	ownPath       = "/usr/local/libexec/serf-member"
-	serfPath      = "/usr/local/libexec/serf"
-	configFolder  = "/etc/serf/config"
-	handlerFolder = "/etc/serf/handlers"
-	tokenPath     = configFolder + "/rpc-token"
-	shellPath     = "/bin/sh"
-	// The user ID and group ID that own the agent's files.
-	agentID = 7946
+	"serf-member/internal/agent"
+	"serf-member/internal/exit"
+	"serf-member/internal/handler"
+	"serf-member/internal/proc"
+	"serf-member/internal/templates"
+	"serf-member/internal/workload"
 )
 
 // A command gets its arguments and returns the exit code. It is selected by the name of the link through which the
@@ -25,24 +20,24 @@ var commands = map[string]func(arguments []string) int{
 	"agent":           runAgent,
 	"task":            runTask,
 	"serf":            runSerf,
-	"exec":            runWithEnvironment,
-	"ready":           reportReadiness,
+	"exec":            workload.RunWithEnvironment,
+	"ready":           workload.ReportReadiness,
 	"responsive":      reportResponsive,
 	"joined":          reportJoined,
-	"peers":           reportPeers,
+	"peers":           agent.ReportPeers,
 	"connect":         connect,
 	"rpc":             connectToAgent,
-	"handle":          handle,
-	"relay":           relay,
-	"sh":              runHandlerCommand,
-	"check-handlers":  checkHandlers,
-	"check-templates": checkTemplates,
-	"render":          runRender,
-	"templates":       reportTemplates,
-	"hosts":           writeHosts,
-	"member-address":  printMemberAddress,
-	"load":            printLoad,
-	"prune":           pruneMembers,
+	"handle":          handler.Run,
+	"relay":           proc.Relay,
+	"sh":              handler.RunAsShell,
+	"check-handlers":  handler.Check,
+	"check-templates": templates.Check,
+	"render":          templates.RunRender,
+	"templates":       templates.Report,
+	"hosts":           handler.WriteHosts,
+	"member-address":  handler.PrintMemberAddress,
+	"load":            handler.PrintLoad,
+	"prune":           handler.PruneMembers,
 	"install":         install,
 }
 
@@ -51,43 +46,7 @@ func main() {
 		os.Exit(command(os.Args[1:]))
 	}
 	if len(os.Args) < 2 || commands[os.Args[1]] == nil {
-		os.Exit(usage("serf-member COMMAND [ARGUMENT...]"))
+		os.Exit(exit.Usage("serf-member COMMAND [ARGUMENT...]"))
 	}
 	os.Exit(commands[os.Args[1]](os.Args[2:]))
-}
-
-func usage(synopsis string) int {
-	fmt.Fprintln(os.Stderr, "Usage:", synopsis)
-	return 2
-}
-
-// failure prints an error and returns the exit code for it.
-func failure(err error) int {
-	fmt.Fprintln(os.Stderr, "serf-member:", err)
-	return 1
-}
-
-// dataFolder returns the folder for the member's snapshot and its handlers' files.
-func dataFolder() string { return variableOr("SERF_DATA", "/var/lib/serf") }
-
-// runFolder returns the folder for the files that last as long as the agent runs.
-func runFolder() string { return variableOr("SERF_RUN", "/run/serf") }
-
-func rpcAddress() string { return variableOr("SERF_RPC_ADDR", "127.0.0.1:7373") }
-
-func variableOr(name, fallback string) string {
-	if value := os.Getenv(name); value != "" {
-		return value
-	}
-	return fallback
-}
-
-// replaceFile writes a file so that its readers never see a part of it.
-func replaceFile(path string, content []byte, mode os.FileMode) error {
-	temporary := filepath.Join(filepath.Dir(path), fmt.Sprintf(".%s.%d", filepath.Base(path), os.Getpid()))
-	defer os.Remove(temporary)
-	if err := os.WriteFile(temporary, content, mode); err != nil {
-		return err
-	}
-	return os.Rename(temporary, path)
 }

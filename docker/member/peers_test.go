@@ -5,13 +5,16 @@ import (
 	"net"
 	"strings"
 	"testing"
+
+	"serf-member/internal/expect"
+	"serf-member/internal/gossip"
 )
 
 // peerErrors returns what a deployment is told about its peers: nothing for one that is joined.
 func (m *testMember) peerErrors(peers ...string) map[string]string {
 	m.t.Helper()
 	var report map[string]string
-	must(m.t, json.Unmarshal([]byte(m.succeed(append([]string{"peers"}, peers...)...)), &report))
+	expect.NoError(m.t, json.Unmarshal([]byte(m.succeed(append([]string{"peers"}, peers...)...)), &report))
 	return report
 }
 
@@ -22,7 +25,7 @@ func TestEachPeerIsJoinedOrHasAReason(t *testing.T) {
 	stranger.keys = []string{otherKey}
 	stranger.start()
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
+	expect.NoError(t, err)
 	defer silent.Close()
 	// The first address of the name has no agent.
 	seed.write("/etc/hosts", "127.0.0.9 peer.test\n"+peer.host+" peer.test\n", 0o644)
@@ -40,12 +43,12 @@ func TestEachPeerIsJoinedOrHasAReason(t *testing.T) {
 	}
 	report := seed.peerErrors(peers...)
 	for address, reason := range reasons {
-		expectText(t, report[address], reason)
+		expect.Text(t, report[address], reason)
 	}
-	expectText(t, report["peer.test:7946 at 127.0.0.9"], "connection refused")
-	expectText(t, toJSON(report), `"peer.test:7946 at `+peer.host+`":""`)
-	expectEqual(t, "the number of peers in the report", len(report), len(reasons)+2)
-	expectEqual(t, "the running peer", seed.statusOf(peer.name), "alive")
+	expect.Text(t, report["peer.test:7946 at 127.0.0.9"], "connection refused")
+	expect.Text(t, toJSON(report), `"peer.test:7946 at `+peer.host+`":""`)
+	expect.Equal(t, "the number of peers in the report", len(report), len(reasons)+2)
+	expect.Equal(t, "the running peer", seed.statusOf(peer.name), "alive")
 	seed.expectUnknown(stranger)
 
 	seed.crash()
@@ -60,11 +63,11 @@ func TestAPeerThatIsGoneDoesNotCountAsJoined(t *testing.T) {
 		t.Run(status, func(t *testing.T) {
 			inSandbox(t)
 			seed, peer := newMember(t, "seed.here", nil).start(), newMember(t, "seed.there", nil).start()
-			expectEqual(t, "the report", toJSON(seed.peerErrors(peer.address())), toJSON(object{peer.address(): ""}))
+			expect.Equal(t, "the report", toJSON(seed.peerErrors(peer.address())), toJSON(object{peer.address(): ""}))
 			peer.awaitJoin(seed)
 			end(peer)
 			seed.awaitStatus(peer, status)
-			expectText(t, seed.peerErrors(peer.address())[peer.address()], "connection refused")
+			expect.Text(t, seed.peerErrors(peer.address())[peer.address()], "connection refused")
 		})
 	}
 }
@@ -95,7 +98,7 @@ func TestEachAddressOfANameIsAPeer(t *testing.T) {
 	// A machine is added later.
 	seed.write("/etc/hosts", hosts+second.host+" cluster.test\n", 0o644)
 	seed.awaitJoin(second)
-	expectEqual(t, "the warnings of the two other peers", strings.Count(seed.log(), "cannot be joined"), 2)
+	expect.Equal(t, "the warnings of the two other peers", strings.Count(seed.log(), "cannot be joined"), 2)
 }
 
 func TestALiveMemberDoesNotStayLeaving(t *testing.T) {
@@ -104,8 +107,8 @@ func TestALiveMemberDoesNotStayLeaving(t *testing.T) {
 	other := newMember(t, "laptop", viewer).start()
 	viewer.awaitJoin(other)
 	// What an agent sends that has forced the member to leave, and has not seen it return yet.
-	_, err := syncState(viewer.address(), leaveOf(other.name, viewer.stats().MemberClock), viewer.keys)
-	must(t, err)
+	_, err := gossip.Sync(viewer.address(), gossip.LeaveOf(other.name, viewer.stats().MemberClock), viewer.keys)
+	expect.NoError(t, err)
 	viewer.awaitStatus(other, "leaving")
 	viewer.awaitStatus(other, "alive")
 }

@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"serf-member/internal/expect"
 )
 
 func TestTheIDsOfTheLastRunAreNotOurs(t *testing.T) {
@@ -14,6 +16,7 @@ sleep 777 & echo $$ $! >/pids; touch /running`
 	web := newMember(t, "web", nil).withWorkload(script + idle)
 	web.settings.CheckCommand = []string{"sleep", "5"}
 	web.deploy()
+	const blockSize = 250
 	var last []string
 	for run := range 4 {
 		// Only the main process's ID is safe in a new container.
@@ -26,7 +29,7 @@ sleep 777 & echo $$ $! >/pids; touch /running`
 		web.remove("/running")
 		last = strings.Fields(web.read("/pids"))
 		id, _ := strconv.Atoi(last[0])
-		expectEqual(t, "the block of its ID", id/blockSize, []int{1, 2, 1, 1}[run])
+		expect.Equal(t, "the block of its ID", id/blockSize, []int{1, 2, 1, 1}[run])
 	}
-	expectEqual(t, "an old ID was in use", strings.Contains(web.log(), "stale"), false)
+	expect.Equal(t, "an old ID was in use", strings.Contains(web.log(), "stale"), false)
 }

@@ -1,47 +1,16 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
-)
 
-func TestReadinessFollowsOnlyLastingResults(t *testing.T) {
-	random := rand.New(rand.NewPCG(9, 10))
-	for range 500 {
-		state := readiness{minUptime: time.Duration(random.IntN(4)) * time.Second}
-		now, passingSince := time.Unix(0, 0), time.Time{}
-		results, want, wasReady := "", false, false
-		for range 60 {
-			failure, result := errors.New("its workload fails"), "-"
-			if random.IntN(10) < 7 {
-				failure, result = nil, "+"
-			}
-			if !strings.HasSuffix(results, "+") {
-				passingSince = now
-			}
-			results += result
-			switch {
-			case !wasReady:
-				want = failure == nil && now.Sub(passingSince) >= state.minUptime
-			case strings.HasSuffix(results, "---"):
-				want = false
-			case strings.HasSuffix(results, "++"):
-				want = true
-			}
-			wasReady = wasReady || want
-			now = now.Add(state.add(failure, now))
-			if state.isReady() != want || (state.reason == "") != want {
-				t.Fatalf("after %s with a minUptime of %v: %+v", results, state.minUptime, state)
-			}
-		}
-	}
-}
+	"serf-member/internal/expect"
+	"serf-member/internal/workload"
+)
 
 func TestTheTagFollowsTheCheckAndNothingElse(t *testing.T) {
 	inSandbox(t)
@@ -81,16 +50,16 @@ func TestAPathIsCheckedAtTheMembersAddress(t *testing.T) {
 			connection.Close()
 		}
 	}()
-	program := workload{workloadSettings: web.settings}
+	program := workload.Workload{Settings: web.settings}
 	for text, want := range map[string]string{
 		"HTTP/1.1 200 OK\r\n\r\n": "<nil>", "HTTP/1.0 399\r\n\r\n": "<nil>",
 		"HTTP/1.1 400 Bad\r\n\r\n": "status 400 at port", "-ERR\r\n": "no HTTP response", "": "no HTTP response",
 	} {
 		response.Store(text)
-		expectText(t, fmt.Sprint(program.runChecks()), want)
+		expect.Text(t, fmt.Sprint(program.RunChecks()), want)
 	}
 	listener.Close()
-	expectText(t, fmt.Sprint(program.runChecks()), "does not accept connections at "+containerAddress)
+	expect.Text(t, fmt.Sprint(program.RunChecks()), "does not accept connections at "+containerAddress)
 }
 
 func TestTheImagesCheckCountsOnRequestAndIsKilledIfItHangs(t *testing.T) {
@@ -100,7 +69,7 @@ func TestTheImagesCheckCountsOnRequestAndIsKilledIfItHangs(t *testing.T) {
 		reason       string
 	}{
 		"default": {nil, ""},
-		"image":   {imageCheck, "its workload fails the HEALTHCHECK of its image (timed out after 1 s: waiting)"},
+		"image":   {[]string{"image"}, "its workload fails the HEALTHCHECK of its image (timed out after 1 s: waiting)"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inSandbox(t)
@@ -110,8 +79,8 @@ func TestTheImagesCheckCountsOnRequestAndIsKilledIfItHangs(t *testing.T) {
 			web.settings.CheckCommand, web.settings.MinUptime = test.checkCommand, 0
 			web.start().awaitText("/run/serf/readiness", test.reason)
 			web.awaitReadiness("")
-			expectEqual(t, "the check has run", web.has("/checked"), test.reason != "")
-			expectEqual(t, "a process of the check", web.findProcess("sleep 777"), 0)
+			expect.Equal(t, "the check has run", web.has("/checked"), test.reason != "")
+			expect.Equal(t, "a process of the check", web.findProcess("sleep 777"), 0)
 		})
 	}
 }

@@ -3,6 +3,9 @@ package main
 import (
 	"testing"
 	"time"
+
+	"serf-member/internal/container"
+	"serf-member/internal/expect"
 )
 
 func TestRetainedDataLeadsOnlyItsOwnStackBackIntoTheCluster(t *testing.T) {
@@ -23,7 +26,7 @@ func TestRetainedDataLeadsOnlyItsOwnStackBackIntoTheCluster(t *testing.T) {
 			members := []*testMember{newMember(t, "plain", nil), newMember(t, "web", nil).withWorkload("trap 'exit 0' TERM" + idle)}
 			start := func(m *testMember, id string) {
 				if id != "" {
-					m.write(configFolder+"/stack-id", id, 0o444)
+					m.write(container.ConfigFolder+"/stack-id", id, 0o444)
 				}
 				m.start()
 			}
@@ -31,7 +34,7 @@ func TestRetainedDataLeadsOnlyItsOwnStackBackIntoTheCluster(t *testing.T) {
 				start(m.advertised(), test.before)
 				m.awaitLog("EventMemberJoin")
 				await(t, "the join", func() bool {
-					m.rpc().join([]string{foreign.address()}, false)
+					m.rpc().Join([]string{foreign.address()}, false)
 					return m.statusOf(foreign.name) == "alive"
 				})
 				m.awaitText("/var/lib/serf/advertised-snapshot", "alive: "+foreign.name)
@@ -47,7 +50,7 @@ func TestRetainedDataLeadsOnlyItsOwnStackBackIntoTheCluster(t *testing.T) {
 			time.Sleep(2 * time.Second)
 			for _, m := range members {
 				start(m, test.after)
-				expectEqual(t, "it has the cluster's event clock", m.eventClock() == 1000, test.rejoins)
+				expect.Equal(t, "it has the cluster's event clock", m.eventClock() == 1000, test.rejoins)
 			}
 			for _, m := range members {
 				if test.rejoins {

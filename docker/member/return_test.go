@@ -6,6 +6,8 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"serf-member/internal/expect"
 )
 
 func TestAMemberThatReturnsRunsTheEventsThatItHasMissed(t *testing.T) {
@@ -16,7 +18,7 @@ func TestAMemberThatReturnsRunsTheEventsThatItHasMissed(t *testing.T) {
 	stack[1].stop()
 	stack[2].crash()
 	// Without known members, Serf's own rejoin cannot get ahead of the join that is tested.
-	must(t, os.Remove(stack[1].root+"/var/lib/serf/advertised-snapshot"))
+	expect.NoError(t, os.Remove(stack[1].root+"/var/lib/serf/advertised-snapshot"))
 	stack[:1].send(stack[0], "meanwhile")
 	// Until gossip has given up on the event.
 	time.Sleep(2 * time.Second)
@@ -36,7 +38,7 @@ func TestAJoinDoesNotUndoALeave(t *testing.T) {
 	stack := newStack(t, 1).start()
 	// Another address of the joiner, at which it answers late.
 	slow, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
+	expect.NoError(t, err)
 	defer slow.Close()
 	go func() {
 		for from, err := slow.Accept(); err == nil; from, err = slow.Accept() {
@@ -57,5 +59,5 @@ func TestAJoinDoesNotUndoALeave(t *testing.T) {
 		status := stack[1].statusOf(stack[0].name)
 		return status == "left" || status == "failed"
 	})
-	expectEqual(t, "the seed's status", stack[1].statusOf(stack[0].name), "left")
+	expect.Equal(t, "the seed's status", stack[1].statusOf(stack[0].name), "left")
 }

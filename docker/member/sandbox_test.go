@@ -16,6 +16,9 @@ import (
 	"syscall"
 	"testing"
 	"unsafe"
+
+	"serf-member/internal/container"
+	"serf-member/internal/exit"
 )
 
 const (
@@ -24,7 +27,7 @@ const (
 	// The only address of the sandbox that is not a loopback address, as a container has one.
 	containerAddress = "192.0.2.1"
 	// Ends a container's first process, and with it all others, like SIGKILL, but lets it write its coverage. It is not
-	// among the forwardedSignals.
+	// among the workload.ForwardedSignals.
 	crashSignal = syscall.SIGXFSZ
 	// The race detector would wait a second in each process that exits.
 	raceOptions = "GORACE=atexit_sleep_ms=0"
@@ -50,7 +53,7 @@ func TestMain(m *testing.M) {
 	switch os.Getenv(stageVariable) {
 	case "probe":
 		if err := prepareSandbox(); err != nil {
-			os.Exit(failure(err))
+			os.Exit(exit.Failure(err))
 		}
 		return
 	case "sandbox":
@@ -84,7 +87,7 @@ func runInSandbox() int {
 	command := sandboxCommand("sandbox", os.Args[1:]...)
 	command.Stdout, command.Stderr = os.Stdout, os.Stderr
 	if err := command.Run(); err != nil {
-		return failure(err)
+		return exit.Failure(err)
 	}
 	return 0
 }
@@ -96,8 +99,8 @@ func sandboxCommand(stage string, arguments ...string) *exec.Cmd {
 	command.Env = append(os.Environ(), stageVariable+"="+stage, raceOptions)
 	command.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET | syscall.CLONE_NEWPID | syscall.CLONE_NEWNS,
-		UidMappings: []syscall.SysProcIDMap{{ContainerID: agentID, HostID: os.Getuid(), Size: 1}},
-		GidMappings: []syscall.SysProcIDMap{{ContainerID: agentID, HostID: os.Getgid(), Size: 1}},
+		UidMappings: []syscall.SysProcIDMap{{ContainerID: container.AgentID, HostID: os.Getuid(), Size: 1}},
+		GidMappings: []syscall.SysProcIDMap{{ContainerID: container.AgentID, HostID: os.Getgid(), Size: 1}},
 		AmbientCaps: []uintptr{capNetAdmin, capSysChroot, capSysAdmin},
 		Pdeathsig:   syscall.SIGKILL,
 	}
@@ -144,12 +147,12 @@ func enterContainer(root string, arguments []string) error {
 	steps := []error{
 		syscall.Sethostname([]byte(os.Getenv("HOSTNAME"))),
 		mountProc(root + "/proc"),
-		bindReadOnly(self, root+ownPath),
-		bindReadOnly(os.Getenv("SERF_TEST_SERF"), root+serfPath),
+		bindReadOnly(self, root+container.OwnPath),
+		bindReadOnly(os.Getenv("SERF_TEST_SERF"), root+container.SerfPath),
 		bind("/dev/null", root+"/dev/null"),
 	}
 	for _, folder := range filepath.SplitList(os.Getenv("SERF_TEST_FOLDERS")) {
-		if exists(folder) {
+		if container.Exists(folder) {
 			steps = append(steps, bindReadOnly(folder, root+folder))
 		}
 	}
@@ -173,7 +176,7 @@ func bind(source, target string) error {
 		return err
 	} else if info.IsDir() {
 		os.MkdirAll(target, 0o755)
-	} else if !exists(target) {
+	} else if !container.Exists(target) {
 		os.MkdirAll(filepath.Dir(target), 0o755)
 		os.WriteFile(target, nil, 0o644)
 	}

@@ -3,6 +3,8 @@ package main
 import (
 	"syscall"
 	"testing"
+
+	"serf-member/internal/expect"
 )
 
 // joiningFirst makes the workload's first line record the members that it sees.
@@ -15,7 +17,7 @@ func (m *testMember) expectFirstLineSees(others ...*testMember) {
 	m.t.Helper()
 	m.awaitFile("/members")
 	for _, other := range others {
-		expectText(m.t, m.read("/members"), other.address())
+		expect.Text(m.t, m.read("/members"), other.address())
 	}
 	m.remove("/members")
 }
@@ -61,5 +63,5 @@ func TestAStopSignalEndsTheWaitForTheJoin(t *testing.T) {
 	web.start().awaitReadiness("waits for the member to join")
 	web.signal(syscall.SIGHUP)
 	web.stop()
-	expectEqual(t, "the workload has run", web.has("/members"), false)
+	expect.Equal(t, "the workload has run", web.has("/members"), false)
 }

@@ -1,11 +1,13 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"net"
 	"os"
 	"strings"
+
+	"serf-member/internal/container"
+	"serf-member/internal/exit"
 )
 
 // The only writable folder of a task. Swarm mounts it with its mode only where the image has no folder.
@@ -21,25 +23,25 @@ const taskFolder = "/serf"
 func runTask(arguments []string) int {
 	task := strings.Fields(os.Getenv("SERF_TASK"))
 	if len(arguments) < 3 || len(task) != 4 {
-		return usage("SERF_TASK='NAME SLOT NODE ID' task GROUP SUBNET CPUS [ARGUMENT...]")
+		return exit.Usage("SERF_TASK='NAME SLOT NODE ID' task GROUP SUBNET CPUS [ARGUMENT...]")
 	}
 	name, slot, node, id := task[0], task[1], task[2], task[3]
 	group, cpus := arguments[0], arguments[2]
 	_, subnet, err := net.ParseCIDR(arguments[1])
 	if err != nil {
-		return failure(err)
+		return exit.Failure(err)
 	}
 	// A task has one more interface, whose addresses repeat on each node.
-	address, err := ownAddress(subnet.Contains)
+	address, err := container.OwnAddress(subnet.Contains)
 	if err != nil {
-		return failure(fmt.Errorf("%w in %s", err, subnet))
+		return exit.Failure(fmt.Errorf("%w in %s", err, subnet))
 	}
 	os.Setenv("GOMAXPROCS", cpus)
 	os.Setenv("SERF_RUN", taskFolder)
 	os.Setenv("SERF_DATA", taskFolder+"/data")
 	os.Setenv("TMPDIR", taskFolder)
 	identity := []string{
-		group + ".json", "-config-file=" + configFolder + "/rpc.json", "-node=" + name, "-bind=" + address + ":7946",
+		group + ".json", "-config-file=" + container.ConfigFolder + "/rpc.json", "-node=" + name, "-bind=" + address + ":7946",
 		"-tag", "host=" + node, "-tag", "task=" + id,
 	}
 	// The hosts' agents have no slot: they run once on each node.
@@ -47,18 +49,4 @@ func runTask(arguments []string) int {
 		identity = append(identity, "-tag", "slot="+slot)
 	}
 	return runAgent(append(identity, arguments[3:]...))
-}
-
-// ownAddress returns the container's first IPv4 address that is wanted.
-func ownAddress(isWanted func(net.IP) bool) (string, error) {
-	addresses, err := net.InterfaceAddrs()
-	if err != nil {
-		return "", err
-	}
-	for _, address := range addresses {
-		if network, ok := address.(*net.IPNet); ok && network.IP.To4() != nil && isWanted(network.IP) {
-			return network.IP.String(), nil
-		}
-	}
-	return "", errors.New("no interface has an address")
 }

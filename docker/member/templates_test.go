@@ -8,6 +8,10 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"serf-member/internal/container"
+	"serf-member/internal/expect"
+	"serf-member/internal/group"
 )
 
 const (
@@ -17,17 +21,17 @@ const (
 	noteFile = `note() { echo "$1 $(cat ` + serversPath + `)" >> /notes; }; trap 'note reload' HUP; note start`
 )
 
-func (m *testMember) withTemplates(revision string, files ...fileTemplate) *testMember {
+func (m *testMember) withTemplates(revision string, files ...group.Template) *testMember {
 	return m.withTemplatesConfig(object{"files": files, "revision": revision, "startTimeout": 2})
 }
 
 func (m *testMember) withTemplatesConfig(config object) *testMember {
-	m.write(configFolder+"/seed.templates", toJSON(config), 0o444)
+	m.write(container.ConfigFolder+"/seed.templates", toJSON(config), 0o444)
 	return m
 }
 
 // changeTemplates is an `up` that changes nothing else.
-func (m *testMember) changeTemplates(revision string, files ...fileTemplate) {
+func (m *testMember) changeTemplates(revision string, files ...group.Template) {
 	m.t.Helper()
 	m.withTemplates(revision, files...).deploy()
 	m.signal(workloadReloadSignal)
@@ -46,7 +50,7 @@ func startWeb(t *testing.T) *testMember {
 	return web.start()
 }
 
-func newBalancer(t *testing.T, seed *testMember, files ...fileTemplate) *testMember {
+func newBalancer(t *testing.T, seed *testMember, files ...group.Template) *testMember {
 	lb := newMember(t, "lb", seed).withWorkload(noteFile+idle).withTemplates("first", files...)
 	lb.settings.JoinFirst = true
 	return lb
@@ -56,7 +60,7 @@ func TestAFileFollowsTheMembers(t *testing.T) {
 	inSandbox(t)
 	web := startWeb(t)
 	hup := []string{"SIGHUP"}
-	lb := newBalancer(t, web, fileTemplate{serversPath, serversText, nil, hup}, fileTemplate{"/copy", serversText, nil, hup})
+	lb := newBalancer(t, web, group.Template{Target: serversPath, Text: serversText, Reload: hup}, group.Template{Target: "/copy", Text: serversText, Reload: hup})
 	lb.settings.MinUptime = 0
 	// Serf passes on no event meanwhile.
 	lb.withHandler("slow", "*", 60, "#!/bin/sh\nsleep 60").start().awaitText("/notes", "start web-1 -;")
@@ -75,71 +79,71 @@ func TestAFileFollowsTheMembers(t *testing.T) {
 	written, _ := os.Stat(lb.root + serversPath)
 	web.setTag("unused", "a b")
 	lb.awaitTags(web, object{"role": "web", "v": "last", "unused": "a b"})
-	lb.changeTemplates("second", fileTemplate{serversPath, serversText + "{{/* the same content */}}", nil, hup})
+	lb.changeTemplates("second", group.Template{Target: serversPath, Text: serversText + "{{/* the same content */}}", Reload: hup})
 	if now, _ := os.Stat(lb.root + serversPath); !os.SameFile(written, now) {
 		t.Error("an unchanged file was written")
 	}
-	expectEqual(t, "reloads", strings.Count(lb.read("/notes"), "reload"), reloads)
+	expect.Equal(t, "reloads", strings.Count(lb.read("/notes"), "reload"), reloads)
 
 	// The minimum protects a running file too, and counts the members that are left.
 	web.setTag("v", "a\nb")
 	lb.awaitText("/run/serf/templates.json", "it has 0 of the 1 members that it needs")
-	expectText(t, lb.succeed("templates"), `"kind":"incomplete","reason":"web-1 (its tag \"v\" is \"a\\nb\")"`)
-	expectEqual(t, "the file", lb.read(serversPath), "web-1 last;")
+	expect.Text(t, lb.succeed("templates"), `"kind":"incomplete","reason":"web-1 (its tag \"v\" is \"a\\nb\")"`)
+	expect.Equal(t, "the file", lb.read(serversPath), "web-1 last;")
 }
 
 func TestABadTemplateLeavesTheFileToTheLastGoodOne(t *testing.T) {
 	inSandbox(t)
 	web := startWeb(t)
-	good := fileTemplate{serversPath, serversText, nil, []string{"SIGHUP"}}
+	good := group.Template{Target: serversPath, Text: serversText, Reload: []string{"SIGHUP"}}
 	lb := newBalancer(t, web, good)
 	lb.write(serversPath, "of the image", 0o640)
 	lb.start().awaitText("/notes", "start web-1 -;")
 	failing := []string{"sh", "-c", `test -e /fixed || { echo "no good: $(cat ` + "${1:-" + serversPath + `})"; exit 3; }`, "sh"}
 	for index, test := range []struct {
-		template fileTemplate
+		template group.Template
 		reason   string
 	}{
-		{fileTemplate{serversPath, "{{ range 9999999999999 }}{{ end }}", nil, nil}, "it was stopped after using 1 s of CPU time"},
-		{fileTemplate{serversPath, `{{ $x := "x" }}{{ range 40 }}{{ $x = print $x $x }}{{ end }}`, nil, nil}, "32 MiB of memory"},
-		{fileTemplate{serversPath, "bad", failing, good.Reload}, "its check has failed: exit code 3: no good: bad"},
-		{fileTemplate{serversPath, "new", nil, failing}, "its reload has failed: exit code 3: no good: new"},
+		{group.Template{Target: serversPath, Text: "{{ range 9999999999999 }}{{ end }}"}, "it was stopped after using 1 s of CPU time"},
+		{group.Template{Target: serversPath, Text: `{{ $x := "x" }}{{ range 40 }}{{ $x = print $x $x }}{{ end }}`}, "32 MiB of memory"},
+		{group.Template{Target: serversPath, Text: "bad", Check: failing, Reload: good.Reload}, "its check has failed: exit code 3: no good: bad"},
+		{group.Template{Target: serversPath, Text: "new", Reload: failing}, "its reload has failed: exit code 3: no good: new"},
 	} {
 		lb.changeTemplates(fmt.Sprint(index), test.template)
-		expectText(t, lb.succeed("templates"), test.reason)
+		expect.Text(t, lb.succeed("templates"), test.reason)
 		web.setTag("v", fmt.Sprint(index))
 		lb.awaitText("/notes", fmt.Sprintf("reload web-1 %d;", index))
 	}
 	lb.write("/fixed", "", 0o644)
 	lb.awaitText("/run/serf/templates.json", `"problems":[]`)
-	expectEqual(t, "the file", lb.read(serversPath), "new")
+	expect.Equal(t, "the file", lb.read(serversPath), "new")
 	lb.expectMode(serversPath, 0o640)
 }
 
 func TestTheStartWaitsForItsMembers(t *testing.T) {
 	inSandbox(t)
 	web := startWeb(t)
-	web.setTag(readyTag, "false")
-	lb := newBalancer(t, web, fileTemplate{serversPath, serversText, nil, nil})
+	web.setTag(group.ReadyTag, "false")
+	lb := newBalancer(t, web, group.Template{Target: serversPath, Text: serversText})
 	lb.write(serversPath, "of the image", 0o644)
 	lb.start().awaitReadiness("its workload waits for the file /etc/lb/servers: it has 0 of the 1 members")
 	// The image's file is none to start with, even after startTimeout.
 	time.Sleep(3 * time.Second)
-	web.setTag(readyTag, "true")
+	web.setTag(group.ReadyTag, "true")
 	lb.awaitText("/notes", "start web-1 -;")
 
 	restart := func(want string) {
 		t.Helper()
 		lb.crash()
-		must(t, os.Remove(lb.root+"/notes"))
+		expect.NoError(t, os.Remove(lb.root+"/notes"))
 		lb.boot().awaitText("/notes", "\n")
-		expectEqual(t, "the first note", strings.SplitAfter(lb.read("/notes"), "\n")[0], want)
+		expect.Equal(t, "the first note", strings.SplitAfter(lb.read("/notes"), "\n")[0], want)
 	}
 	lb.crash()
 	web.setTag("v", "2")
 	restart("start web-1 2;\n")
 	lb.crash()
-	web.setTag(readyTag, "false")
+	web.setTag(group.ReadyTag, "false")
 	begun := time.Now()
 	restart("start web-1 2;\n")
 	if waited := time.Since(begun); waited < 2*time.Second {
@@ -150,7 +154,7 @@ func TestTheStartWaitsForItsMembers(t *testing.T) {
 func TestReloadsComeOnlyWhileTheWorkloadRuns(t *testing.T) {
 	inSandbox(t)
 	web := startWeb(t)
-	lb := newBalancer(t, web, fileTemplate{serversPath, serversText, nil, []string{"SIGHUP"}}).withPort()
+	lb := newBalancer(t, web, group.Template{Target: serversPath, Text: serversText, Reload: []string{"SIGHUP"}}).withPort()
 	// Until then the signal would kill it.
 	lb.withWorkload("until [ -e /go ]; do sleep 0.2; done; " + noteFile + idle).start().awaitFile("/run/serf/started")
 	web.setTag("v", "1")
@@ -159,18 +163,18 @@ func TestReloadsComeOnlyWhileTheWorkloadRuns(t *testing.T) {
 	lb.awaitText("/notes", "reload web-1 1;")
 
 	slowCheck := []string{"sh", "-c", "touch /checking; sleep 2"}
-	lb.withTemplates("second", fileTemplate{serversPath, "new", slowCheck, []string{"touch", "/reloaded"}}).deploy()
+	lb.withTemplates("second", group.Template{Target: serversPath, Text: "new", Check: slowCheck, Reload: []string{"touch", "/reloaded"}}).deploy()
 	lb.signal(workloadReloadSignal)
 	lb.awaitFile("/checking")
 	lb.signal(syscall.SIGTERM)
 	lb.expectExit(128 + int(syscall.SIGTERM))
-	expectEqual(t, "a reload in the stop", lb.has("/reloaded"), false)
+	expect.Equal(t, "a reload in the stop", lb.has("/reloaded"), false)
 }
 
 func TestASignalThatAStartingProgramDropsIsRepeated(t *testing.T) {
 	inSandbox(t)
 	web := startWeb(t)
-	lb := newBalancer(t, web, fileTemplate{serversPath, serversText, nil, []string{"SIGHUP"}}).withPort()
+	lb := newBalancer(t, web, group.Template{Target: serversPath, Text: serversText, Reload: []string{"SIGHUP"}}).withPort()
 	lb.settings.MinUptime = 0
 	lb.withWorkload("trap 'touch /dropped' HUP; until [ -e /dropped ]; do sleep 0.2; done; " + noteFile + idle)
 	lb.start().awaitFile("/run/serf/started")
@@ -185,7 +189,7 @@ func TestWithoutJoinFirstARestartKeepsTheFileUntilTheJoin(t *testing.T) {
 	web := startWeb(t)
 	lb := newMember(t, "lb", web).withWorkload(noteFile + idle).start()
 	lb.awaitJoin(web)
-	template := fileTemplate{serversPath, `[{{ (members "web").Names | join "," }}]`, nil, []string{"SIGHUP"}}
+	template := group.Template{Target: serversPath, Text: `[{{ (members "web").Names | join "," }}]`, Reload: []string{"SIGHUP"}}
 	lb.changeTemplates("first", template)
 	lb.awaitText("/notes", "reload [web-1]")
 	lb.crash()
@@ -203,15 +207,15 @@ func TestWithoutJoinFirstARestartKeepsTheFileUntilTheJoin(t *testing.T) {
 	lb.remove("/notes")
 	template.Text = "{{ index members 9 }}"
 	lb.withTemplates("third", template).boot().awaitText("/notes", "start fixed [web-1]")
-	web.setTag(readyTag, "false")
+	web.setTag(group.ReadyTag, "false")
 	lb.awaitText("/notes", "reload fixed []")
-	expectText(t, lb.succeed("templates"), "index out of range")
+	expect.Text(t, lb.succeed("templates"), "index out of range")
 }
 
 func TestTheEarlierTemplateFollowsMembersThatWereSeenBeforeTheJoinEnded(t *testing.T) {
 	inSandbox(t)
 	web := startWeb(t)
-	template := fileTemplate{serversPath, `[{{ range members "web" }}{{ .Tag "v" }}{{ end }}]`, nil, []string{"SIGHUP"}}
+	template := group.Template{Target: serversPath, Text: `[{{ range members "web" }}{{ .Tag "v" }}{{ end }}]`, Reload: []string{"SIGHUP"}}
 	web.setTag("v", "1")
 	lb := newMember(t, "lb", web).withWorkload(noteFile+idle).withTemplates("first", template).start()
 	lb.awaitText("/notes", "reload [1]")
@@ -220,16 +224,16 @@ func TestTheEarlierTemplateFollowsMembersThatWereSeenBeforeTheJoinEnded(t *testi
 
 	// Holds up the member's own join, while the other member finds it.
 	silent, err := net.Listen("tcp", lb.host+":0")
-	must(t, err)
+	expect.NoError(t, err)
 	defer silent.Close()
 	lb.config["retry_join"] = []string{silent.Addr().String(), web.address()}
 	template.Text = "{{ index members 9 }}"
 	lb.withTemplates("second", template).start()
 	await(t, "web-1 to find lb", func() bool {
-		web.rpc().join([]string{lb.address()}, false)
+		web.rpc().Join([]string{lb.address()}, false)
 		return lb.statusOf(web.name) == "alive"
 	})
-	time.Sleep(4 * memberPollInterval)
+	time.Sleep(2 * time.Second)
 	silent.Close()
 	lb.awaitText("/notes", "reload [2]")
 }
@@ -238,7 +242,7 @@ func TestAfterARestartAnEmptyFileFollowsWhileANewTemplateFailsItsCheck(t *testin
 	inSandbox(t)
 	web := startWeb(t)
 	check := []string{"sh", "-c", `! grep heavy "$0"`}
-	template := fileTemplate{serversPath, `{{ range members "web" }}{{ with .Tag "v" }}{{ . }};{{ end }}{{ end }}`, check, []string{"SIGHUP"}}
+	template := group.Template{Target: serversPath, Text: `{{ range members "web" }}{{ with .Tag "v" }}{{ . }};{{ end }}{{ end }}`, Check: check, Reload: []string{"SIGHUP"}}
 	lb := newBalancer(t, web, template).start()
 	lb.awaitText("/notes", "start \n")
 	template.Text += "# heavy"
@@ -249,7 +253,7 @@ func TestAfterARestartAnEmptyFileFollowsWhileANewTemplateFailsItsCheck(t *testin
 		lb.boot().awaitText("/notes", "start")
 		web.setTag("v", value)
 		lb.awaitText("/notes", "reload "+value+";\n")
-		expectText(t, lb.succeed("templates"), "its check has failed")
+		expect.Text(t, lb.succeed("templates"), "its check has failed")
 	}
 }
 
@@ -257,20 +261,20 @@ func TestASlowCheckDelaysNoOtherFile(t *testing.T) {
 	inSandbox(t)
 	web := startWeb(t)
 	slowCheck := []string{"sh", "-c", `if grep -q slow "$0"; then touch /checking; sleep 60; fi`}
-	lb := newBalancer(t, web, fileTemplate{"/first", serversText, slowCheck, nil}, fileTemplate{serversPath, serversText, nil, []string{"SIGHUP"}})
+	lb := newBalancer(t, web, group.Template{Target: "/first", Text: serversText, Check: slowCheck}, group.Template{Target: serversPath, Text: serversText, Reload: []string{"SIGHUP"}})
 	lb.start().awaitText("/notes", "start web-1 -;")
 	web.setTag("v", "slow")
 	lb.awaitFile("/checking")
 	web.setTag("v", "next")
 	lb.awaitText("/notes", "reload web-1 next;")
-	expectEqual(t, "the check has ended first", strings.Contains(lb.log(), "timed out"), false)
+	expect.Equal(t, "the check has ended first", strings.Contains(lb.log(), "timed out"), false)
 }
 
 func TestTemplatesAreCheckedInTheImage(t *testing.T) {
 	inSandbox(t)
 	c := newContainer(t)
 	c.write("/folder/file", "", 0o644)
-	must(t, os.Mkdir(c.root+"/locked", 0o555))
+	expect.NoError(t, os.Mkdir(c.root+"/locked", 0o555))
 	template := func(target, text string, check ...string) object {
 		return object{"target": target, "source": "./a.tmpl", "text": text, "check": check, "reload": []string{"SIGHUP"}}
 	}
@@ -283,8 +287,8 @@ func TestTemplatesAreCheckedInTheImage(t *testing.T) {
 		template("/locked/a.cfg", ""),
 		template("/dev/null", ""),
 	}}))
-	expectEqual(t, "the exit code", result.code, 1)
-	expectEqual(t, "the problems", result.stdout, `./a.tmpl: line 2:22: at <.Tag>: wrong number of args for Tag: want 1 got 0
+	expect.Equal(t, "the exit code", result.code, 1)
+	expect.Equal(t, "the problems", result.stdout, `./a.tmpl: line 2:22: at <.Tag>: wrong number of args for Tag: want 1 got 0
 ./a.tmpl has atLeast, but without joinFirst the member sees no others before its workload starts; set joinFirst to true
 /a needs the program missing, which the image does not have
 /folder is a folder; add the file's name
@@ -310,12 +314,12 @@ func TestTheEndpointTagIsOnlyForTemplatesAndYieldsToOtherTags(t *testing.T) {
 		web.awaitTags(web, want)
 	}
 	web.awaitTags(web, object{"role": "test"})
-	expectAfterReload(true, "a", object{endpointTag: endpoint})
+	expectAfterReload(true, "a", object{group.EndpointTag: endpoint})
 	expectAfterReload(true, strings.Repeat("x", 490), object{})
-	expectAfterReload(true, "b", object{endpointTag: endpoint})
+	expectAfterReload(true, "b", object{group.EndpointTag: endpoint})
 	expectAfterReload(false, "c", object{})
-	web.setTag(endpointTag, endpoint)
-	expectAfterReload(false, "d", object{endpointTag: endpoint})
-	web.setTag(endpointTag, "/own")
-	expectAfterReload(true, "e", object{endpointTag: "/own"})
+	web.setTag(group.EndpointTag, endpoint)
+	expectAfterReload(false, "d", object{group.EndpointTag: endpoint})
+	web.setTag(group.EndpointTag, "/own")
+	expectAfterReload(true, "e", object{group.EndpointTag: "/own"})
 }

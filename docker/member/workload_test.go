@@ -5,6 +5,9 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"serf-member/internal/expect"
+	"serf-member/internal/workload"
 )
 
 // As lib/cluster/containers/lifecycle.ts sends them.
@@ -34,15 +37,15 @@ func TestAMemberJoinsOnlyWhenItsWorkloadListens(t *testing.T) {
 
 	outlastJoin(t, seed)
 	seed.expectUnknown(web)
-	expectEqual(t, "a handler has run", web.has("/handled"), false)
-	expectText(t, web.succeed("ready"), "its workload does not accept connections at "+containerAddress)
+	expect.Equal(t, "a handler has run", web.has("/handled"), false)
+	expect.Text(t, web.succeed("ready"), "its workload does not accept connections at "+containerAddress)
 
 	listener := web.listen(containerAddress)
 	seed.awaitTags(web, object{"role": "web", "version": "1"})
 	web.awaitFile("/handled")
 	web.awaitReadiness("")
 	listener.Close()
-	expectText(t, web.succeed("ready"), "does not accept connections")
+	expect.Text(t, web.succeed("ready"), "does not accept connections")
 }
 
 func TestAWorkloadWithoutAPortMustRunForAWhile(t *testing.T) {
@@ -50,7 +53,7 @@ func TestAWorkloadWithoutAPortMustRunForAWhile(t *testing.T) {
 	seed := startSeed(t)
 	worker := newMember(t, "worker", seed).withWorkload(idle)
 	worker.deploy()
-	expectEqual(t, "ready before the start", worker.succeed("ready"), "its workload has not started yet\n")
+	expect.Equal(t, "ready before the start", worker.succeed("ready"), "its workload has not started yet\n")
 	booted := time.Now()
 	seed.awaitStatus(worker.boot(), "alive")
 	if waited := time.Since(booted); waited < time.Second {
@@ -66,14 +69,14 @@ func TestAWorkloadWithoutAPortMustRunForAWhile(t *testing.T) {
 func TestAWorkloadThatFailsToStartNeverJoins(t *testing.T) {
 	inSandbox(t)
 	for name, test := range map[string]struct {
-		program imageProgram
+		program workload.ImageProgram
 		code    int
 		log     string
 	}{
-		"exits":      {imageProgram{Cmd: []string{"sh", "-c", "exit 3"}}, 3, "the workload exited with code 3"},
-		"is killed":  {imageProgram{Cmd: []string{"sh", "-c", "kill -9 $$"}}, 137, "the workload exited with code 137"},
-		"is missing": {imageProgram{Cmd: []string{"missing"}}, 127, "the workload cannot be started"},
-		"is unnamed": {imageProgram{}, 127, "its image has neither ENTRYPOINT nor CMD"},
+		"exits":      {workload.ImageProgram{Cmd: []string{"sh", "-c", "exit 3"}}, 3, "the workload exited with code 3"},
+		"is killed":  {workload.ImageProgram{Cmd: []string{"sh", "-c", "kill -9 $$"}}, 137, "the workload exited with code 137"},
+		"is missing": {workload.ImageProgram{Cmd: []string{"missing"}}, 127, "the workload cannot be started"},
+		"is unnamed": {workload.ImageProgram{}, 127, "its image has neither ENTRYPOINT nor CMD"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inSandbox(t)
@@ -82,7 +85,7 @@ func TestAWorkloadThatFailsToStartNeverJoins(t *testing.T) {
 			web.program = &test.program
 			web.deploy()
 			web.boot().expectExit(test.code)
-			expectText(t, web.log(), test.log)
+			expect.Text(t, web.log(), test.log)
 			seed.expectUnknown(web)
 		})
 	}
@@ -113,7 +116,7 @@ func TestAWorkloadIsStoppedOnlyAfterItsMemberHasLeft(t *testing.T) {
 	if waited := time.Since(asked); waited < 4*time.Second {
 		t.Errorf("the other members had only %v to drop it", waited)
 	}
-	expectEqual(t, "what the workload saw at its stop signal", web.read("/stopped"), "agent 1\n")
+	expect.Equal(t, "what the workload saw at its stop signal", web.read("/stopped"), "agent 1\n")
 	seed.awaitStatus(web, "left")
 }
 
@@ -136,8 +139,8 @@ func TestAWorkloadIsStoppedWhenItsAgentExits(t *testing.T) {
 	web.awaitFile("/running")
 	web.killAgent()
 	web.expectExit(137)
-	expectEqual(t, "the workload got its stop signal", web.has("/stopped"), true)
-	expectText(t, web.log(), "the agent exited with code 137, so the workload is stopped")
+	expect.Equal(t, "the workload got its stop signal", web.has("/stopped"), true)
+	expect.Text(t, web.log(), "the agent exited with code 137, so the workload is stopped")
 }
 
 func TestAWorkloadDoesNotRunWithoutAnAgent(t *testing.T) {
@@ -146,7 +149,7 @@ func TestAWorkloadDoesNotRunWithoutAnAgent(t *testing.T) {
 	web.config["no_such_key"] = true
 	web.deploy()
 	web.boot().expectExit(1)
-	expectEqual(t, "the workload has run", web.has("/running"), false)
+	expect.Equal(t, "the workload has run", web.has("/running"), false)
 }
 
 func TestOrdinarySignalsBelongToTheWorkload(t *testing.T) {
@@ -169,7 +172,7 @@ func TestOrdinarySignalsBelongToTheWorkload(t *testing.T) {
 	await(t, "the agent's exit", func() bool { return web.agentID() == 0 })
 	web.signal(syscall.SIGWINCH)
 	web.awaitLog("\ngot WINCH\n")
-	expectEqual(t, "stop signals, with that of `kill 0`", strings.Count(web.log(), "got TERM"), 1)
+	expect.Equal(t, "stop signals, with that of `kill 0`", strings.Count(web.log(), "got TERM"), 1)
 }
 
 func TestOrphansAreCollected(t *testing.T) {
@@ -177,9 +180,9 @@ func TestOrphansAreCollected(t *testing.T) {
 	web := newMember(t, "web", nil).withWorkload("(sleep 777 &)" + idle).start()
 	var orphan int
 	await(t, "the orphan", func() bool { orphan = web.findProcess("sleep 777"); return orphan != 0 })
-	must(t, syscall.Kill(orphan, syscall.SIGKILL))
+	expect.NoError(t, syscall.Kill(orphan, syscall.SIGKILL))
 	await(t, "the end of the zombie", func() bool { return syscall.Kill(orphan, 0) != nil })
-	expectEqual(t, "the container runs", web.isRunning(), true)
+	expect.Equal(t, "the container runs", web.isRunning(), true)
 }
 
 func TestACommandReplacesOnlyTheDefaultArguments(t *testing.T) {
@@ -190,25 +193,13 @@ func TestACommandReplacesOnlyTheDefaultArguments(t *testing.T) {
 	web.crash()
 	web.arguments = []string{"--", "two words", "--"}
 	web.boot().awaitText("/arguments", "[--]")
-	expectEqual(t, "the arguments", web.read("/arguments"), "[two words][--]")
-}
-
-func TestAnEntrypointReplacesThatOfTheImageAndItsArguments(t *testing.T) {
-	image := imageProgram{Entrypoint: []string{"image"}, Cmd: []string{"default"}}
-	for want, test := range map[string]struct{ entrypoint, command []string }{
-		"own":         {[]string{"own"}, nil},
-		"own command": {[]string{"own"}, []string{"command"}},
-		"command":     {[]string{""}, []string{"command"}},
-	} {
-		program := workload{image: image, workloadSettings: workloadSettings{Entrypoint: test.entrypoint}}
-		expectEqual(t, "the command line", strings.Join(program.commandLine(test.command), " "), want)
-	}
+	expect.Equal(t, "the arguments", web.read("/arguments"), "[two words][--]")
 }
 
 func TestAnEmptyEntryPointIsNone(t *testing.T) {
 	inSandbox(t)
 	web := newMember(t, "web", nil)
-	web.program = &imageProgram{Entrypoint: []string{""}, Cmd: []string{"sh", "-c", "touch /running" + idle}}
+	web.program = &workload.ImageProgram{Entrypoint: []string{""}, Cmd: []string{"sh", "-c", "touch /running" + idle}}
 	web.start().awaitFile("/running")
 }
 
@@ -220,15 +211,15 @@ func TestSecretsReachTheWorkloadAndNotTheLog(t *testing.T) {
 	web.settings.SecretFiles = map[string]string{"PASSWORD": "/run/secrets/db"}
 	web.deploy()
 	web.boot().expectExit(1)
-	expectText(t, web.log(), "secretEnvironment.PASSWORD")
-	expectEqual(t, "the workload has run without its secret", web.has("/env"), false)
+	expect.Text(t, web.log(), "secretEnvironment.PASSWORD")
+	expect.Equal(t, "the workload has run without its secret", web.has("/env"), false)
 
 	web.write("/run/secrets/db", password, 0o444)
 	web.boot().awaitLog("\nown line\n")
-	web.awaitLog(agentLogPrefix + "==> Serf agent running")
+	web.awaitLog("serf | ==> Serf agent running")
 	for _, environment := range []string{web.read("/env"), web.succeed("exec", "env")} {
-		expectText(t, environment, "PASSWORD="+password+"\n")
-		expectText(t, environment, "SERF_RPC_AUTH="+rpcToken+"\n")
+		expect.Text(t, environment, "PASSWORD="+password+"\n")
+		expect.Text(t, environment, "SERF_RPC_AUTH="+rpcToken+"\n")
 		if strings.Contains(environment, gossipKey) || strings.Contains(environment, "GOMAXPROCS") {
 			t.Errorf("the workload has the agent's key or its GOMAXPROCS: %s", environment)
 		}
@@ -239,5 +230,5 @@ func TestSecretsReachTheWorkloadAndNotTheLog(t *testing.T) {
 			t.Errorf("%q is in the log or in a command line", secret)
 		}
 	}
-	expectEqual(t, "exec of a missing program", web.run("exec", "missing").code, 127)
+	expect.Equal(t, "exec of a missing program", web.run("exec", "missing").code, 127)
 }

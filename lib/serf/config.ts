@@ -39,7 +39,7 @@ export interface ReloadableConfig {
   readonly eventHandlers?: readonly string[];
   /** The addresses to join at the start, `host` or `host:port`. At least one must answer. */
   readonly join: readonly string[];
-  /** The seed keeps joining these addresses of other stacks or clusters; see docker/member/peers.go. Default: none. */
+  /** The seed keeps joining these addresses of other stacks or clusters; see docker/member/internal/agent/peers.go. Default: none. */
   readonly peers?: readonly string[];
   /** Except for the log level, these take a restart; see {@link fixedOptions}. Default: none. */
   readonly agent?: AgentOptions;
@@ -97,7 +97,7 @@ export function groupConfig(
 }
 
 /**
- * The name and content of the input of docker/member/templates.go. It is a file of its own, because a member of 0.3.0 hands
+ * The name and content of the input of docker/member/internal/templates/templates.go. It is a file of its own, because a member of 0.3.0 hands
  * every key of its {@link groupConfig} to Serf.
  */
 export function templatesFile({ group, templates, workloadPorts }: GroupConfig): [string, string] {

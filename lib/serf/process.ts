@@ -156,7 +156,7 @@ export function reloadAgentConfig(dir: string): void {
   if (agent !== undefined) signal(agent.pid, "SIGHUP");
 }
 
-/** Sets the agent's Lamport clock ahead of all its earlier messages; docker/member/snapshot.go does the same and explains why. */
+/** Sets the agent's Lamport clock ahead of all its earlier messages; docker/member/internal/agent/snapshot.go does the same and explains why. */
 async function advanceClock(snapshot: string): Promise<void> {
   const content = await readFile(snapshot).catch(() => Buffer.of());
   // A kill or a full disk can leave half a line at the end, which would swallow the next one.

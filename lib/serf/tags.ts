@@ -4,7 +4,7 @@ export type Tags = Readonly<Record<string, string>>;
 
 /**
  * A member's tags after a reload. The stack owns the keys that it declares or has declared until now, and the member the
- * others. docker/member/config.go does the same in containers.
+ * others. docker/member/internal/agent/config.go does the same in containers.
  */
 export function mergeTags(current: Tags, previouslyDeclared: Tags, declared: Tags): Tags {
   const own = Object.entries(current).filter(([key]) => !Object.hasOwn(previouslyDeclared, key));

@@ -21,7 +21,7 @@ export function argumentList(described: Described): Setting<Command> {
 /** The value of `checkCommand` that turns the image's HEALTHCHECK off. */
 export const noCheck = "none";
 
-/** The value of a workload's `checkCommand` that asks for the image's HEALTHCHECK; see docker/member/check.go. */
+/** The value of a workload's `checkCommand` that asks for the image's HEALTHCHECK; see docker/member/internal/workload/check.go. */
 export const imageCheck = "image";
 
 /**

@@ -49,7 +49,7 @@ function failureReport({ stdout, stderr }: CommandError): string {
 
 async function runTests(folder: string, variables: NodeJS.ProcessEnv = {}): Promise<TestEvent[]> {
   // `npm run check` runs go vet, which would analyze all dependencies again for the race detector's build.
-  const flags = ["-race", "-count=1", "-vet=off", "-json"];
+  const flags = ["-race", "-count=1", "-vet=off", "-json", "./..."];
   const env = { ...goEnv(), CGO_ENABLED: "1", ...variables };
   try {
     return parseEvents(await runGo(await findGo(), folder, ["test", ...flags], env));

@@ -73,7 +73,7 @@ export async function writeConfigVolume(
   access = agentOnlyAccess,
 ): Promise<void> {
   const archive = pack();
-  // A new data volume is empty and owned by root. Other users' processes may read its files by name; see docker/member/agent.go.
+  // A new data volume is empty and owned by root. Other users' processes may read its files by name; see docker/member/internal/agent/agent.go.
   archive.entry({ name: dataFolder.slice(1), type: "directory", mode: 0o711, ...owner });
   for (const [name, content] of files) {
     archive.entry({ name: `${configFolder.slice(1)}/${name}`, ...access }, content);

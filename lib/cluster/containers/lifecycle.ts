@@ -17,7 +17,7 @@ import { leaveTime, stopGrace, type StopMode } from "../../serf/stop.ts";
 
 /**
  * The signals that make an agent leave while its container keeps running, and reload its configuration. A workload has its
- * own use for the usual ones; see docker/member/container.go.
+ * own use for the usual ones; see docker/member/internal/container/workload.go.
  */
 const signals = {
   agent: { leave: "SIGUSR1", reload: "SIGUSR2" },
@@ -111,10 +111,10 @@ export function reloadAgent(container: Member): Promise<void> {
   return signalAgent(container, "reload");
 }
 
-/** Precedes the agent's lines in a log that it shares with a workload; see docker/member/container.go. */
+/** Precedes the agent's lines in a log that it shares with a workload; see docker/member/internal/logs. */
 const agentLogPrefix = "serf | ";
 
-/** What an agent logs when a client hangs up, or a member probes it; see checkAgent in docker/member/peers.go. */
+/** What an agent logs when a client hangs up, or a member probes it; see docker/member/internal/gossip/probe.go. */
 const routineErrors = /agent\.ipc: |remote state is not encrypted|invalid msgType \(255\)/;
 
 /** The last lines of a member's log. Of an agent beside a workload only errors count, since it has the last word. */

@@ -77,7 +77,7 @@ export function workloadOverrides(
   };
 }
 
-/** The input of docker/member/workload.go. */
+/** The input of docker/member/internal/workload/workload.go. */
 function memberProgramSettings(workload: MemberWorkload) {
   const { port, entrypoint, joinFirst, check, checkCommand, minUptime, stopTimeout } = workload;
   const secretFiles = Object.fromEntries(

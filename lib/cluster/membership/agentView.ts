@@ -60,7 +60,7 @@ export function canTalk(keys: readonly string[], otherKeys: readonly string[]): 
 /**
  * The view that counts if an advertising stack has split, as when some of its members have missed a key rotation: one with a live
  * member of another stack, or else the one with the most live members. An agent beside a workload does not count while it knows
- * no member and has an undeclared key, since it has a random one until its workload starts; see docker/member/isolation.go.
+ * no member and has an undeclared key, since it has a random one until its workload starts; see docker/member/internal/keyring/isolation.go.
  */
 export function leadingView(
   views: readonly AgentView[],

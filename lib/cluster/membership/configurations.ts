@@ -91,7 +91,7 @@ export async function updateConfigurations(
     if (!hasReaders && !existingFiles.has(sealFile(part))) {
       // No agent can read one file before the others, so a single request writes all of them.
       if (hasKeys) files.set(tokenName, rpcToken).set(keyringName, keyringFile([gossipKey]));
-      // Tells the members that retained data is another stack's; see docker/member/retained.go.
+      // Tells the members that retained data is another stack's; see docker/member/internal/agent/retained.go.
       if (hasKeys) files.set("stack-id", randomUUID());
       await writeConfigVolume(engine, writer, [...files, sealEntry(files)]);
       return configs.size;

@@ -2,7 +2,7 @@
  * Decides whether a stack may deploy a gossip key. The preflight, `rotate-key` and the rotation itself all ask here.
  *
  * In a cluster that several stacks share, one stack rotates the key, and Serf takes it to all members. The members of the other
- * stacks keep it, also through a restart (docker/member/keyring.go). Those stacks refuse every `up` until their `gossipKey` is
+ * stacks keep it, also through a restart (docker/member/internal/keyring/keyring.go). Those stacks refuse every `up` until their `gossipKey` is
  * the new key, so no stack rotates the cluster back, or creates a member with the previous key. A stack that has missed the
  * rotation rotates its own members to the key that the others prove to have.
  */

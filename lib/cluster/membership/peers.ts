@@ -1,4 +1,4 @@
-/** Whether a stack's seed has joined its `peers`, and the messages about them. The seed itself keeps joining the peers; see docker/member/peers.go. */
+/** Whether a stack's seed has joined its `peers`, and the messages about them. The seed itself keeps joining the peers; see docker/member/internal/agent/peers.go. */
 import { EngineError } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { execute } from "../../docker/exec.ts";
@@ -53,7 +53,7 @@ export async function checkPeers(
   });
 }
 
-/** As in the seed's log; see `nameOf` in docker/member/peers.go. */
+/** As in the seed's log; see `nameOf` in docker/member/internal/agent/peers.go. */
 export function peerName({ peer, address }: PeerStatus): string {
   return address === undefined ? peer : `${peer} at ${address}`;
 }

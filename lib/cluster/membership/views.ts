@@ -111,7 +111,7 @@ const joinBatchSize = 10;
 
 type JoinedMember = Pick<Member, "address" | "port"> & Pick<NamedAgent, "memberName">;
 
-/** An advertised member skips the events from before its time by itself, and must get all others; see docker/member/eventclock.go. */
+/** An advertised member skips the events from before its time by itself, and must get all others; see docker/member/internal/events/record.go. */
 function join(agent: SerfRpc, members: readonly JoinedMember[], timeout: number): Promise<number> {
   const isAdvertised = members.some(({ memberName }) => memberName !== undefined);
   return agent.join(members.map(gossipEndpoint), isAdvertised, timeout);

@@ -7,7 +7,7 @@ import type { ClusterSettings } from "../../settings/types.ts";
 import { summarizeNames } from "../membership/rollout.ts";
 import type { ObservedCluster } from "../observe/observedCluster.ts";
 
-/** Says what docker/member/contact.go cannot prevent, before the seed gets a peer that it does not have yet. */
+/** Says what docker/member/internal/agent/contact.go cannot prevent, before the seed gets a peer that it does not have yet. */
 export function firstContactWarnings(
   settings: ClusterSettings,
   { files }: Pick<ObservedCluster, "files">,

@@ -61,7 +61,7 @@ async function findTemplateErrors(
   input: TemplateCheckInput,
 ): Promise<string | undefined> {
   const { setting, templates, joinFirst, checksPrograms, checksTargets } = input;
-  // The input of docker/member/templatecheck.go.
+  // The input of docker/member/internal/templates/check.go.
   const request = JSON.stringify({ templates, joinFirst, checksPrograms, checksTargets });
   const output = await runTrial(engine, input, ["check-templates", request], templates.length);
   const problems = output?.map((line) => `\n  - ${onOneLine(line)}`).join("");

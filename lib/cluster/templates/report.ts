@@ -39,7 +39,7 @@ export async function readTemplateReports(
   return members.map((member) => reports.get(member)!);
 }
 
-/** The workload can write the report too; see docker/member/templates.go. */
+/** The workload can write the report too; see docker/member/internal/templates/templates.go. */
 async function readReport({ name: member, engine }: FoundContainer): Promise<TemplateReport> {
   const output = await execute(engine, member, [memberProgram, "templates"], 10_000, 2 ** 20).catch(
     (error: unknown) => {

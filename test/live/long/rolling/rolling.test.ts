@@ -29,7 +29,7 @@ let config: typeof base & Record<string, unknown> = {
 
 const project = projectWith({ [stack]: config });
 
-const agentFile = "docker/member/agent.go";
+const agentFile = "docker/member/internal/agent/agent.go";
 const agentSource = readFileSync(agentFile, "utf8");
 
 function configure(changes: object): void {
@@ -127,7 +127,7 @@ test("a member that cannot join stops the change, and no other member is touched
   const otherKey = Buffer.alloc(32, 1).toString("base64");
   // The others cannot decrypt its messages.
   breakAgent(`if strings.HasSuffix(a.argument("node"), "-joiner-2") {
-    os.WriteFile(keyringPath(), []byte(\`["${otherKey}"]\`), 0o600)
+    os.WriteFile(keyring.OwnPath(), []byte(\`["${otherKey}"]\`), 0o600)
   }`);
   let output = "";
   const { stopped, unseen } = await worstDuring(project, stack, members, rpcPort, async () => {

@@ -76,7 +76,7 @@ export class Agent {
   isCut = false;
   /** The members that it has met, with the status that each has while it is not live. */
   readonly known = new Map<Agent, "failed" | "left">();
-  /** See docker/member/keyring.go. */
+  /** See docker/member/internal/keyring/keyring.go. */
   #saved: { readonly origin: string; readonly keys: readonly string[] } | undefined;
 
   constructor(machine: Machine, id: string, index: number) {

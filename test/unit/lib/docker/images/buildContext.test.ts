@@ -16,8 +16,8 @@ test.each(goPrograms())("the Go tests of %s do not count for its image's hash", 
   writeFileSync(join(module, "new_test.go"), "package main\n");
   expect(hashBuild(copy, {})).toBe(hash);
 
-  for (const file of [".dockerignore", ...globSync("**/*_test.go", { cwd: copy })]) {
-    rmSync(join(copy, file));
+  for (const file of [".dockerignore", ...globSync(["**/*_test.go", "**/expect"], { cwd: copy })]) {
+    rmSync(join(copy, file), { recursive: true });
   }
   expect(hashBuild(copy, {})).toBe(hash);
 

@@ -1,0 +1,240 @@
+// Package agent runs Serf, and keeps it in its cluster.
+package agent
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"serf-member/internal/container"
+	"serf-member/internal/group"
+	"serf-member/internal/keyring"
+	"serf-member/internal/logs"
+	"serf-member/internal/proc"
+	"serf-member/internal/serfrpc"
+	"serf-member/internal/wait"
+)
+
+// An Agent is the Serf process of this container.
+type Agent struct {
+	*proc.Process
+	// The name of the group's file in the configuration folder.
+	File string
+	// The arguments for Serf that identify the member.
+	arguments []string
+	// The group's configuration as the agent last loaded it.
+	config group.Config
+	// The addresses of the members that the agent knew before it was restarted.
+	known []string
+	// Whether Serf joins the cluster by itself, as soon as it starts.
+	joinsAtStart bool
+	// Whether the agent has been in its cluster before, and knows which events it has had; see prepareEventClock.
+	resumesEvents bool
+	// The key that keeps the agent out of the cluster; see isolate. Empty if it starts with the cluster's keys.
+	isolationKey string
+	// The tags with which the agent starts, beside those of its group.
+	ownTags map[string]string
+	// Zero without a workload that has a port.
+	workloadPort int
+	// Whether setEndpointTag has added that tag.
+	hasEndpointTag bool
+	// Closed when join has succeeded.
+	Joined chan struct{}
+	// Gets a value when the group's configuration has changed. Nil without a workload.
+	Reloaded chan struct{}
+}
+
+func New(file string, arguments []string) *Agent {
+	return &Agent{File: file, arguments: arguments, joinsAtStart: !container.HasWorkload(), Joined: make(chan struct{})}
+}
+
+// StartBesideWorkload starts an agent that stays out of the cluster until Join.
+func (a *Agent) StartBesideWorkload(output *os.File, port int, hasReadyTag bool) error {
+	a.workloadPort, a.Reloaded = port, make(chan struct{}, 1)
+	if hasReadyTag {
+		a.ownTags = map[string]string{group.ReadyTag: "false"}
+	}
+	a.arguments = slices.Concat(a.arguments, []string{"-rpc-addr=" + serfrpc.AddressBehindGate()})
+	// With more CPUs an idle agent only spends more time on waking threads.
+	if err := a.Start(output, "GOMAXPROCS=1"); err != nil {
+		return err
+	}
+	return serfrpc.OpenGate(a.Exited, a.Joined)
+}
+
+// Start runs Serf with additional environment variables.
+func (a *Agent) Start(output *os.File, variables ...string) (err error) {
+	os.MkdirAll(container.DataFolder(), 0o711)
+	// Programs of other users, such as a name server, read the file of the handler "hosts" there.
+	os.Chmod(container.DataFolder(), 0o711)
+	os.MkdirAll(container.RunFolder(), 0o700)
+	forgetPreviousStack()
+	if err := keyring.Copy(); err != nil {
+		return err
+	}
+	if a.config, err = group.ReadConfig(a.File); err != nil {
+		return err
+	}
+	tags := mergeTags(a.ownTags, nil, a.config.Tags)
+	a.setEndpointTag(tags)
+	if err := writeAgentConfig(a.config, tags, a.joinsAtStart); err != nil {
+		return err
+	}
+	a.known = prepareSnapshot(a.snapshotPath(), a.joinsAtStart)
+	if a.isAdvertised() && !a.config.ReplayOnJoin {
+		if err := a.prepareEventClock(); err != nil {
+			return err
+		}
+	}
+	if !a.joinsAtStart && keyring.IsEncrypted() {
+		if a.isolationKey, err = keyring.Isolate(); err != nil {
+			return err
+		}
+	}
+	common := []string{"agent", "-config-file=" + agentConfigPath(), "-snapshot=" + a.snapshotPath()}
+	if a.resumesEvents {
+		common = append(common, "-replay")
+	}
+	command := exec.Command(container.SerfPath, append(common, a.arguments...)...)
+	command.Stdout, command.Stderr = output, output
+	command.Env = append(os.Environ(), variables...)
+	a.Process, err = proc.Start(command)
+	return err
+}
+
+// AwaitTags returns the agent's tags once it answers requests, or false if it has exited.
+func (a *Agent) AwaitTags() (map[string]string, bool) {
+	for pause := 20 * time.Millisecond; ; pause = min(2*pause, time.Second) {
+		if stats, err := serfrpc.Local().Stats(); err == nil {
+			return stats.Tags, true
+		}
+		if wait.ClosesWithin(a.Exited, pause) {
+			return nil, false
+		}
+	}
+}
+
+// Join makes the agent beside a workload a member. It returns when the agent knows the cluster.
+func (a *Agent) Join() error {
+	if a.isolationKey != "" {
+		if err := keyring.EndIsolation(a.isolationKey, a.argument("bind")); err != nil {
+			return fmt.Errorf("the agent cannot join: %w", err)
+		}
+	}
+	joinCluster(a.File, a.known, a.ownAddress(), a.resumesEvents)
+	close(a.Joined)
+	a.StayInCluster()
+	return nil
+}
+
+// How long a leave waits at most for a join, which takes that long only if an address does not answer.
+const leaveDelay = 2 * time.Second
+
+// Leave stops the agent, and returns its exit code. A join that ends during the leave would announce the member again, and the
+// others would then see it fail.
+func (a *Agent) Leave() int {
+	locked := make(chan struct{})
+	go func() {
+		defer lockJoins()()
+		close(locked)
+		<-a.Exited
+	}()
+	wait.ClosesWithin(locked, leaveDelay)
+	return a.Stop(syscall.SIGTERM)
+}
+
+// StayInCluster does what Serf does not do by itself for an agent that may be in the cluster.
+func (a *Agent) StayInCluster() {
+	if len(a.known) > 0 {
+		// An agent that is leaving does not list itself as alive, and would be probed as a lost member.
+		go announceReturn(without(a.known, a.ownAddress()))
+	}
+	// Saved keys are those of another stack's rotation.
+	if keys, _ := keyring.Read(keyring.OwnPath()); !container.Exists(keyring.RotatedPath()) {
+		go keyring.FinishRotation(keys, a.argument("bind"))
+	}
+	if a.isAdvertised() {
+		a.AwaitTags()
+		go keyring.FollowRotations()
+		go keepJoiningPeers(a.File)
+		go greetOthers()
+		go recoverLeavingMembers()
+		// Not a.config, which a reload may be replacing.
+		config, _ := group.ReadConfig(a.File)
+		if !config.ReplayOnJoin {
+			go a.followEventClock()
+		}
+		if config.IsOfSeed() {
+			go spreadEventClock()
+		}
+	}
+}
+
+func (a *Agent) Name() string { return a.argument("node") }
+
+func (a *Agent) ownAddress() string { return cmp.Or(a.argument("advertise"), a.argument("bind")) }
+
+func (a *Agent) isAdvertised() bool { return a.argument("advertise") != "" }
+
+// snapshotPath differs for an advertised agent: without that setting it must not rejoin the members of other machines.
+func (a *Agent) snapshotPath() string {
+	if a.isAdvertised() {
+		return advertisedSnapshotPath()
+	}
+	return filepath.Join(container.DataFolder(), "snapshot")
+}
+
+// reload applies the group's current tags, handlers and log level.
+func (a *Agent) reload() error {
+	config, err := group.ReadConfig(a.File)
+	if err != nil {
+		return err
+	}
+	tags, isRunning := a.AwaitTags()
+	if !isRunning {
+		return nil
+	}
+	tags = mergeTags(tags, a.config.Tags, config.Tags)
+	a.setEndpointTag(tags)
+	if err := writeAgentConfig(config, tags, a.joinsAtStart); err != nil {
+		return err
+	}
+	a.config = config
+	a.Signal(syscall.SIGHUP)
+	// The handler "hosts" writes its file when members change. If it has just been turned on, that may take days.
+	if config.HasHandler("hosts") {
+		command := exec.Command(container.OwnPath, "handle", "hosts", "5")
+		command.Env = append(os.Environ(), "SERF_EVENT=reload", "SERF_SELF_NAME="+a.Name())
+		_, err = proc.Start(command)
+	}
+	return err
+}
+
+// ReloadOn reloads once for each request. It may wait for the agent, so it must not hold up other signals.
+func (a *Agent) ReloadOn(requests <-chan os.Signal) {
+	for range requests {
+		select {
+		case a.Reloaded <- struct{}{}:
+		default:
+		}
+		if err := a.reload(); err != nil {
+			logs.Printf("ERR", "the configuration was not reloaded: %v", err)
+		}
+	}
+}
+
+// argument returns the value of one of Serf's options.
+func (a *Agent) argument(name string) string {
+	for _, argument := range a.arguments {
+		if value, found := strings.CutPrefix(argument, "-"+name+"="); found {
+			return value
+		}
+	}
+	return ""
+}

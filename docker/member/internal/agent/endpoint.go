@@ -1,0 +1,44 @@
+package agent
+
+import (
+	"net"
+	"strconv"
+
+	"serf-member/internal/group"
+)
+
+// See MetaMaxSize in memberlist's net.go.
+const maxTagBytes = 512
+
+// setEndpointTag adds that tag to the member's, or removes it. Only a stack with templates has it, so that other stacks keep
+// the whole room for tags, and it yields to any other tag. It tells templates which port a member has while a rolling change
+// leaves its group with two. An advertised agent has the published port as an argument.
+func (a *Agent) setEndpointTag(tags map[string]string) {
+	host, _, err := net.SplitHostPort(a.argument("bind"))
+	if a.workloadPort == 0 || err != nil {
+		return
+	}
+	endpoint := net.JoinHostPort(host, strconv.Itoa(a.workloadPort))
+	if a.hasEndpointTag && tags[group.EndpointTag] == endpoint {
+		delete(tags, group.EndpointTag)
+	}
+	config, _ := group.ReadTemplates(a.File)
+	_, isTaken := tags[group.EndpointTag]
+	hasRoom := tagBytes(mergeTags(tags, nil, map[string]string{group.EndpointTag: endpoint})) <= maxTagBytes
+	if a.hasEndpointTag = len(config.WorkloadPorts) > 0 && !isTaken && hasRoom; a.hasEndpointTag {
+		tags[group.EndpointTag] = endpoint
+	}
+}
+
+// tagBytes returns at least the size of Serf's encoding: a magic byte, and a map in MessagePack.
+func tagBytes(tags map[string]string) int {
+	size := 1 + 3
+	for key, value := range tags {
+		for _, text := range []string{key, value} {
+			if size += 1 + len(text); len(text) >= 32 {
+				size += 2
+			}
+		}
+	}
+	return size
+}

@@ -1,0 +1,199 @@
+package agent
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"serf-member/internal/exit"
+	"serf-member/internal/gossip"
+	"serf-member/internal/group"
+	"serf-member/internal/logs"
+	"serf-member/internal/serfrpc"
+	"serf-member/internal/wait"
+)
+
+// Peers are members of other stacks, or of a cluster that somebody else runs. Serf's retry_join stops at its first success,
+// and Serf looks for members that have failed only for a day, and not for those that have left. So the seed checks its peers
+// for as long as it runs. One join is enough to merge two halves of a cluster.
+
+const (
+	peerInterval   = 5 * time.Second
+	resolveTimeout = 2 * time.Second
+	// How long a deployment waits for its peers.
+	peerTimeout = 8 * time.Second
+)
+
+// keepJoiningPeers reads the configuration each time, so that it needs no reload. Each request to the agent leaves a line in
+// its log, so there is none while the peers stay joined, or stay down.
+func keepJoiningPeers(file string) {
+	var departures departureWatch
+	isJoined, lastErrors := map[string]bool{}, map[string]string{}
+	note := func(name string, err error) {
+		if err != nil && logs.CauseOf(err) != lastErrors[name] {
+			logs.Printf("WARN", "the peer %s cannot be joined: %v", name, err)
+		}
+		lastErrors[name] = logs.CauseOf(err)
+	}
+	for ; ; time.Sleep(peerInterval) {
+		config, _ := group.ReadConfig(file)
+		if len(config.Peers) > 0 && departures.haveHappened() {
+			clear(isJoined)
+		}
+		for _, peer := range config.Peers {
+			addresses, err := resolve(peer)
+			if isName := !slices.Contains(addresses, peer); isName {
+				note(peer, err)
+			}
+			for _, address := range addresses {
+				if name := nameOf(peer, address); !isJoined[name] && (lastErrors[name] == "" || gossip.CheckAgent(address) == nil) {
+					err := joinPeer(address)
+					isJoined[name] = err == nil
+					note(name, err)
+				}
+			}
+		}
+	}
+}
+
+// nameOf tells the addresses of a DNS name apart, since each of them is a peer.
+func nameOf(peer, address string) string {
+	if peer == address {
+		return peer
+	}
+	host, _, _ := net.SplitHostPort(address)
+	return peer + " at " + host
+}
+
+// A departureWatch follows the agent's events about members that fail or leave.
+type departureWatch struct{ events net.Conn }
+
+// haveHappened reports whether a member may have failed or left since the last call.
+func (w *departureWatch) haveHappened() bool {
+	if w.events == nil {
+		if events, err := serfrpc.Stream("member-failed,member-leave"); err == nil {
+			w.events = events
+		}
+		return true
+	}
+	w.events.SetReadDeadline(time.Now().Add(100 * time.Millisecond))
+	size, err := io.Copy(io.Discard, w.events)
+	if !errors.Is(err, os.ErrDeadlineExceeded) {
+		w.events.Close()
+		w.events = nil
+		return true
+	}
+	return size > 0
+}
+
+// ReportPeers joins the given peers if necessary, and prints the error for each as JSON, by nameOf: empty if it is a member.
+func ReportPeers(peers []string) int {
+	if _, err := serfrpc.Local().Members(); err != nil {
+		return exit.Failure(err)
+	}
+	report := map[string]string{}
+	var mutex sync.Mutex
+	note := func(name string, err error) {
+		mutex.Lock()
+		defer mutex.Unlock()
+		if report[name] = ""; err != nil {
+			report[name] = err.Error()
+		}
+	}
+	var attempts sync.WaitGroup
+	for _, peer := range peers {
+		wait.Go(&attempts, func() {
+			addresses, err := resolve(peer)
+			if err != nil {
+				note(peer, err)
+			}
+			for _, address := range addresses {
+				// Stays if the join takes too long.
+				note(nameOf(peer, address), gossip.ErrNoAgent)
+				wait.Go(&attempts, func() { note(nameOf(peer, address), joinPeer(address)) })
+			}
+		})
+	}
+	done := make(chan struct{})
+	go func() {
+		attempts.Wait()
+		close(done)
+	}()
+	wait.ClosesWithin(done, peerTimeout)
+	mutex.Lock()
+	defer mutex.Unlock()
+	if err := json.NewEncoder(os.Stdout).Encode(report); err != nil {
+		return exit.Failure(err)
+	}
+	return 0
+}
+
+// joinPeer does nothing if a live member has the address.
+func joinPeer(address string) error {
+	members, err := serfrpc.Local().Members()
+	if err != nil || slices.Contains(aliveAmong(members), address) {
+		return err
+	}
+	if err := gossip.CheckAgent(address); err != nil {
+		return err
+	}
+	prepareContact(address)
+	// The replay is for halves that have been apart; see contact.go.
+	return joinAny([]string{address}, true)
+}
+
+// resolve returns the IPv4 addresses of HOST:PORT, each with the port.
+func resolve(peer string) (addresses []string, err error) {
+	host, port, err := net.SplitHostPort(peer)
+	if err != nil {
+		return nil, err
+	}
+	timeout, cancel := context.WithTimeout(context.Background(), resolveTimeout)
+	defer cancel()
+	found, err := net.DefaultResolver.LookupIP(timeout, "ip4", host)
+	if err != nil {
+		return nil, fmt.Errorf("%s: its name does not resolve in the seed's container", host)
+	}
+	for _, address := range found {
+		addresses = append(addresses, net.JoinHostPort(address.String(), port))
+	}
+	return addresses, nil
+}
+
+// ownSuffix returns the end of the names of this stack's members; see memberSuffix in lib/naming/names.ts.
+func ownSuffix() string {
+	stats, _ := serfrpc.Local().Stats()
+	return stats.Name[max(strings.LastIndexByte(stats.Name, '.'), 0):]
+}
+
+// othersAmong returns the addresses of the live members of other stacks.
+func othersAmong(members []serfrpc.Member, suffix string) (addresses []string) {
+	for _, member := range members {
+		if member.Status == "alive" && !strings.HasSuffix(member.Name, suffix) {
+			addresses = append(addresses, member.Addr)
+		}
+	}
+	return addresses
+}
+
+// greetOthers makes a new agent exchange its state with a member of another stack. If this stack's members were all replaced at
+// once, only the others remember that its predecessor has left, and they ignore the agent until it has heard of that and objected.
+func greetOthers() {
+	for _, seconds := range []time.Duration{1, 2, 4, 8} {
+		time.Sleep(seconds * time.Second)
+		members, _ := serfrpc.Local().Members()
+		for _, address := range sample(othersAmong(members, ownSuffix()), 2) {
+			if gossip.CheckAgent(address) == nil && joinAny([]string{address}, true) == nil {
+				return
+			}
+		}
+	}
+}

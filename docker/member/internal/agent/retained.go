@@ -1,0 +1,29 @@
+package agent
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+
+	"serf-member/internal/container"
+	"serf-member/internal/events"
+	"serf-member/internal/keyring"
+)
+
+// forgetPreviousStack takes a member out of the cluster that a destroyed stack was in. With retainData, or from a backup, the
+// data folder outlives its stack, and the addresses there would lead the new stack into that cluster without any peers.
+//
+// Each new configuration volume gets a random ID; see lib/cluster/membership/configurations.ts. One that version 0.3.0 created
+// has none, so an upgrade forgets nothing.
+func forgetPreviousStack() {
+	const name = "stack-id"
+	id, err := os.ReadFile(filepath.Join(container.ConfigFolder, name))
+	path := filepath.Join(container.DataFolder(), name)
+	if previous, _ := os.ReadFile(path); err != nil || bytes.Equal(previous, id) {
+		return
+	}
+	for _, file := range []string{advertisedSnapshotPath(), knownPath(), keyring.RotatedPath(), events.SavedClockPath()} {
+		os.Remove(file)
+	}
+	container.ReplaceFile(path, id, 0o644)
+}

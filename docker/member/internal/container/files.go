@@ -1,0 +1,47 @@
+package container
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+)
+
+// ReplaceFile writes a file so that its readers never see a part of it.
+func ReplaceFile(path string, content []byte, mode os.FileMode) error {
+	temporary := filepath.Join(filepath.Dir(path), fmt.Sprintf(".%s.%d", filepath.Base(path), os.Getpid()))
+	defer os.Remove(temporary)
+	if err := os.WriteFile(temporary, content, mode); err != nil {
+		return err
+	}
+	return os.Rename(temporary, path)
+}
+
+func Exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// OpenLocked waits until no other process or goroutine has the file open in this way.
+func OpenLocked(path string, flags int) (*os.File, error) {
+	file, err := os.OpenFile(path, os.O_RDWR|flags, 0o600)
+	if err == nil {
+		syscall.Flock(int(file.Fd()), syscall.LOCK_EX)
+	}
+	return file, err
+}
+
+// NumberIn returns the number after the prefix in the first line of a file that has the prefix, or else zero.
+func NumberIn(path, prefix string) int64 {
+	content, _ := os.ReadFile(path)
+	for line := range strings.Lines(string(content)) {
+		if rest, found := strings.CutPrefix(line, prefix); found {
+			digits, _, _ := strings.Cut(strings.TrimSpace(rest), " ")
+			number, _ := strconv.ParseInt(digits, 10, 64)
+			return number
+		}
+	}
+	return 0
+}

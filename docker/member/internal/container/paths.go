@@ -1,0 +1,51 @@
+// Package container knows a member's container: its paths, its files, its memory, and whether it has a workload.
+package container
+
+import (
+	"errors"
+	"net"
+	"os"
+)
+
+const (
+	OwnPath       = "/usr/local/libexec/serf-member"
+	SerfPath      = "/usr/local/libexec/serf"
+	ConfigFolder  = "/etc/serf/config"
+	HandlerFolder = "/etc/serf/handlers"
+	TokenPath     = ConfigFolder + "/rpc-token"
+	ShellPath     = "/bin/sh"
+	// The user ID and group ID that own the agent's files.
+	AgentID = 7946
+)
+
+// The folder of the links through which this program is run.
+const LinkFolder = "/usr/local/bin"
+
+// DataFolder returns the folder for the member's snapshot and its handlers' files.
+func DataFolder() string { return VariableOr("SERF_DATA", "/var/lib/serf") }
+
+// RunFolder returns the folder for the files that last as long as the agent runs.
+func RunFolder() string { return VariableOr("SERF_RUN", "/run/serf") }
+
+func RPCAddress() string { return VariableOr("SERF_RPC_ADDR", "127.0.0.1:7373") }
+
+func VariableOr(name, fallback string) string {
+	if value := os.Getenv(name); value != "" {
+		return value
+	}
+	return fallback
+}
+
+// OwnAddress returns the container's first IPv4 address that is wanted.
+func OwnAddress(isWanted func(net.IP) bool) (string, error) {
+	addresses, err := net.InterfaceAddrs()
+	if err != nil {
+		return "", err
+	}
+	for _, address := range addresses {
+		if network, ok := address.(*net.IPNet); ok && network.IP.To4() != nil && isWanted(network.IP) {
+			return network.IP.String(), nil
+		}
+	}
+	return "", errors.New("no interface has an address")
+}

@@ -1,0 +1,28 @@
+// Package exit has the exit codes of this program's commands.
+package exit
+
+import (
+	"fmt"
+	"os"
+	"syscall"
+)
+
+// The exit codes of timeout(1), and of a shell for a program that it cannot run.
+const (
+	TimedOut = 124
+	NotRun   = 127
+)
+
+// The exit code of a process that got SIGKILL.
+const Killed = 128 + int(syscall.SIGKILL)
+
+func Usage(synopsis string) int {
+	fmt.Fprintln(os.Stderr, "Usage:", synopsis)
+	return 2
+}
+
+// Failure prints an error and returns the exit code for it.
+func Failure(err error) int {
+	fmt.Fprintln(os.Stderr, "serf-member:", err)
+	return 1
+}

@@ -1,0 +1,139 @@
+// Package keyring manages the gossip keys of this container's agent.
+package keyring
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"time"
+
+	"serf-member/internal/container"
+	"serf-member/internal/gossip"
+	"serf-member/internal/logs"
+)
+
+// The keys that the deployment has declared, the encrypting one first. The list is empty without encryption.
+const DeclaredPath = container.ConfigFolder + "/keyring"
+
+// OwnPath returns the agent's own keyring, to which it writes when the key rotates.
+func OwnPath() string { return filepath.Join(container.RunFolder(), "keyring") }
+
+func Read(path string) (keys []string, err error) {
+	content, err := os.ReadFile(path)
+	if err == nil {
+		err = json.Unmarshal(content, &keys)
+	}
+	return keys, err
+}
+
+func writeKeys(keys []string) error {
+	content, _ := json.Marshal(keys)
+	return container.ReplaceFile(OwnPath(), content, 0o600)
+}
+
+func IsEncrypted() bool {
+	keys, err := Read(DeclaredPath)
+	return err != nil || len(keys) > 0
+}
+
+// clusterKeys returns the keys that a starting agent needs.
+func clusterKeys() ([]string, error) {
+	declared, err := Read(DeclaredPath)
+	if err != nil {
+		return nil, err
+	}
+	return rotatedKeysOr(declared), nil
+}
+
+// Copy gives the agent a keyring of its own.
+func Copy() error {
+	keys, err := clusterKeys()
+	if err != nil {
+		return err
+	}
+	return writeKeys(keys)
+}
+
+// In a cluster across machines, another stack may rotate the key. The declared keys are then out of date until this stack is
+// deployed again, and a member that restarts with them would be locked out. So it saves the keys that Serf has brought it.
+type rotatedKeys struct {
+	// Identifies the declared keys that these replace, and the container. A new container starts with the declared keys.
+	Origin string
+	Keys   []string
+}
+
+func RotatedPath() string { return filepath.Join(container.DataFolder(), "rotated-keys") }
+
+func originOf(declared []string) string {
+	hostname, _ := os.Hostname()
+	// A workload's host name is the same in each container. Docker mounts files from a folder that has the container's ID.
+	mounts, _ := os.ReadFile("/proc/self/mountinfo")
+	id := regexp.MustCompile(`[0-9a-f]{64}/hostname `).FindString(string(mounts))
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, hostname, id, declared)))
+}
+
+// rotatedKeysOr returns the saved keys if they replace the declared ones. Otherwise it removes them.
+func rotatedKeysOr(declared []string) []string {
+	var saved rotatedKeys
+	content, _ := os.ReadFile(RotatedPath())
+	if json.Unmarshal(content, &saved) == nil && saved.Origin == originOf(declared) && len(saved.Keys) > 0 {
+		return saved.Keys
+	}
+	os.Remove(RotatedPath())
+	return declared
+}
+
+// saveRotatedKeys saves the agent's keys if they have changed from the previous ones, and returns the current ones.
+func saveRotatedKeys(previous, declared []string) []string {
+	own, err := Read(OwnPath())
+	// Serf does not replace the file in one step.
+	if err != nil || len(own) == 0 {
+		return previous
+	}
+	if slices.Equal(own, declared) {
+		os.Remove(RotatedPath())
+	} else if !slices.Equal(own, previous) {
+		content, _ := json.Marshal(rotatedKeys{originOf(declared), own})
+		if err := container.ReplaceFile(RotatedPath(), content, 0o600); err != nil {
+			logs.Printf("ERR", "the rotated gossip key will not survive a restart: %v", err)
+		}
+	}
+	return own
+}
+
+// FollowRotations runs as long as the container.
+func FollowRotations() {
+	keys, _ := clusterKeys()
+	for range time.Tick(time.Second) {
+		if declared, err := Read(DeclaredPath); err == nil {
+			keys = saveRotatedKeys(keys, declared)
+		}
+	}
+}
+
+// FinishRotation is for an agent that starts while its stack rotates the key. It may join too late for the remaining steps, and
+// would then accept the previous key for as long as it runs. The deployment declares a single key once the others have only that one.
+func FinishRotation(started []string, address string) {
+	for len(started) > 1 {
+		time.Sleep(time.Second)
+		declared, _ := Read(DeclaredPath)
+		own, err := Read(OwnPath())
+		if len(declared) != 1 || err != nil {
+			continue
+		}
+		key := declared[0]
+		previous := slices.DeleteFunc(slices.Clone(started), func(old string) bool { return old == key || !slices.Contains(own, old) })
+		if len(previous) == 0 || !slices.Contains(own, key) {
+			return
+		}
+		// The next round shows whether it has worked.
+		changeKeys(gossip.KeyQuery{Name: "use-key", Key: key}, address, key)
+		for _, old := range previous {
+			changeKeys(gossip.KeyQuery{Name: "remove-key", Key: old}, address, key)
+		}
+	}
+}

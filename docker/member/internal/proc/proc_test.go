@@ -1,0 +1,50 @@
+package proc
+
+import (
+	"os/exec"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"serf-member/internal/expect"
+)
+
+func TestEveryStopSignalIsKnown(t *testing.T) {
+	want := map[string]syscall.Signal{"": syscall.SIGTERM, "3": 3, "IOT": syscall.SIGABRT, "CLD": syscall.SIGCHLD, "POLL": syscall.SIGIO}
+	// Bash has Docker's names, including those of the real-time signals.
+	names, err := exec.Command("bash", "-c", "kill -l").Output()
+	expect.NoError(t, err)
+	for fields := strings.Fields(string(names)); len(fields) > 0; fields = fields[2:] {
+		number, _ := strconv.Atoi(strings.TrimSuffix(fields[0], ")"))
+		want[fields[1]], want[strings.ToLower(fields[1][len("SIG"):])] = syscall.Signal(number), syscall.Signal(number)
+	}
+	expect.Equal(t, "SIGRTMIN+3 in the list", want["SIGRTMIN+3"], 37)
+	for name, signal := range want {
+		expect.Equal(t, name, ParseSignal(name), signal)
+	}
+}
+
+func TestParseSignal(t *testing.T) {
+	for text, want := range map[string]syscall.Signal{
+		"": syscall.SIGTERM, "SIGQUIT": syscall.SIGQUIT, "usr1": syscall.SIGUSR1, "28": syscall.SIGWINCH,
+	} {
+		if got := ParseSignal(text); got != want {
+			t.Errorf("%q: got %v, want %v", text, got, want)
+		}
+	}
+}
+
+func TestLastLines(t *testing.T) {
+	long := strings.Repeat("x", MaxErrorSize)
+	for captured, want := range map[string]string{
+		" \n": "",
+		"Traceback:\r\n  File a\n\nKeyError: b\n": "Traceback: | File a | KeyError: b",
+		long[4:] + "\nend":                        "... | end",
+		long:                                      long,
+	} {
+		if got := LastLines(captured); got != want {
+			t.Errorf("%q: got %q, want %q", captured, got, want)
+		}
+	}
+}

@@ -1,0 +1,280 @@
+// Package render turns a template and a list of members into text, without any I/O.
+package render
+
+// The language of templates: Go's text/template with the functions of docs/templates.md.
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"text/template"
+	"text/template/parse"
+
+	"serf-member/internal/group"
+	"serf-member/internal/serfrpc"
+)
+
+const maxRenderedSize = 1 << 20
+
+type Request struct {
+	Text string
+	// The live members in their order, and the name of this one.
+	Members []serfrpc.Member
+	Self    string
+	// By group, for members without a usable tag endpoint.
+	Ports map[string]uint16
+	// Whether the members only stand in for real ones, to find a template's errors. They are then in every group.
+	IsTrial bool
+}
+
+type Result struct {
+	Content string
+	// Why members are missing from the content, by their names.
+	LeftOut map[string]string
+	// Empty if there is content.
+	Error string
+	// Whether the template has called atLeast, and whether that is the cause of the error.
+	HasMinimum, LacksMembers bool
+}
+
+// A rendering executes one template for one list of members.
+type rendering struct {
+	Request
+	Result
+	*placeholders
+	described memberList
+	loops     loops
+	// The values that this execution has printed, or has passed to a function that cannot take them.
+	unusable []hiddenValue
+}
+
+// Execute has no limit on time or memory; see renderWithLimits.
+func Execute(request Request) Result {
+	r := &rendering{Request: request, placeholders: newPlaceholders()}
+	r.LeftOut, r.loops.owners = map[string]string{}, map[any]string{}
+	for _, source := range r.Members {
+		m := r.describe(source, r.Ports[source.Tags[group.RoleTag]])
+		r.described = append(r.described, m)
+		for _, element := range []any{m, fmt.Sprint(m.Name), fmt.Sprint(m.Endpoint)} {
+			r.loops.owners[element] = source.Name
+		}
+	}
+	if err := r.run(); err != nil {
+		r.Error = describeTemplateError(err)
+	}
+	return r.Result
+}
+
+func describeTemplateError(err error) string {
+	// The template has no name, so text/template writes "template: :LINE:".
+	return strings.NewReplacer("template: :", "line ", `executing "" at `, "at ").Replace(err.Error())
+}
+
+func (r *rendering) run() error {
+	parsed, err := template.New("").Option("missingkey=error").Funcs(r.guardedBuiltins()).Funcs(r.functions()).Parse(r.Text)
+	if err != nil {
+		return err
+	}
+	for _, part := range parsed.Templates() {
+		if err := r.inspect(part.Tree, part.Root); err != nil {
+			return err
+		}
+	}
+	parsed.Funcs(r.loops.functions())
+	// Each execution but the last leaves out more members.
+	for {
+		var output limitedText
+		r.unusable = nil
+		r.loops.reset()
+		err := parsed.Execute(&output, struct{}{})
+		if r.IsTrial {
+			return r.explain(err)
+		}
+		before := len(r.LeftOut)
+		r.refuse(output.text.String())
+		for _, hidden := range r.unusable {
+			r.LeftOut[hidden.owner] = cmp.Or(r.LeftOut[hidden.owner], hidden.reason)
+		}
+		if len(r.LeftOut) > before {
+			continue
+		}
+		if len(r.unusable) > 0 {
+			return errors.New("this member itself is unusable: " + r.unusable[0].reason)
+		}
+		var tooFew tooFewMembers
+		if !errors.As(err, &tooFew) && r.blame(err) {
+			continue
+		}
+		if loop := r.loops.emptied(); loop != nil && (err == nil || tooFew.needed > 0 && tooFew.found == 0) {
+			for _, name := range loop.blamed {
+				delete(r.LeftOut, name)
+			}
+			return loop.err
+		}
+		if err == nil {
+			r.Content = output.text.String()
+		}
+		return r.explain(err)
+	}
+}
+
+// blame leaves out the member at which an execution has failed, and reports whether there is one. The limit on the output is
+// no ExecError.
+func (r *rendering) blame(err error) bool {
+	loop := r.loops.culprit()
+	if !errors.As(err, &template.ExecError{}) || loop == nil || r.LeftOut[loop.member] != "" {
+		return false
+	}
+	r.LeftOut[loop.member] = "the template fails for it: " + describeTemplateError(err)
+	loop.err, loop.blamed = cmp.Or(loop.err, err), append(loop.blamed, loop.member)
+	return true
+}
+
+type tooFewMembers struct{ needed, found int }
+
+func (e tooFewMembers) Error() string {
+	return fmt.Sprintf("it has %d of the %d members that it needs", e.found, e.needed)
+}
+
+// explain takes an error of the execution, or nil.
+func (r *rendering) explain(err error) error {
+	var tooFew tooFewMembers
+	if r.LacksMembers = errors.As(err, &tooFew); r.LacksMembers {
+		return tooFew
+	}
+	// The real members may be more, and their values longer.
+	if r.IsTrial && err != nil && strings.Contains(err.Error(), "index out of range") {
+		return nil
+	}
+	return err
+}
+
+func (r *rendering) functions() template.FuncMap {
+	return template.FuncMap{
+		"members":    func(groups ...any) memberList { return r.list(groups, true) },
+		"allMembers": func(groups ...any) memberList { return r.list(groups, false) },
+		"self": func() (*templateMember, error) {
+			if index := slices.IndexFunc(r.Members, func(m serfrpc.Member) bool { return m.Name == r.Self }); index >= 0 {
+				return r.described[index], nil
+			}
+			return nil, errors.New("the agent does not list this member as alive")
+		},
+		"atLeast": func(needed int, members memberList) (memberList, error) {
+			if len(members) < needed && !r.IsTrial {
+				return nil, tooFewMembers{needed, len(members)}
+			}
+			return members, nil
+		},
+		"join": func(separator any, values []any) any {
+			texts := make([]string, len(values))
+			for index, value := range values {
+				texts[index] = fmt.Sprint(value)
+			}
+			return r.text(strings.Join(texts, fmt.Sprint(separator)))
+		},
+		"json":  r.toJSON,
+		"quote": r.quote,
+		"eq":    r.equal,
+		"ne": func(a, b any) (bool, error) {
+			isEqual, err := r.equal(a, b)
+			return !isEqual, err
+		},
+	}
+}
+
+// list returns the members of the groups, or of all groups if none is named.
+func (r *rendering) list(groups []any, mustBeReady bool) memberList {
+	members := memberList{}
+	for index, source := range r.Members {
+		isItsGroup := func(name any) bool { return r.unguarded(name) == source.Tags[group.RoleTag] }
+		isWanted := len(groups) == 0 || r.IsTrial || slices.ContainsFunc(groups, isItsGroup)
+		if isWanted && r.LeftOut[source.Name] == "" && (r.described[index].Ready || !mustBeReady) {
+			members = append(members, r.described[index])
+		}
+	}
+	return members
+}
+
+// tagIn is .Tag for the member that has these tags.
+func (r *rendering) tagIn(tags templateTags, key any) any {
+	isOwner := func(m *templateMember) bool {
+		return reflect.ValueOf(m.Tags).Pointer() == reflect.ValueOf(tags).Pointer()
+	}
+	return r.described[slices.IndexFunc(r.described, isOwner)].Tag(key)
+}
+
+// inspect finds unknown fields and atLeast, which an execution would find only in the branches that it takes. It also has
+// the ranges tracked.
+func (r *rendering) inspect(tree *parse.Tree, node parse.Node) error {
+	var fields []string
+	var children []parse.Node
+	branches := func(branch parse.BranchNode) []parse.Node {
+		if branch.ElseList == nil {
+			return []parse.Node{branch.Pipe, branch.List}
+		}
+		return []parse.Node{branch.Pipe, branch.List, branch.ElseList}
+	}
+	switch node := node.(type) {
+	case *parse.ListNode:
+		children = node.Nodes
+		r.loops.track(node)
+	case *parse.ActionNode:
+		children = []parse.Node{node.Pipe}
+	case *parse.TemplateNode:
+		if node.Pipe != nil {
+			children = []parse.Node{node.Pipe}
+		}
+	case *parse.IfNode:
+		children = branches(node.BranchNode)
+	case *parse.RangeNode:
+		children = branches(node.BranchNode)
+	case *parse.WithNode:
+		children = branches(node.BranchNode)
+	case *parse.PipeNode:
+		for _, command := range node.Cmds {
+			children = append(children, command.Args...)
+		}
+	case *parse.ChainNode:
+		fields, children = node.Field, []parse.Node{node.Node}
+	case *parse.FieldNode:
+		fields = node.Ident
+	case *parse.VariableNode:
+		fields = node.Ident[1:]
+	case *parse.IdentifierNode:
+		r.HasMinimum = r.HasMinimum || node.Ident == "atLeast"
+	}
+	if problem := fieldProblem(fields); problem != "" {
+		location, _ := tree.ErrorContext(node)
+		return fmt.Errorf("template: %s: %s", location, problem)
+	}
+	for _, child := range children {
+		if err := r.inspect(tree, child); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func fieldProblem(chain []string) string {
+	for index, name := range chain {
+		if index > 0 && (chain[index-1] == "Tags" || chain[index-1] == "Tag") {
+			return fmt.Sprintf("write .Tag %q instead of .%s.%[1]s", name, chain[index-1])
+		}
+		if !slices.Contains(templateFields, name) {
+			return fmt.Sprintf("there is no field .%s; the fields are .%s", name, strings.Join(templateFields, ", ."))
+		}
+	}
+	return ""
+}
+
+type limitedText struct{ text strings.Builder }
+
+func (l *limitedText) Write(more []byte) (int, error) {
+	if l.text.Len()+len(more) > maxRenderedSize {
+		return 0, fmt.Errorf("it was stopped after writing %d MiB", maxRenderedSize>>20)
+	}
+	return l.text.Write(more)
+}

@@ -1,0 +1,191 @@
+package templates
+
+import (
+	"cmp"
+	"os"
+	"reflect"
+	"time"
+
+	"serf-member/internal/container"
+	"serf-member/internal/group"
+	"serf-member/internal/logs"
+	"serf-member/internal/render"
+)
+
+// See TemplateProblem in lib/cluster/templates/report.ts.
+type templateProblem struct {
+	Target string `json:"target"`
+	Kind   string `json:"kind"`
+	Reason string `json:"reason"`
+}
+
+const kindFailed, kindWaiting, kindIncomplete = "failed", "waiting", "incomplete"
+
+// A renderedFile is the target of a template.
+type renderedFile struct {
+	wanted *group.Template
+	// The last template whose file the workload has taken. While a newer one fails, the file follows the members with this
+	// one: the newer one may be meant for an image that this member does not have. Nil if there is none.
+	proven *group.Template
+	// Stands in for proven after a restart: the text from which the file was rendered, if it is not the wanted one.
+	earlier *group.Template
+	// The members and ports that the file is to follow.
+	request render.Request
+	// The members may all be there a moment before the join ends, so that end is a change of its own.
+	hasJoined bool
+	// Whether those or the template have changed since the last render.
+	isOutdated bool
+	// Nil unless a reload is due.
+	unloaded *replacement
+	// Of the wanted template; nil if it works.
+	problem *templateProblem
+	leftOut map[string]string
+	retryAt time.Time
+	pause   time.Duration
+	// The end of the last reload.
+	reloadedAt time.Time
+	// Nil unless the last reload may have been lost.
+	doubtful *doubtfulSignal
+	// The only field that is used outside the file's own goroutine; see writeReport.
+	reported fileReport
+}
+
+// A replacement is a file that the workload has not been told of yet.
+type replacement struct {
+	template *group.Template
+	// What the workload has read; nil if there was no file.
+	previous []byte
+}
+
+const maxRetryPause = 10 * time.Second
+
+// want gives the file a new template.
+func (f *renderedFile) want(template *group.Template) {
+	f.wanted, f.earlier, f.isOutdated, f.problem, f.pause, f.reported = template, nil, true, nil, 0, fileReport{}
+	// Its commands are the wanted ones, since a less privileged process of the workload may have written the text.
+	if text, wasRendered := f.earlierTemplate(); wasRendered && text != template.Text {
+		f.earlier = &group.Template{Target: template.Target, Text: text, Check: template.Check, Reload: template.Reload}
+	}
+}
+
+// fallback returns the template that keeps the file up to date while the wanted one fails, or nil.
+func (f *renderedFile) fallback() *group.Template {
+	if f.proven == f.wanted {
+		return nil
+	}
+	return cmp.Or(f.proven, f.earlier)
+}
+
+// update renders the file if something has changed, or if a failure is to be tried again. Until the join the agent knows
+// only itself, which is a poorer list than that of before the restart.
+func (f *renderedFile) update(request render.Request, hasJoined bool) {
+	if !reflect.DeepEqual(request, f.request) || hasJoined != f.hasJoined {
+		f.request, f.hasJoined, f.isOutdated = request, hasJoined, true
+	}
+	if !hasJoined && f.isFromWanted() {
+		return
+	}
+	isRetry := f.problem != nil && time.Now().After(f.retryAt)
+	hasFailed := f.problem != nil && f.problem.Kind == kindFailed
+	if isRetry || f.isOutdated && (!hasFailed || f.fallback() == nil) {
+		problem := f.write(f.wanted)
+		if problem == nil {
+			f.isOutdated = false
+			return
+		}
+		f.fail(*problem)
+	}
+	if f.isOutdated && f.fallback() != nil && hasJoined {
+		f.write(f.fallback())
+	}
+	f.isOutdated = false
+}
+
+func (f *renderedFile) write(template *group.Template) *templateProblem {
+	request := f.request
+	request.Text = template.Text
+	result := renderWithLimits(request)
+	f.leftOut = result.LeftOut
+	switch {
+	case result.LacksMembers:
+		return &templateProblem{template.Target, kindWaiting, result.Error}
+	case result.Error != "":
+		return &templateProblem{template.Target, kindFailed, result.Error}
+	}
+	previous, err := os.ReadFile(template.Target)
+	isSame := err == nil && string(previous) == result.Content
+	// A file that another template or the image has provided has not passed this check.
+	if !isSame || template != f.proven {
+		if err := replaceChecked(template.Target, []byte(result.Content), template.Check); err != nil {
+			return &templateProblem{template.Target, kindFailed, err.Error()}
+		}
+	}
+	switch {
+	case f.unloaded != nil:
+		f.unloaded.template = template
+	case isSame:
+		f.accept(template)
+	default:
+		f.unloaded = &replacement{template, previous}
+	}
+	return nil
+}
+
+// finishReload keeps the new file, or puts the previous one back if the reload has failed.
+func (f *renderedFile) finishReload(err error) {
+	template, previous := f.unloaded.template, f.unloaded.previous
+	f.unloaded = nil
+	if err == nil {
+		f.accept(template)
+		return
+	}
+	restore := func() error { return replaceChecked(template.Target, previous, nil) }
+	if previous == nil {
+		restore = func() error { return os.Remove(linkedFile(template.Target)) }
+	}
+	// The next render would take the file for one that the workload has read.
+	if restore() != nil {
+		f.unloaded = &replacement{template, previous}
+	}
+	f.fail(templateProblem{template.Target, kindFailed, "its reload has failed: " + err.Error()})
+	f.isOutdated = template == f.wanted && f.fallback() != nil
+}
+
+func (f *renderedFile) accept(template *group.Template) {
+	if template != f.wanted {
+		return
+	}
+	if template != f.proven {
+		if mark, err := createBeside(linkedFile(template.Target), markSuffix); err == nil {
+			mark.WriteString(template.Text)
+			mark.Close()
+		}
+	}
+	if f.problem != nil {
+		logs.Printf("INFO", "the file %s is up to date", template.Target)
+	}
+	f.proven, f.problem, f.pause = template, nil, 0
+}
+
+func (f *renderedFile) fail(problem templateProblem) {
+	if f.problem == nil || *f.problem != problem {
+		logs.Printf("WARN", "the file %s is not up to date: %s", problem.Target, problem.Reason)
+	}
+	f.problem, f.pause = &problem, min(max(2*f.pause, time.Second), maxRetryPause)
+	f.retryAt = time.Now().Add(f.pause)
+}
+
+// The file with this suffix has the template from which the target was last rendered. It is beside the target, so that it
+// lasts as long. A target without it is the image's, and no good file to start with.
+const markSuffix = "template"
+
+// earlierTemplate returns the text from which the file was rendered, and whether it was rendered at all.
+func (f *renderedFile) earlierTemplate() (string, bool) {
+	text, err := os.ReadFile(siblingOf(linkedFile(f.wanted.Target), markSuffix))
+	return string(text), err == nil && container.Exists(f.wanted.Target)
+}
+
+func (f *renderedFile) isFromWanted() bool {
+	text, wasRendered := f.earlierTemplate()
+	return wasRendered && text == f.wanted.Text
+}
