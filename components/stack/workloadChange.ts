@@ -201,9 +201,9 @@ export class WorkloadChange {
         : `${notReplaced(waiting)}the members below must be up first. Fix or restore the configuration, or restart them.`;
     const details = await describe(failures, states);
     if (exited.size > 0) return outcome + details;
-    const [name, reason] = [...failures][0]!;
+    const [name] = [...failures][0]!;
     const member = { name, engine: states.get(name)?.engine };
-    const advice = await adviceOnLateWorkload(group.name, member, reason);
+    const advice = await adviceOnLateWorkload(group.name, member, states.get(name)?.kind);
     return `${outcome}\nThe group ${group.name} is not ready after ${group.timeout} s. ${advice}${details}`;
   }
 

@@ -240,8 +240,9 @@ func (m *testMember) expectUnknown(other *testMember) {
 func (m *testMember) awaitReadiness(text string) {
 	m.t.Helper()
 	await(m.t, fmt.Sprintf("the readiness %q of %s", text, m.name), func() bool {
-		reason := m.read("/run/serf/readiness")
-		return m.has("/run/serf/readiness") && strings.Contains(reason, text) && (text == "") == (reason == "")
+		var reason workload.Reason
+		err := container.ReadJSON(m.root+"/run/serf/readiness", &reason)
+		return err == nil && strings.Contains(reason.Text, text) && (text == "") == (reason.Text == "")
 	})
 	printed := m.succeed("ready")
 	if !strings.Contains(printed, text) || (text == "") != (printed == "") {

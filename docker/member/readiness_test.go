@@ -52,7 +52,7 @@ func TestAPathIsCheckedAtTheMembersAddress(t *testing.T) {
 	}()
 	program := workload.Workload{Settings: web.settings}
 	for text, want := range map[string]string{
-		"HTTP/1.1 200 OK\r\n\r\n": "<nil>", "HTTP/1.0 399\r\n\r\n": "<nil>",
+		"HTTP/1.1 200 OK\r\n\r\n": "{ }", "HTTP/1.0 399\r\n\r\n": "{ }",
 		"HTTP/1.1 400 Bad\r\n\r\n": "status 400 at port", "-ERR\r\n": "no HTTP response", "": "no HTTP response",
 	} {
 		response.Store(text)
@@ -60,6 +60,21 @@ func TestAPathIsCheckedAtTheMembersAddress(t *testing.T) {
 	}
 	listener.Close()
 	expect.Text(t, fmt.Sprint(program.RunChecks()), "does not accept connections at "+containerAddress)
+}
+
+func TestThePortAndTheCommandMustBothPass(t *testing.T) {
+	inSandbox(t)
+	web := newMember(t, "web", nil).withWorkload(idle).withPort()
+	web.settings.CheckCommand, web.settings.MinUptime = []string{"test", "!", "-e", "/sick"}, 0
+	web.start().awaitReadiness("does not accept connections")
+	expect.Text(t, web.succeed("ready", "--json"), `{"kind":"portClosed","text":"its workload does not accept`)
+	web.write("/sick", "", 0o644)
+	web.listen(containerAddress)
+	web.awaitReadiness("fails its checkCommand")
+	expect.Text(t, web.succeed("ready", "--json"), `"kind":"checkFailed"`)
+	web.remove("/sick")
+	web.awaitReadiness("")
+	expect.Equal(t, "the JSON of a ready workload", web.succeed("ready", "--json"), "")
 }
 
 func TestTheImagesCheckCountsOnRequestAndIsKilledIfItHangs(t *testing.T) {

@@ -54,7 +54,7 @@ func runWithWorkload(serfAgent *agent.Agent, command []string, signals chan os.S
 // takes, and says why with workload.RecordReadiness: a stop signal ends the container meanwhile. So does an error.
 func beforeStart(serfAgent *agent.Agent, program *workload.Workload, signals chan<- os.Signal) error {
 	if program.JoinFirst {
-		workload.RecordReadiness("its workload waits for the member to join the cluster (setting joinFirst)")
+		workload.RecordReadiness(workload.Because(workload.Waiting, "waits for the member to join the cluster (setting joinFirst)"))
 		if err := serfAgent.Join(); err != nil {
 			return err
 		}
@@ -107,7 +107,7 @@ func supervise(serfAgent *agent.Agent, program *workload.Workload, command []str
 			workloadExit = program.Exited
 			go afterStart(serfAgent, program)
 		case <-workloadExit:
-			workload.RecordReadiness("its workload has exited")
+			workload.RecordReadiness(workload.Because(workload.Exited, "has exited"))
 			log.AwaitWorkload(200 * time.Millisecond)
 			program.ExplainExit()
 			leave()

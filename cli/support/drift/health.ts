@@ -14,7 +14,6 @@ import { appRole, groupLabel, memberLabel, roleLabel } from "../../../lib/naming
 import { missingAddressOf } from "../../../lib/cluster/containers/lateAddress.ts";
 import { hasWorkload } from "../../../lib/cluster/containers/readiness.ts";
 import {
-  notRunning,
   readWorkload,
   type WorkloadState,
 } from "../../../lib/cluster/containers/workloadStates.ts";
@@ -93,9 +92,9 @@ export async function unreadyWorkloads(
 }
 
 /** The exits come first: in a crash loop, the reason is only the step that the latest start has reached. */
-function failureOf({ reason, restarts, isCrashLooping }: WorkloadState): string | undefined {
+function failureOf({ reason, kind, restarts, isCrashLooping }: WorkloadState): string | undefined {
   const exited = restarts > 0 ? `has exited ${howOften(restarts)}` : "has exited";
-  if (reason === notRunning) return `${exited}, and Docker is restarting it`;
+  if (kind === "notRunning") return `${exited}, and Docker is restarting it`;
   const failure = reason?.replace(/^its workload /, "");
   if (failure === undefined)
     return isCrashLooping ? `${exited}, and has only just been restarted` : undefined;

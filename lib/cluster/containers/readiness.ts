@@ -7,6 +7,7 @@ import { inspect } from "../../docker/inventory.ts";
 import { stateOf } from "../../docker/requests.ts";
 import { keepsExiting } from "../../docker/restarts.ts";
 import { containerMask } from "../../docker/secrets.ts";
+import { isMap, parseJson } from "../../host/json.ts";
 import { poll } from "../../host/poll.ts";
 import { onOneLine, quoted } from "../../host/printable.ts";
 import { forEachParallel } from "../../host/run.ts";
@@ -27,24 +28,41 @@ export function hasWorkload({ labels }: Pick<FoundContainer, "labels">): boolean
   return workloadLabel in labels;
 }
 
-export const uncheckable = "its workload is not running, or cannot be checked";
+/** See docker/member/internal/workload/reason.go. */
+const memberKinds = ["starting", "waiting", "portClosed", "checkFailed", "exited"] as const;
 
-/** @returns the reason, which begins with "its workload"; undefined if the workload is ready. */
+/** Why a workload is not ready. */
+export interface NotReady {
+  /** `opaque`: the member has given only a sentence, as those of version 0.4.0 and earlier do. */
+  readonly kind: (typeof memberKinds)[number] | "notRunning" | "uncheckable" | "opaque";
+  /** For people: a sentence about the member, masked and on one line. */
+  readonly text: string;
+}
+
+/** @returns undefined if the workload is ready. */
 export async function whyWorkloadIsNotReady({
   name,
   engine,
-}: Container): Promise<string | undefined> {
+}: Container): Promise<NotReady | undefined> {
   try {
-    const reason = await execute(engine, name, [memberProgram, "ready"]);
-    // Only this reason has a program's output, and reading the secrets takes time.
-    const mask = reason.startsWith("its workload fails")
-      ? await containerMask(engine, name)
-      : String;
-    return onOneLine(mask(reason.trim())) || undefined;
+    const output = (await execute(engine, name, [memberProgram, "ready", "--json"])).trim();
+    if (output === "") return undefined;
+    const { kind, text } = parseReason(output);
+    // These are what a wait mostly finds. They have no program's output, and reading the secrets takes time.
+    const isOwnText = kind === "starting" || kind === "portClosed";
+    const mask = isOwnText ? String : await containerMask(engine, name);
+    return { kind, text: onOneLine(mask(text)) };
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
-    return uncheckable;
+    return { kind: "uncheckable", text: "its workload is not running, or cannot be checked" };
   }
+}
+
+function parseReason(output: string): NotReady {
+  const parsed = parseJson(output);
+  const { kind, text } = isMap(parsed) ? parsed : {};
+  if (typeof text !== "string") return { kind: "opaque", text: output };
+  return { kind: memberKinds.find((known) => known === kind) ?? "opaque", text };
 }
 
 export const maxParallelChecks = 8;
@@ -88,7 +106,7 @@ export async function awaitWorkloads(
   let waiting = containers;
   const check = async () => {
     const seconds = (Date.now() - start) / 1000;
-    const failures = new Map<Container, string>();
+    const failures = new Map<Container, NotReady>();
     const crashing = new Map<Container, string>();
     await forEachParallel(waiting, maxParallelChecks, async (container) => {
       const { name, engine } = container;
@@ -106,23 +124,24 @@ export async function awaitWorkloads(
     const late = waiting.find(({ labels }) => seconds > (timeouts[labels[groupLabel]!] ?? 0));
     if (late === undefined) return;
     const group = late.labels[groupLabel]!;
-    const advice = await adviceOnLateWorkload(group, late, failures.get(late)!);
+    const advice = await adviceOnLateWorkload(group, late, failures.get(late)!.kind);
+    const texts = new Map([...failures].map(([member, { text }]) => [member, text]));
     throw new Error(
-      `A workload is not ready after ${timeouts[group] ?? 0} s. ${advice}${await describeWorkloads(failures)}`,
+      `A workload is not ready after ${timeouts[group] ?? 0} s. ${advice}${await describeWorkloads(texts)}`,
     );
   };
   await poll(check, { until: () => waiting.length === 0, interval: pollInterval });
 }
 
-/** @param reason why that member of the group is not ready. */
+/** @param kind why that member of the group is not ready; undefined if it is down for another reason. */
 export async function adviceOnLateWorkload(
   group: string,
   { name, engine }: Member,
-  reason: string,
+  kind: NotReady["kind"] | undefined,
 ): Promise<string> {
-  const failsCheck = /^its workload (does not accept|gives no|answers|fails) /.test(reason);
+  const isPortClosed = kind === "portClosed";
+  const failsCheck = isPortClosed || kind === "checkFailed";
   const mayNeedPeers = failsCheck && engine !== undefined && (await joinsLater({ name, engine }));
-  const isPortClosed = reason.startsWith("its workload does not accept");
   return (
     `If it needs longer, raise groups.${group}.workload.startTimeout.` +
     (mayNeedPeers

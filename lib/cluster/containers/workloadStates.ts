@@ -8,19 +8,25 @@ import { isCrashLooping } from "../../docker/restarts.ts";
 import { forEachParallel } from "../../host/run.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { agentContainers } from "./lifecycle.ts";
-import { hasWorkload, maxParallelChecks, uncheckable, whyWorkloadIsNotReady } from "./readiness.ts";
+import {
+  hasWorkload,
+  maxParallelChecks,
+  type NotReady,
+  whyWorkloadIsNotReady,
+} from "./readiness.ts";
 
 export interface WorkloadState {
   readonly engine: Engine;
   /** Why it is not ready; undefined if it is. */
   readonly reason: string | undefined;
+  readonly kind?: NotReady["kind"] | undefined;
   /** Whether its container runs, but the check has failed to run there. */
   readonly isUnknown: boolean;
   readonly restarts: number;
   readonly isCrashLooping: boolean;
 }
 
-export const notRunning = "its container is not running";
+const notRunning: NotReady = { kind: "notRunning", text: "its container is not running" };
 
 /** By member. A member without a container has none. */
 export type WorkloadStates = ReadonlyMap<string, WorkloadState>;
@@ -50,10 +56,12 @@ export async function readWorkload(container: FoundContainer): Promise<WorkloadS
   const isRunning = container.isRunning && State.Status === "running";
   const isRestarting = State.Status === "restarting";
   const startedAt = Date.parse(State.StartedAt);
+  const { kind, text } = (isRunning ? checked : notRunning) ?? {};
   return {
     engine,
-    reason: isRunning ? checked : notRunning,
-    isUnknown: isRunning && checked === uncheckable,
+    reason: text,
+    kind,
+    isUnknown: kind === "uncheckable",
     restarts,
     isCrashLooping:
       restarts > 0 &&

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"encoding/json"
 	"maps"
 	"path/filepath"
 
@@ -24,11 +23,7 @@ func writeAgentConfig(config group.Config, tags map[string]string, mayJoin bool)
 	if !mayJoin {
 		delete(own, "retry_join")
 	}
-	content, err := json.Marshal(own)
-	if err != nil {
-		return err
-	}
-	return container.ReplaceFile(agentConfigPath(), content, 0o600)
+	return container.WriteJSON(agentConfigPath(), own, 0o600)
 }
 
 // mergeTags returns a member's tags after a reload. Serf would replace all of them with those of the configuration, but

@@ -1,6 +1,7 @@
 package container
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -44,4 +45,21 @@ func NumberIn(path, prefix string) int64 {
 		}
 	}
 	return 0
+}
+
+func ReadJSON(path string, target any) error {
+	content, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(content, target)
+}
+
+// WriteJSON is ReplaceFile for a value.
+func WriteJSON(path string, value any, mode os.FileMode) error {
+	content, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	return ReplaceFile(path, content, mode)
 }

@@ -23,16 +23,12 @@ const DeclaredPath = container.ConfigFolder + "/keyring"
 func OwnPath() string { return filepath.Join(container.RunFolder(), "keyring") }
 
 func Read(path string) (keys []string, err error) {
-	content, err := os.ReadFile(path)
-	if err == nil {
-		err = json.Unmarshal(content, &keys)
-	}
+	err = container.ReadJSON(path, &keys)
 	return keys, err
 }
 
 func writeKeys(keys []string) error {
-	content, _ := json.Marshal(keys)
-	return container.ReplaceFile(OwnPath(), content, 0o600)
+	return container.WriteJSON(OwnPath(), keys, 0o600)
 }
 
 func IsEncrypted() bool {

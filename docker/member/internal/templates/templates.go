@@ -55,7 +55,7 @@ func Start(serfAgent *agent.Agent, program *workload.Workload, signals chan<- os
 			break
 		}
 		if problem := t.files[index].problem; problem != nil {
-			workload.RecordReadiness(fmt.Sprintf("its workload waits for the file %s: %s", problem.Target, problem.Reason))
+			workload.RecordReadiness(workload.Because(workload.Waiting, "waits for the file %s: %s", problem.Target, problem.Reason))
 		}
 		select {
 		case <-time.After(memberPollInterval):

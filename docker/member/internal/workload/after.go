@@ -31,7 +31,7 @@ func (d Dependencies) Await() {
 		}
 		what := fmt.Sprintf("%s at port %d (setting after)", dependency.Host, dependency.Port)
 		logs.Printf("INFO", "the workload waits for %s", what)
-		RecordReadiness("its workload waits for " + what)
+		RecordReadiness(Because(Waiting, "waits for %s", what))
 		for deadline := time.Now().Add(time.Duration(d.Timeout) * time.Second); !acceptsConnections(address); time.Sleep(time.Second) {
 			if time.Now().After(deadline) {
 				logs.Printf("WARN", "after %d s, the workload no longer waits for %s", d.Timeout, what)

@@ -1,11 +1,10 @@
 package workload
 
-// A workload's health checks mean the same as an app's; see docs/apps/startup.md. Each error is a whole reason for
-// `ready`. The request is written by hand, because net/http would add megabytes to each member.
+// A workload's health checks mean the same as an app's; see docs/apps/startup.md. The request is written by hand,
+// because net/http's client would add megabytes to each member.
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -29,49 +28,49 @@ const (
 var imageCheck = []string{"image"}
 
 // RunChecks returns the first failure.
-func (w *Workload) RunChecks() (err error) {
+func (w *Workload) RunChecks() (failure Reason) {
 	if w.Check != "" {
-		err = w.checkPath()
+		failure = w.checkPath()
 	} else if w.Port != 0 {
-		err = w.checkPort()
+		failure = w.checkPort()
 	}
-	if err == nil && len(w.CheckCommand) > 0 {
-		err = w.runCheckCommand()
+	if failure.isNone() && len(w.CheckCommand) > 0 {
+		failure = w.runCheckCommand()
 	}
-	return err
+	return failure
 }
 
 // dialPort connects to the address at which other members reach the workload, which is not the loopback address.
-func (s Settings) dialPort(dialer net.Dialer) (*net.TCPConn, error) {
+func (s Settings) dialPort(dialer net.Dialer) (*net.TCPConn, Reason) {
 	address, err := container.OwnAddress(func(address net.IP) bool { return !address.IsLoopback() })
 	if err != nil {
-		return nil, fmt.Errorf("its workload cannot be reached: %w", err)
+		return nil, Because(PortClosed, "cannot be reached: %v", err)
 	}
 	dialer.Timeout = dialTimeout
 	connection, err := dialer.Dial("tcp", net.JoinHostPort(address, strconv.Itoa(s.Port)))
 	if err != nil {
-		return nil, fmt.Errorf("its workload does not accept connections at %s:%d", address, s.Port)
+		return nil, Because(PortClosed, "does not accept connections at %s:%d", address, s.Port)
 	}
-	return connection.(*net.TCPConn), nil
+	return connection.(*net.TCPConn), Reason{}
 }
 
 // checkPort resets the connection instead of completing the handshake, so that the workload neither logs nor counts it;
 // see checkPort in components/apps/images/proxy/instance.go.
-func (s Settings) checkPort() error {
-	connection, err := s.dialPort(net.Dialer{Control: func(_, _ string, raw syscall.RawConn) error {
+func (s Settings) checkPort() Reason {
+	connection, failure := s.dialPort(net.Dialer{Control: func(_, _ string, raw syscall.RawConn) error {
 		return raw.Control(func(socket uintptr) { syscall.SetsockoptInt(int(socket), syscall.IPPROTO_TCP, syscall.TCP_QUICKACK, 0) })
 	}})
-	if err == nil {
+	if failure.isNone() {
 		connection.SetLinger(0)
 		connection.Close()
 	}
-	return err
+	return failure
 }
 
-func (s Settings) checkPath() error {
-	connection, err := s.dialPort(net.Dialer{})
-	if err != nil {
-		return err
+func (s Settings) checkPath() Reason {
+	connection, failure := s.dialPort(net.Dialer{})
+	if !failure.isNone() {
+		return failure
 	}
 	defer connection.Close()
 	connection.SetDeadline(time.Now().Add(requestTimeout))
@@ -80,30 +79,30 @@ func (s Settings) checkPath() error {
 	var status int
 	response := io.LimitReader(connection, 64<<10)
 	if _, err := fmt.Fscanf(response, "HTTP/%s %d", &version, &status); err != nil {
-		return fmt.Errorf("its workload gives no HTTP response within %.0f s at port %d%s", requestTimeout.Seconds(), s.Port, s.Check)
+		return Because(CheckFailed, "gives no HTTP response within %.0f s at port %d%s", requestTimeout.Seconds(), s.Port, s.Check)
 	}
 	// Closing with unread data would reset the connection, which servers log as an error.
 	connection.SetDeadline(time.Now().Add(200 * time.Millisecond))
 	io.Copy(io.Discard, response)
 	if status >= 400 {
-		return fmt.Errorf("its workload answers with status %d at port %d%s", status, s.Port, s.Check)
+		return Because(CheckFailed, "answers with status %d at port %d%s", status, s.Port, s.Check)
 	}
-	return nil
+	return Reason{}
 }
 
-func (w *Workload) runCheckCommand() error {
+func (w *Workload) runCheckCommand() Reason {
 	name, command, timeout := "its checkCommand", w.CheckCommand, proc.CommandTimeout
 	if slices.Equal(command, imageCheck) {
 		name, command = "the HEALTHCHECK of its image", w.image.healthCommand()
 		timeout = cmp.Or(w.image.Healthcheck.Timeout, imageCheckTimeout)
 	}
 	if len(command) == 0 {
-		return errors.New("its workload has `checkCommand: image`, but its image has no HEALTHCHECK; name a command instead")
+		return Because(CheckFailed, "has `checkCommand: image`, but its image has no HEALTHCHECK; name a command instead")
 	}
 	if err := proc.Run(command, timeout); err != nil {
-		return fmt.Errorf("its workload fails %s (%w)", name, err)
+		return Because(CheckFailed, "fails %s (%v)", name, err)
 	}
-	return nil
+	return Reason{}
 }
 
 // healthCommand is empty for an image without a HEALTHCHECK.

@@ -66,7 +66,7 @@ func (w *Workload) isTooEarly(tree proc.Tree, signal syscall.Signal) bool {
 	if wait.IsClosed(w.WasReady) {
 		return false
 	}
-	isPortOpen := func() bool { return w.Port != 0 && w.checkPort() == nil }
+	isPortOpen := func() bool { return w.Port != 0 && w.checkPort().isNone() }
 	handlers := tree.HandlersOf(w.PID, signal)
 	return len(handlers) == 0 || slices.ContainsFunc(handlers, func(pid int) bool {
 		if !tree.Find(pid).HandlesAll() {

@@ -1,14 +1,10 @@
 package workload
 
 import (
-	"fmt"
-	"os"
-	"path/filepath"
+	"cmp"
 	"strconv"
 	"time"
 
-	"serf-member/internal/container"
-	"serf-member/internal/exit"
 	"serf-member/internal/group"
 	"serf-member/internal/logs"
 	"serf-member/internal/serfrpc"
@@ -16,7 +12,7 @@ import (
 )
 
 const (
-	// The pauses between two checks: while readiness may be about to change, and otherwise.
+	// The pauses between two checks: until the workload is ready for the first time, and from then on.
 	quickInterval, steadyInterval = 500 * time.Millisecond, 2 * time.Second
 	// How many checks in a row end readiness, and bring it back. These are HAProxy's defaults.
 	failuresToFall, passesToRise = 3, 2
@@ -30,69 +26,106 @@ func (s Settings) HasReadyTag() bool {
 // After that, only several checks in a row change it, since each change is gossiped and may reload other members' programs.
 type readiness struct {
 	minUptime time.Duration
-	// Why the workload is not ready; empty if it is.
-	reason   string
-	wasReady bool
+	reason    Reason
+	wasReady  bool
 	// The number of the latest checks that contradict the reason, and the time of the first of them.
 	streak int
 	since  time.Time
 }
 
-func (r readiness) isReady() bool { return r.wasReady && r.reason == "" }
+func (r readiness) isReady() bool { return r.wasReady && r.reason.isNone() }
 
-// add takes the result of a check, and returns the pause until the next one.
-func (r *readiness) add(failure error, now time.Time) time.Duration {
-	if r.isReady() == (failure == nil) {
+// add takes the result of a check and the time that it took, and returns the pause until the next one. A failed check also
+// counts for those that were due while it hung.
+func (r *readiness) add(failure Reason, took time.Duration, now time.Time) time.Duration {
+	hasPassed := failure.isNone()
+	if r.isReady() == hasPassed {
 		r.streak = 0
-	} else if r.streak++; r.streak == 1 {
+	} else if r.streak++; !hasPassed {
+		r.streak += int(took / steadyInterval)
+	} else if r.streak == 1 {
 		r.since = now
 	}
 	switch remaining := r.minUptime - now.Sub(r.since); {
-	case failure != nil && (r.streak == 0 || r.streak == failuresToFall):
-		r.reason, r.streak = failure.Error(), 0
-	case failure == nil && !r.wasReady && remaining > 0:
-		r.reason = fmt.Sprintf("its workload has not run and passed its checks for %.0f s yet (setting minUptime)", r.minUptime.Seconds())
+	case !hasPassed && (r.streak == 0 || r.streak >= failuresToFall):
+		r.reason, r.streak = failure, 0
+	case hasPassed && !r.wasReady && remaining > 0:
+		r.reason = Because(Starting, "has not run and passed its checks for %.0f s yet (setting minUptime)", r.minUptime.Seconds())
 		return min(remaining, quickInterval)
-	case failure == nil && (!r.wasReady || r.streak == passesToRise):
-		r.reason, r.streak, r.wasReady = "", 0, true
+	case hasPassed && (!r.wasReady || r.streak == passesToRise):
+		r.reason, r.streak, r.wasReady = Reason{}, 0, true
 	}
-	if r.wasReady && r.streak == 0 {
+	if r.wasReady {
 		return steadyInterval
 	}
 	return quickInterval
 }
 
+func (s Settings) newReadiness() readiness {
+	return readiness{minUptime: time.Duration(s.MinUptime) * time.Second, reason: Because(Starting, "has not passed its checks yet")}
+}
+
+// RestartUptime is for a workload that has got another configuration. For a deployment it is not ready until it has passed
+// its checks for minUptime again. Its tag stays, so other members keep using it.
+func (w *Workload) RestartUptime() {
+	w.checksMutex.Lock()
+	defer w.checksMutex.Unlock()
+	w.sinceChange = w.newReadiness()
+	RecordReadiness(w.sinceChange.reason)
+}
+
+func (w *Workload) currentReadiness() readiness {
+	w.checksMutex.Lock()
+	defer w.checksMutex.Unlock()
+	return w.sinceStart
+}
+
+// check records the result of one round of checks, and returns the pause until the next one.
+func (w *Workload) check() time.Duration {
+	// Without a tag only ReportReadiness needs further checks, and it runs them itself.
+	if !w.HasReadyTag() && recordedReadiness().isNone() {
+		return steadyInterval
+	}
+	begun := time.Now()
+	failure := w.RunChecks()
+	w.checksMutex.Lock()
+	defer w.checksMutex.Unlock()
+	if wait.IsClosed(w.Exited) {
+		return 0
+	}
+	now := time.Now()
+	pause := w.sinceStart.add(failure, now.Sub(begun), now)
+	w.sinceChange.add(failure, now.Sub(begun), now)
+	if reason := cmp.Or(w.sinceStart.reason, w.sinceChange.reason); reason != recordedReadiness() {
+		RecordReadiness(reason)
+	}
+	return pause
+}
+
 // FollowChecks keeps the recorded readiness and the tag up to date while the workload runs.
 func (w *Workload) FollowChecks() {
-	RecordReadiness("its workload has not passed its checks yet")
-	state := readiness{minUptime: time.Duration(w.MinUptime) * time.Second}
+	w.RestartUptime()
 	updateTag := make(chan struct{}, 1)
 	if w.HasReadyTag() {
-		go keepReadyTag(updateTag)
+		go w.keepReadyTag(updateTag)
 	}
 	for pause := time.Duration(0); !wait.ClosesWithin(w.Exited, pause); {
-		previous := state
-		pause = state.add(w.RunChecks(), time.Now())
-		if wait.IsClosed(w.Exited) {
-			return
-		}
-		if state.reason != recordedReadiness() {
-			RecordReadiness(state.reason)
-		}
+		previous := w.currentReadiness()
+		pause = w.check()
+		state := w.currentReadiness()
 		if state.isReady() == previous.isReady() {
 			continue
 		}
 		if !previous.wasReady {
 			close(w.WasReady)
 		}
-		// Without a tag only ReportReadiness needs further checks, and it runs them itself.
 		if !w.HasReadyTag() {
-			return
+			continue
 		}
 		if state.isReady() {
 			logs.Printf("INFO", "the member is ready")
 		} else {
-			logs.Printf("WARN", "the member is no longer ready: %s", state.reason)
+			logs.Printf("WARN", "the member is no longer ready: %s", state.reason.Text)
 		}
 		select {
 		case updateTag <- struct{}{}:
@@ -102,7 +135,7 @@ func (w *Workload) FollowChecks() {
 }
 
 // keepReadyTag also compares the tag at intervals, because the workload can change any tag, and a reload sets them all.
-func keepReadyTag(updates <-chan struct{}) {
+func (w *Workload) keepReadyTag(updates <-chan struct{}) {
 	lastCause := ""
 	for ticks := time.Tick(steadyInterval); ; {
 		select {
@@ -110,7 +143,7 @@ func keepReadyTag(updates <-chan struct{}) {
 		case <-ticks:
 		}
 		stats, err := serfrpc.Local().Stats()
-		if value := strconv.FormatBool(recordedReadiness() == ""); err == nil && stats.Tags[group.ReadyTag] != value {
+		if value := strconv.FormatBool(w.currentReadiness().isReady() && !wait.IsClosed(w.Exited)); err == nil && stats.Tags[group.ReadyTag] != value {
 			err := serfrpc.Local().SetTag(group.ReadyTag, value)
 			// Serf also reports an error if it has set the tag, but was slow to gossip it.
 			if stats, statsErr := serfrpc.Local().Stats(); statsErr == nil && stats.Tags[group.ReadyTag] != value && err != nil && logs.CauseOf(err) != lastCause {
@@ -119,38 +152,4 @@ func keepReadyTag(updates <-chan struct{}) {
 			}
 		}
 	}
-}
-
-// readinessPath returns a file that lasts for one run of the container.
-func readinessPath() string { return filepath.Join(container.RunFolder(), "readiness") }
-
-// RecordReadiness sets what `ready` prints: a reason that begins with "its workload", or nothing if the workload is ready.
-func RecordReadiness(reason string) {
-	if err := container.ReplaceFile(readinessPath(), []byte(reason), 0o644); err != nil {
-		logs.Printf("ERR", "%v", err)
-	}
-}
-
-func recordedReadiness() string {
-	reason, err := os.ReadFile(readinessPath())
-	if err != nil {
-		return "its workload has not started yet"
-	}
-	return string(reason)
-}
-
-// ReportReadiness prints why the workload is not ready, or nothing if it is.
-func ReportReadiness([]string) int {
-	settings, err := readSettings()
-	if err != nil {
-		return exit.Failure(err)
-	}
-	if reason := recordedReadiness(); reason != "" {
-		fmt.Println(reason)
-	} else if settings.Port != 0 && !settings.HasReadyTag() {
-		if err := settings.checkPort(); err != nil {
-			fmt.Println(err)
-		}
-	}
-	return 0
 }

@@ -74,6 +74,9 @@ type Workload struct {
 	Settings
 	// Closed when it is ready for the first time.
 	WasReady chan struct{}
+	// The tag follows the first. A deployment waits for both; see RestartUptime.
+	sinceStart, sinceChange readiness
+	checksMutex             sync.Mutex
 	// The signals that wait for it to handle them.
 	keptSignals sync.Map
 	// When a signal first found a process that HandlesAll, by process ID.
@@ -87,7 +90,7 @@ func Load() (*Workload, error) {
 	if err := errors.Join(settingsErr, imageErr); err != nil {
 		return nil, err
 	}
-	loaded := &Workload{Settings: settings, WasReady: make(chan struct{})}
+	loaded := &Workload{Settings: settings, WasReady: make(chan struct{}), sinceStart: settings.newReadiness()}
 	if err := json.Unmarshal(content, &loaded.image); err != nil {
 		return nil, err
 	}
@@ -145,7 +148,7 @@ func (w *Workload) AwaitStart() bool {
 	if !waitsForPort && wait.ClosesWithin(w.Exited, startTime) {
 		return false
 	}
-	for waitsForPort && w.checkPort() != nil {
+	for waitsForPort && !w.checkPort().isNone() {
 		if wait.ClosesWithin(w.Exited, 200*time.Millisecond) {
 			return false
 		}

@@ -44,8 +44,8 @@ function addWorkload(name: string, checks: number, fields: Partial<FakeContainer
     },
     addresses: { "serf-test": "10.9.0.3" },
     run: (command) => {
-      expect(command).toEqual([memberProgram, "ready"]);
-      return checks-- > 0 ? `${closedPort}\n` : "";
+      expect(command).toEqual([memberProgram, "ready", "--json"]);
+      return checks-- > 0 ? JSON.stringify({ kind: "portClosed", text: closedPort }) : "";
     },
     ...fields,
   });
@@ -62,15 +62,30 @@ test("a workload is ready only if its check runs and has no objection", async ()
   addWorkload("exited", 0, { state: "exited" });
   engine.addContainer("broken");
   const reasons = engine.containers.map(({ name }) => whyWorkloadIsNotReady({ name, engine }));
-  const unknown = "its workload is not running, or cannot be checked";
-  expect(await Promise.all(reasons)).toEqual([undefined, closedPort, unknown, unknown]);
+  const unknown = {
+    kind: "uncheckable",
+    text: "its workload is not running, or cannot be checked",
+  };
+  expect(await Promise.all(reasons)).toEqual([
+    undefined,
+    { kind: "portClosed", text: closedPort },
+    unknown,
+    unknown,
+  ]);
 });
 
-test("the output of a failed check has no secrets", async () => {
-  const run = () => "its workload fails its checkCommand (exit code 1: hunter22 is wrong)\n";
+test.for([
+  ['{"kind":"checkFailed","text":"hunter22 is wrong"}', "checkFailed"],
+  ['{"kind":"waiting","text":"hunter\\u00322 is wrong"}', "waiting"],
+  ['{"kind":"newer","text":"hunter22 is wrong"}', "opaque"],
+  ["hunter22 is wrong\n", "opaque"],
+] as const)("the reason %j loses its secret", async ([output, kind]) => {
   engine.addVolume("secrets").files.set("db", { content: "hunter22" });
-  addWorkload("web", 0, { run, volumes: { "/run/secrets": "secrets" } });
-  expect(await whyWorkloadIsNotReady({ name: "web", engine })).toContain("1: [secret] is wrong");
+  addWorkload("web", 0, { run: () => output, volumes: { "/run/secrets": "secrets" } });
+  expect(await whyWorkloadIsNotReady({ name: "web", engine })).toEqual({
+    kind,
+    text: "[secret] is wrong",
+  });
 });
 
 test("the wait ends when the last workload is ready, and checks no ready one again", async () => {
@@ -197,14 +212,14 @@ test("a crash loop is drift in each of its phases, and its exits come first", as
 });
 
 test.each([
-  [closedPort, false, ["joinFirst", "`port`"]],
-  [closedPort, true, ["`port`"]],
-  ["its workload fails its checkCommand (exit code 1)", false, ["joinFirst"]],
-  ["its workload fails its checkCommand (exit code 1)", true, []],
-  ["its workload waits for db", false, []],
-])("the advice on %j with joinFirst %s names %j", async (reason, joinFirst, named) => {
+  ["portClosed", false, ["joinFirst", "`port`"]],
+  ["portClosed", true, ["`port`"]],
+  ["checkFailed", false, ["joinFirst"]],
+  ["checkFailed", true, []],
+  ["waiting", false, []],
+])("the advice on %j with joinFirst %s names %j", async (kind, joinFirst, named) => {
   const env = [`SERF_WORKLOAD=${JSON.stringify({ joinFirst })}`];
-  addWorkload("web", 0, { run: () => reason, env });
+  addWorkload("web", 0, { run: () => JSON.stringify({ kind, text: "any wording" }), env });
   const { message } = (await wait().catch((error: unknown) => error)) as Error;
   expect(message.match(/joinFirst|`port`/g) ?? []).toEqual(named);
 });

@@ -1,0 +1,74 @@
+package workload
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"serf-member/internal/container"
+	"serf-member/internal/exit"
+	"serf-member/internal/logs"
+)
+
+// A Reason says why a workload is not ready; see NotReady in lib/cluster/containers/readiness.ts. The zero value means that it is.
+type Reason struct {
+	Kind Kind `json:"kind"`
+	// For people. It may have the output of the user's programs, unless the kind is starting or portClosed.
+	Text string `json:"text"`
+}
+
+type Kind string
+
+const (
+	Starting    Kind = "starting"
+	Waiting     Kind = "waiting"
+	PortClosed  Kind = "portClosed"
+	CheckFailed Kind = "checkFailed"
+	Exited      Kind = "exited"
+)
+
+// Because takes the rest of a sentence about the workload.
+func Because(kind Kind, format string, values ...any) Reason {
+	return Reason{kind, "its workload " + fmt.Sprintf(format, values...)}
+}
+
+func (r Reason) isNone() bool { return r.Kind == "" }
+
+// readinessPath returns a file that lasts for one run of the container.
+func readinessPath() string { return filepath.Join(container.RunFolder(), "readiness") }
+
+// RecordReadiness sets what `ready` prints.
+func RecordReadiness(reason Reason) {
+	if err := container.WriteJSON(readinessPath(), reason, 0o644); err != nil {
+		logs.Printf("ERR", "%v", err)
+	}
+}
+
+func recordedReadiness() (reason Reason) {
+	if container.ReadJSON(readinessPath(), &reason) != nil {
+		return Because(Starting, "has not started yet")
+	}
+	return reason
+}
+
+// ReportReadiness prints why the workload is not ready, with --json as a Reason. It prints nothing if it is ready.
+func ReportReadiness(arguments []string) int {
+	settings, err := readSettings()
+	if err != nil {
+		return exit.Failure(err)
+	}
+	reason := recordedReadiness()
+	if reason.isNone() && settings.Port != 0 && !settings.HasReadyTag() {
+		reason = settings.checkPort()
+	}
+	switch {
+	case reason.isNone():
+	case slices.Contains(arguments, "--json"):
+		json.NewEncoder(os.Stdout).Encode(reason)
+	default:
+		fmt.Println(reason.Text)
+	}
+	return 0
+}
