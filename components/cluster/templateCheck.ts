@@ -1,12 +1,15 @@
 import * as pulumi from "@pulumi/pulumi";
+import { specOf } from "../../lib/cluster/plan/agents.ts";
 import { commandInputs } from "../../lib/cluster/state/recorded.ts";
 import {
   previewTemplateErrors,
   type TemplateCheckInput,
   templateCheckOf,
 } from "../../lib/cluster/templates/check.ts";
+import { untriedEditWarnings } from "../../lib/cluster/templates/config.ts";
 import { ignoreEngineError } from "../../lib/docker/images/pull.ts";
 import { runError } from "../stack/inputError.ts";
+import { warn } from "../stack/preflight.ts";
 import { isRefreshOrDestroy, isUnitTest } from "../stack/runMode.ts";
 import { runScript, type ScriptInput } from "../stack/runScript.ts";
 import type { StackPlan } from "../stack/stackPlan.ts";
@@ -17,26 +20,37 @@ import type { WorkloadImage } from "./workloadImage.ts";
  * any configuration is written and any member is replaced.
  */
 export function declareTemplateCheck(plan: StackPlan, group: string, image: WorkloadImage): void {
-  const { settings, labels, nameOf } = plan;
+  const { agents, settings, labels, nameOf, recorded } = plan;
   const { workload } = settings.groups.find(({ name }) => name === group)!;
   const check = templateCheckOf(`groups.${group}.workload`, workload!, labels);
   if (check === undefined) return;
   const id = `${group}-workload-templates`;
+  const [passed] = commandInputs(
+    recorded.resources,
+    new RegExp(`::${id}$`),
+  ) as TemplateCheckInput[];
+  const keepsMembers = agents.joiners.some(
+    (member) =>
+      member.group === group && recorded.specs.get(member.name) === specOf(member.container),
+  );
+  if (passed && keepsMembers && !isRefreshOrDestroy())
+    warn(untriedEditWarnings(check.setting, passed.templates, workload!.templates));
   const input: ScriptInput<TemplateCheckInput> = { image: image.name, ...check };
-  const dependsOn = checkInPreview(plan, id, group, { image: image.ref, ...check }).then(() => []);
+  const dependsOn = checkInPreview(plan, passed, group, { image: image.ref, ...check }).then(
+    () => [],
+  );
   runScript(nameOf(id), { create: "templates check", input }, { parent: image, dependsOn });
 }
 
 /** A preview runs no command. */
 async function checkInPreview(
-  { engines, generations, recorded, workloadImages }: StackPlan,
-  id: string,
+  { engines, generations, workloadImages }: StackPlan,
+  passed: TemplateCheckInput | undefined,
   group: string,
   input: TemplateCheckInput,
 ): Promise<void> {
   if (!pulumi.runtime.isDryRun() || generations.isOffline || isUnitTest() || isRefreshOrDestroy())
     return;
-  const [passed] = commandInputs(recorded.resources, new RegExp(`::${id}$`));
   if (JSON.stringify(passed) === JSON.stringify(input)) return;
   const { serfImage } = workloadImages.get(group)!;
   const error = await previewTemplateErrors(engines[0], input, serfImage).catch(ignoreEngineError);

@@ -301,7 +301,7 @@ export interface SerfWorkloadArgs {
   readonly files?: Readonly<Record<string, string>>;
   /**
    * Files that each member renders from the member list, and keeps up to date: a map from absolute paths in the
-   * container to maps with source, check and reload. Default: none.
+   * container to maps with source, check, reload and once. Default: none.
    */
   readonly templates?: Readonly<Record<string, SerfTemplateArgs>>;
   /**
@@ -355,9 +355,12 @@ export interface SerfTemplateArgs {
   readonly check?: string | readonly string[];
   /**
    * What makes the workload read a changed file, either a command or one of the signals SIGHUP, SIGQUIT, SIGUSR1,
-   * SIGUSR2, SIGWINCH: a list of strings, or one string with balanced quotes. Default: none.
+   * SIGUSR2, SIGWINCH. With restart, an edit of the template replaces the members: a list of strings, or one string
+   * with balanced quotes. Default: none.
    */
   readonly reload?: string | readonly string[];
+  /** Whether the file is left alone once it is written, for a program that keeps its state there. Default: false. */
+  readonly once?: boolean;
 }
 
 export interface SerfAppArgs {

@@ -33,7 +33,7 @@ var commands = map[string]func(arguments []string) int{
 	"check-handlers":  handler.Check,
 	"check-templates": templates.Check,
 	"render":          templates.RunRender,
-	"templates":       templates.Report,
+	"templates":       templates.Command,
 	"hosts":           handler.WriteHosts,
 	"member-address":  handler.PrintMemberAddress,
 	"load":            handler.PrintLoad,

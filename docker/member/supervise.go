@@ -36,6 +36,7 @@ func runWithWorkload(serfAgent *agent.Agent, command []string, signals chan os.S
 		return exit.Failure(err)
 	}
 	defer log.Close()
+	group.LinkCount(serfAgent.File)
 	if err := serfAgent.StartBesideWorkload(log.Agent, program.Port, program.HasReadyTag()); err != nil {
 		return exit.Failure(err)
 	}

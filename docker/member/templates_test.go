@@ -35,6 +35,7 @@ func (m *testMember) changeTemplates(revision string, files ...group.Template) {
 	m.t.Helper()
 	m.withTemplates(revision, files...).deploy()
 	m.signal(workloadReloadSignal)
+	m.succeed("templates", "apply")
 	m.awaitText("/run/serf/templates.json", `"revision":"`+revision+`"`)
 }
 
@@ -164,7 +165,7 @@ func TestReloadsComeOnlyWhileTheWorkloadRuns(t *testing.T) {
 
 	slowCheck := []string{"sh", "-c", "touch /checking; sleep 2"}
 	lb.withTemplates("second", group.Template{Target: serversPath, Text: "new", Check: slowCheck, Reload: []string{"touch", "/reloaded"}}).deploy()
-	lb.signal(workloadReloadSignal)
+	lb.succeed("templates", "apply")
 	lb.awaitFile("/checking")
 	lb.signal(syscall.SIGTERM)
 	lb.expectExit(128 + int(syscall.SIGTERM))

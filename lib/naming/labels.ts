@@ -85,6 +85,9 @@ export const workloadLabel = "serf.workload";
 /** On such a container, if the workload has `files`: a hash of their paths, modes and contents. */
 export const filesLabel = "serf.files";
 
+/** On such a container, if the workload has templates with `reload: restart`: a hash of their paths and texts. */
+export const templatesLabel = "serf.templates";
+
 /** On such a container: how often the values of its secrets have changed. */
 export const secretsRevisionLabel = "serf.secrets-revision";
 

@@ -222,5 +222,7 @@ function groupConfigsIn(inputs: Values = {}): ReadonlyMap<string, Values> {
   const { fleets: groupConfigs = [] } = (configurations ?? {}) as {
     readonly fleets?: { group: string }[];
   };
-  return new Map(groupConfigs.map((config) => [config.group, config]));
+  // These take no reload.
+  const unread = { count: undefined };
+  return new Map(groupConfigs.map((config) => [config.group, { ...config, ...unread }]));
 }

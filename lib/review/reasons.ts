@@ -1,5 +1,11 @@
 /** Why a member or a service changes, in the names of the settings instead of those of the provider's inputs. */
-import { engineLabel, filesLabel, secretsRevisionLabel, specLabel } from "../naming/labels.ts";
+import {
+  engineLabel,
+  filesLabel,
+  secretsRevisionLabel,
+  specLabel,
+  templatesLabel,
+} from "../naming/labels.ts";
 import { balancerGroup } from "../settings/apps/groups.ts";
 import { defaultGroup } from "../settings/groups.ts";
 import type { PreviewStep } from "./preview.ts";
@@ -57,6 +63,7 @@ const causes: readonly Cause[] = [
     phrase: "other environment variables",
   },
   { inputs: filesLabel, settings: "workload.files", phrase: otherFiles },
+  { inputs: templatesLabel, settings: "workload.templates", phrase: "a changed template" },
   { inputs: "user", settings: "workload.user", phrase: "another user" },
   {
     inputs: `${secretsRevisionLabel} secrets`,

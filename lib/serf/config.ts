@@ -56,6 +56,8 @@ export interface TemplatesConfig {
     readonly check: readonly string[];
     /** A command, or the name of a signal. */
     readonly reload: readonly string[];
+    /** Default: false. */
+    readonly once?: boolean;
   }[];
   /** Changes with `files`. */
   readonly revision: string;
@@ -109,6 +111,11 @@ export function hasTemplatesFile({ templates, workloadPorts }: GroupConfig): boo
   return (templates ?? workloadPorts) !== undefined;
 }
 
+/** The name and content of the file that docker/member/internal/group/count.go reads; empty for a group without one. */
+export function countFiles({ group, count }: GroupConfig): [string, string][] {
+  return count === undefined ? [] : [[`${group}.count`, `${count}\n`]];
+}
+
 export function rpcConfig(rpcToken: string): string {
   return JSON.stringify({ rpc_auth: rpcToken });
 }
@@ -146,6 +153,8 @@ export interface GroupConfig extends ReloadableConfig {
   readonly group: string;
   /** Default: the values for a container with its own network. */
   readonly place?: AgentOverrides;
+  /** For a workload, which reads it without a reload. Default: the group has none. */
+  readonly count?: number;
 }
 
 /** A group's configuration before its join address is known. */

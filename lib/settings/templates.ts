@@ -4,7 +4,7 @@ import { dataFolder } from "../serf/config.ts";
 import { argumentList } from "./commands.ts";
 import { reservedPathAt } from "./memberPaths.ts";
 import { isAtOrBelow } from "./strings.ts";
-import { json, optionalText, readAll, type Setting, type Values } from "./values/kinds.ts";
+import { flag, json, optionalText, readAll, type Setting, type Values } from "./values/kinds.ts";
 import { matching, quote, type Report, type SettingsReader } from "./values/reader.ts";
 
 const source = {
@@ -15,7 +15,10 @@ const source = {
 
 const signals = ["SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2", "SIGWINCH"];
 
-const change = "the members render the file again and reload the workload; none is replaced";
+const restart = "restart";
+
+const change =
+  "the members render the file again and reload the workload, or are replaced if reload is restart";
 
 const command = (description: string) => ({
   ...argumentList({ description, argument: "string | readonly string[]", meaning: "none" }),
@@ -31,8 +34,13 @@ export const templateSettings = {
     "A command that gets the path of a new file as its last argument, and exits with 0 if the file may be used",
   ),
   reload: command(
-    `What makes the workload read a changed file, either a command or one of the signals ${signals.join(", ")}`,
+    `What makes the workload read a changed file, either a command or one of the signals ${signals.join(", ")}. With restart, an edit of the template replaces the members`,
   ),
+  once: flag(false, {
+    description:
+      "Whether the file is left alone once it is written, for a program that keeps its state there",
+    change,
+  }),
 };
 
 export interface Template extends Values<typeof templateSettings> {
@@ -42,10 +50,20 @@ export interface Template extends Values<typeof templateSettings> {
   readonly text: string;
 }
 
+/** Whether an edit of the template replaces the members. */
+export function restartsWorkload({ reload }: Template): boolean {
+  return reload.length === 1 && reload[0] === restart;
+}
+
+/** The template as the members get it, to whom `restart` would be a command. */
+export function forMembers(template: Template): Template {
+  return restartsWorkload(template) ? { ...template, reload: [] } : template;
+}
+
 export const templatesSetting = json<readonly Template[]>("object", {
   argument: "Readonly<Record<string, SerfTemplateArgs>>",
   description: "Files that each member renders from the member list, and keeps up to date",
-  allowed: "a map from absolute paths in the container to maps with source, check and reload",
+  allowed: "a map from absolute paths in the container to maps with source, check, reload and once",
   change,
   read: (reader, key) => {
     const entries = reader.within(key, "a map from absolute paths to maps with source");
@@ -63,14 +81,20 @@ function readTemplate(entries: SettingsReader, target: string): Template[] {
     );
     return [];
   }
-  const reader = entries.within(target, "a map with source, and optionally check and reload");
+  const reader = entries.within(target, "a map with source, and optionally check, reload and once");
   if (reader.errors.length > 0) return [];
   const template = readAll(templateSettings, reader);
   reader.refuseOthers(Object.keys(templateSettings));
   const [program = "", ...args] = template.reload;
-  const looksLikeSignal = /^(SIG.*|[A-Z]+\d?|\d+)$/.test(program) && args.length === 0;
-  if (looksLikeSignal && !signals.includes(program))
-    reader.refuse("reload", program, `a command, or one of the signals ${signals.join(", ")}`);
+  const looksLikeSignal =
+    /^(SIG.*|[A-Z]+\d?|\d+)$/.test(program) ||
+    /^(sig)?(hup|int|quit|term|usr[12]|winch)$/i.test(program);
+  if (looksLikeSignal && args.length === 0 && !signals.includes(program))
+    reader.refuse(
+      "reload",
+      program,
+      `a command, or one of the signals ${signals.join(", ")}, or ${restart}`,
+    );
   return reader.errors.length > 0 ? [] : [{ ...template, target, text: "" }];
 }
 

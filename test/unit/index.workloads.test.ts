@@ -2,9 +2,17 @@ import * as pulumi from "@pulumi/pulumi";
 import { chmodSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { type Declared, labelsIn, ofType, told, types } from "./support/mocks.ts";
+import {
+  configurationsIn,
+  type Declared,
+  labelsIn,
+  ofType,
+  stateOf,
+  told,
+  types,
+} from "./support/mocks.ts";
 
-import { deploy, names } from "./support/program.ts";
+import { deploy, downEngine, names } from "./support/program.ts";
 import { temporaryFolder } from "./support/temporaryFolder.ts";
 
 const workload = {
@@ -155,3 +163,36 @@ test("an `up` without a preview warns of a template's misspelt group", async () 
   await deployWith({ workload: { ...workload, joinFirst: true, templates: { "/a": { source } } } });
   expect(warn).toHaveBeenCalledWith(expect.stringContaining('lists the members of "wbe"'));
 });
+
+test.for([
+  [{ reload: "SIGHUP" }, false, []],
+  [{ reload: "restart" }, true, []],
+  [{}, false, ["it has no reload"]],
+  [{ reload: "SIGHUP", once: true }, false, ["once is true"]],
+] as const)(
+  "an edit of a template with %j replaces the members: %s, and warns that %j",
+  async ([template, isReplaced, warnings]) => {
+    const source = join(temporaryFolder(), "a.tmpl");
+    const web = {
+      count: 2,
+      workload: { ...workload, templates: { "/a": { source, ...template } } },
+    };
+    writeFileSync(source, "before");
+    const before = await deployWith(web);
+    expect(JSON.stringify(configurationsIn(before, "joiners"))).not.toContain("restart");
+    const recorded = [
+      containerOf(before, "web-1"),
+      ofType(before, types.command)["web-workload-templates"]!,
+    ];
+    const state = stateOf(recorded.map(({ type, name, inputs }) => [type, name, inputs]));
+    writeFileSync(source, "after");
+    const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
+    onTestFinished(() => warn.mockRestore());
+    const config = { joiners: "1", groups: JSON.stringify({ web }) };
+    const { declared } = await deploy({ config, state, preview: true, engines: [downEngine()] });
+    const specIn = (resources: Declared[]) =>
+      labelsIn(containerOf(resources, "web-1"))["serf.spec"];
+    expect(specIn(declared) !== specIn(before)).toBe(isReplaced);
+    expect(warn.mock.calls.join().match(/(?<=\/a is edited, but )[\w ]+/g) ?? []).toEqual(warnings);
+  },
+);

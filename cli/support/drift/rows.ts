@@ -183,11 +183,13 @@ export function peerRows(peers: readonly PeerStatus[] = []): DriftRow[] {
 }
 
 export function templateRows(problems: readonly TemplateProblem[] = []): DriftRow[] {
-  return problems.map(({ member, target, kind, reason }) =>
-    kind === "incomplete"
-      ? engineRow(`file ${target} in ${member}`, "complete", `leaves out ${reason}`)
-      : engineRow(`file ${target} in ${member}`, "up to date", reason),
-  );
+  return problems
+    .filter(({ kind }) => kind !== "overwritten")
+    .map(({ member, target, kind, reason }) =>
+      kind === "incomplete"
+        ? engineRow(`file ${target} in ${member}`, "complete", `leaves out ${reason}`)
+        : engineRow(`file ${target} in ${member}`, "up to date", reason),
+    );
 }
 
 /** Differences between the members' gossip keys and the one that the last `up` gave them. */

@@ -69,16 +69,18 @@ export interface Status extends Partial<OpenReleases> {
 
 export const noStatus: Status = { groups: [], members: [], waiting: [], faults: [] };
 
-/** Whether every app has all of its instances, and there are no notes except for the list of healthy certificates. */
+/** Whether every app has all of its instances, and the only notes are on healthy certificates or overwritten files. */
 export function isHealthy(status: Status): boolean {
   const hasAllInstances = ({ expected, app }: GroupStatus) =>
     (app?.running ?? expected) >= expected;
   const certificates = status.certificates?.filter(
     (certificate) => hasOrderFailed(certificate) || isOverdue(certificate),
   );
+  const templateProblems =
+    status.templateProblems?.filter(({ kind }) => kind !== "overwritten") ?? [];
   return (
     status.groups.every(hasAllInstances) &&
-    statusNotes({ ...status, certificates }, false).length === 0
+    statusNotes({ ...status, certificates, templateProblems }, false).length === 0
   );
 }
 
@@ -161,9 +163,8 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
   for (const text of [...(status.schedulerErrors ?? []), ...jobs.flatMap(jobNotes)]) addNote(text);
   // The agent leaves with a workload that exits, which the note above has reported.
   const templateProblems = (status.templateProblems ?? []).filter(
-    ({ member, reason }) =>
-      !/^the (agent|member) (is leaving|does not answer)/.test(reason) ||
-      !status.unready?.some((workload) => workload.member === member),
+    ({ member, isMemberDown }) =>
+      !isMemberDown || !status.unready?.some((workload) => workload.member === member),
   );
   for (const text of describeTemplateProblems(templateProblems)) addNote(text);
   if (status.staleKey !== undefined) addNote(status.staleKey);

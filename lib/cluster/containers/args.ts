@@ -13,6 +13,7 @@ import {
   roleLabel,
   secretsRevisionLabel,
   specLabel,
+  templatesLabel,
   workloadLabel,
 } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
@@ -50,6 +51,7 @@ export function containerLabels(
       [secretsRevisionLabel]: workload.secretsRevision,
     }),
     ...(workload?.filesHash !== undefined && { [filesLabel]: workload.filesHash }),
+    ...(workload?.templatesHash !== undefined && { [templatesLabel]: workload.templatesHash }),
   };
 }
 

@@ -114,7 +114,7 @@ export interface ContainerDescription extends CommonDescription {
   readonly advertised?: { readonly memberName: string; readonly port: number };
   readonly workload?: Pick<
     MemberWorkload,
-    "source" | "hostname" | "group" | "user" | "secretsRevision" | "filesHash"
+    "source" | "hostname" | "group" | "user" | "secretsRevision" | "filesHash" | "templatesHash"
   >;
 }
 

@@ -18,6 +18,8 @@ export interface WorkloadFiles {
 export interface MemberWorkload extends Omit<Workload, "image" | "build">, WorkloadFiles {
   /** The `image` or the folder of `build`, as the user wrote it. */
   readonly source: string;
+  /** Default: no template has `reload: restart`. */
+  readonly templatesHash?: string | undefined;
   readonly hostname: string;
   /** The name by which other containers reach the members, as they reach an app. */
   readonly group: string;
@@ -52,7 +54,7 @@ export function workloadOverrides(
   agent: Overridable,
 ) {
   const { command, environment, ports, limits, user } = workload;
-  const { source, hostname, group, secretsRevision, filesHash } = workload;
+  const { source, hostname, group, secretsRevision, filesHash, templatesHash } = workload;
   const variables = {
     ...environment,
     SERF_SELF_NAME: advertised?.memberName ?? name,
@@ -73,7 +75,7 @@ export function workloadOverrides(
     ports: [...agent.ports, ...ports].toSorted(
       (a, b) => a.internal - b.internal || a.protocol.localeCompare(b.protocol),
     ),
-    workload: { source, hostname, group, user, secretsRevision, filesHash },
+    workload: { source, hostname, group, user, secretsRevision, filesHash, templatesHash },
   };
 }
 

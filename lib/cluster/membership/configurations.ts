@@ -4,6 +4,7 @@ import { basename } from "node:path";
 import type { Engine } from "../../docker/engine.ts";
 import {
   configFile,
+  countFiles,
   groupConfig,
   hasTemplatesFile,
   keyringPath,
@@ -83,7 +84,7 @@ export async function updateConfigurations(
     const templates = groupConfigs
       .filter((config) => hasTemplatesFile(config) || existingFiles.has(templatesFile(config)[0]))
       .map(templatesFile);
-    const files = new Map([...configs, ...templates]);
+    const files = new Map([...configs, ...templates, ...groupConfigs.flatMap(countFiles)]);
     const fileNames = [...files.keys(), ...(hasKeys ? [tokenName, keyringName] : [])];
     const sealEntry = (written: ReadonlyMap<string, string>) =>
       [sealFile(part), createSeal(written, fileNames, generation)] as const;

@@ -237,7 +237,7 @@ function planJoining(settings: ClusterSettings, members: readonly PlannedMember[
   const hasFallback = seed.publish !== undefined && advertise === undefined && !isHostFirst;
   const oneOfEachGroup = new Map(members.map((member) => [member.group, member])).values();
   const groups = [...oneOfEachGroup].map(
-    ({ group, tags, container: { rpcPort } }): GroupSettings => {
+    ({ group, tags, container: { rpcPort, workload } }): GroupSettings => {
       const agent = agentOptionsOf(settings, group);
       const templates = templatesConfigOf(settings, group);
       const workloadPorts = workloadPortsOf(settings, group);
@@ -246,6 +246,7 @@ function planJoining(settings: ClusterSettings, members: readonly PlannedMember[
         tags,
         eventHandlers: eventHandlers(handlersOf(settings, group)),
         ...(agent && { agent }),
+        ...(workload && { count: members.filter((member) => member.group === group).length }),
         ...(templates && { templates }),
         ...(workloadPorts && { workloadPorts }),
         ...(rpcPort !== undefined && { place: { rpcPort } }),

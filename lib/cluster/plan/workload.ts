@@ -11,6 +11,7 @@ import { hashOf } from "../containers/description.ts";
 import { secretFilesOf } from "../containers/userContainer.ts";
 import type { MemberWorkload, WorkloadFiles } from "../containers/workload.ts";
 import { readUploads, withMode } from "../files/uploads.ts";
+import { restartHashOf } from "../templates/config.ts";
 import type { ClusterExtension } from "./extension.ts";
 import type { PlacedMember } from "./members.ts";
 import { secretsRevision } from "./secretsRevision.ts";
@@ -59,6 +60,7 @@ export function planWorkload(
     ...rest,
     ...workloadFiles,
     source: image ?? build!.context,
+    templatesHash: restartHashOf(workload.templates),
     hostname: id,
     group,
     dependencies: dependenciesOf(member, workload.after, joiners, portOf),

@@ -1,13 +1,25 @@
-/** The end of an `up` for templates: the members have rendered them, and have reloaded their workloads. */
+/** Gives edited templates to running members, and waits until they have rendered them and reloaded their workloads. */
+import { EngineError } from "../../docker/api.ts";
 import { type Engine, listOnEach } from "../../docker/engine.ts";
+import { execute } from "../../docker/exec.ts";
 import type { NamedEngine } from "../../docker/host.ts";
 import { enginesFrom } from "../../docker/storedEngines.ts";
+import { isMap, parseJson } from "../../host/json.ts";
 import { poll } from "../../host/poll.ts";
 import { printNote } from "../../host/printable.ts";
+import { forEachParallel } from "../../host/run.ts";
 import type { Labels } from "../../naming/labels.ts";
+import { memberProgram } from "../../naming/names.ts";
 import type { TemplatesConfig } from "../../serf/config.ts";
 import { agentContainers } from "../containers/lifecycle.ts";
-import { describeTemplateProblems, readTemplateReports, type TemplateReport } from "./report.ts";
+import { maxParallelChecks } from "../containers/readiness.ts";
+import {
+  describeTemplateProblems,
+  readTemplateReports,
+  type TemplateMember,
+  type TemplateProblem,
+  type TemplateReport,
+} from "./report.ts";
 
 export interface TemplatesInput extends Pick<TemplatesConfig, "revision" | "startTimeout"> {
   /** The workload's key, for example `groups.lb.workload`. */
@@ -26,13 +38,71 @@ const retryTime = 5000;
 
 /** @throws Error with the programs' own words if a template keeps failing, or is not applied within `startTimeout`. */
 export async function awaitTemplates(only: Engine, input: TemplatesInput): Promise<void> {
-  const { setting, members, revision, startTimeout, labels } = input;
+  const { members, labels } = input;
   const engines = enginesFrom(input.engines, only);
   const agents = await listOnEach(engines, (engine) => agentContainers(engine, labels));
   const containers = agents.filter(({ name }) => members.includes(name));
+  await forEachParallel(containers, maxParallelChecks, async (container) => {
+    await takeEdits(container, input.startTimeout);
+  });
+  for (const sentence of describeTemplateProblems(await awaitRevision(containers, input)))
+    printNote(sentence);
+}
+
+/**
+ * Gives one member the templates in the configuration volume. Its workload is then not ready until it has passed its checks
+ * for `minUptime` again.
+ *
+ * @returns false at once if nothing is new to the member, or if it is not running.
+ * @throws Error as {@link awaitTemplates} does.
+ */
+export async function applyTemplates(
+  container: TemplateMember,
+  input: Pick<TemplatesInput, "setting" | "startTimeout">,
+): Promise<boolean> {
+  const revision = await takeEdits(container, input.startTimeout);
+  if (revision === undefined) return false;
+  await awaitRevision([container], { ...input, revision, members: [container.name] });
+  return true;
+}
+
+/**
+ * A member of version 0.4.0 has taken the edits with its configuration, and prints only its report.
+ *
+ * @returns their revision; undefined if there are none.
+ */
+async function takeEdits(
+  { name, engine }: TemplateMember,
+  startTimeout: number,
+): Promise<string | undefined> {
+  // The member first finishes the commands of its present templates.
+  const timeout = (startTimeout + 30) * 1000;
+  try {
+    const result = parseJson(
+      await execute(engine, name, [memberProgram, "templates", "apply"], timeout, 2 ** 20),
+    );
+    return isMap(result) && result["isNew"] === true ? String(result["revision"]) : undefined;
+  } catch (error) {
+    if (!(error instanceof EngineError)) throw error;
+    return undefined;
+  }
+}
+
+const isOutdated = ({ kind }: TemplateProblem): boolean => kind === "failed" || kind === "waiting";
+
+/** @returns the problems of files that are up to date. */
+async function awaitRevision(
+  containers: readonly TemplateMember[],
+  {
+    setting,
+    members,
+    revision,
+    startTimeout,
+  }: Pick<TemplatesInput, "setting" | "members" | "revision" | "startTimeout">,
+): Promise<TemplateProblem[]> {
   const isCurrent = (report: TemplateReport) => report.revision === revision;
   const isApplied = (report: TemplateReport) =>
-    isCurrent(report) && report.problems.every(({ kind }) => kind === "incomplete");
+    isCurrent(report) && !report.problems.some(isOutdated);
   const hasFailed = (report: TemplateReport) =>
     isCurrent(report) && report.problems.some(({ kind }) => kind === "failed");
   let failingSince: number | undefined;
@@ -47,14 +117,9 @@ export async function awaitTemplates(only: Engine, input: TemplatesInput): Promi
   const current = reports.filter(isCurrent);
   const problems = current.flatMap((report) => report.problems);
   const silent = members.filter((name) => !current.some(({ member }) => member === name));
-  if (silent.length === 0 && current.every(isApplied)) {
-    for (const sentence of describeTemplateProblems(problems)) printNote(sentence);
-    return;
-  }
+  if (silent.length === 0 && current.every(isApplied)) return problems;
   // Members that are left out can explain only why their own file is not up to date.
-  const outdated = new Set(
-    problems.filter(({ kind }) => kind !== "incomplete").map(({ target }) => target),
-  );
+  const outdated = new Set(problems.filter(isOutdated).map(({ target }) => target));
   throw new Error(
     [
       `${setting}.templates has not been applied.`,

@@ -3,7 +3,7 @@ import type { Engine } from "../../docker/engine.ts";
 import { findImage } from "../../docker/images/pull.ts";
 import { onOneLine } from "../../host/printable.ts";
 import type { Labels } from "../../naming/labels.ts";
-import type { Template } from "../../settings/templates.ts";
+import { forMembers, type Template } from "../../settings/templates.ts";
 import type { Workload } from "../../settings/workload.ts";
 import { runTrial, type Trial } from "../membership/trial.ts";
 
@@ -24,7 +24,8 @@ export function templateCheckOf(
   workload: Omit<Workload, "image" | "build">,
   labels: Labels,
 ): Omit<TemplateCheckInput, "image"> | undefined {
-  const { templates, joinFirst, user, environment, files, volumes } = workload;
+  const { joinFirst, user, environment, files, volumes } = workload;
+  const templates = workload.templates.map(forMembers);
   if (templates.length === 0) return undefined;
   const mounts = Object.values(volumes);
   const checksPrograms = Object.keys(files).length === 0 && mounts.length === 0;

@@ -1,4 +1,5 @@
 import type { TemplatesConfig } from "../../serf/config.ts";
+import { forMembers, restartsWorkload, type Template } from "../../settings/templates.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import { hashOf } from "../containers/description.ts";
 
@@ -9,11 +10,12 @@ export function templatesConfigOf(
 ): TemplatesConfig | undefined {
   const workload = groups.find(({ name }) => name === group)?.workload;
   if (!workload?.templates.length) return undefined;
-  const files = workload.templates.map(({ target, text, check, reload }) => ({
+  const files = workload.templates.map(forMembers).map(({ target, text, check, reload, once }) => ({
     target,
     text,
     check,
     reload,
+    ...(once && { once }),
   }));
   return {
     files,
@@ -38,4 +40,27 @@ export function workloadPortsOf(
     workload?.port && (isReader || name === group) ? [[name, workload.port] as const] : [],
   );
   return ports.length > 0 ? Object.fromEntries(ports) : undefined;
+}
+
+/** Changes with the templates whose edits replace the members; undefined if there are none. */
+export function restartHashOf(templates: readonly Template[]): string | undefined {
+  const texts = templates.filter(restartsWorkload).map(({ target, text }) => [target, text]);
+  return texts.length > 0 ? hashOf(texts) : undefined;
+}
+
+/** Warns of the edits that running members would not try. */
+export function untriedEditWarnings(
+  setting: string,
+  before: readonly Template[],
+  after: readonly Template[],
+): string[] {
+  return after.flatMap(({ target, text, reload, once }) => {
+    const isEdited = before.some((earlier) => earlier.target === target && earlier.text !== text);
+    if (!isEdited || (reload.length > 0 && !once)) return [];
+    const effect = once
+      ? "once is true, so only members without the file get the edit."
+      : "it has no reload. Unless the program watches the file, the edit takes effect only at its next start, and a mistake " +
+        "would then take down the whole group. Set reload to a signal, a command or restart.";
+    return `${setting}.templates.${target} is edited, but ${effect}`;
+  });
 }

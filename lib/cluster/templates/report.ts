@@ -10,12 +10,21 @@ import { groupLabel } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
 import type { GroupConfig } from "../../serf/config.ts";
 
+const kinds = ["failed", "waiting", "incomplete", "overwritten"] as const;
+
+export type TemplateMember = Pick<FoundContainer, "name" | "engine">;
+
 export interface TemplateProblem {
   readonly member: string;
   /** The path of the file in the container; `*` if the member does not say how its files are. */
   readonly target: string;
-  /** `failed`: the file is not up to date. `waiting`: for more members. `incomplete`: members are left out. */
-  readonly kind: "failed" | "waiting" | "incomplete";
+  /**
+   * `failed`: the file is not up to date. `waiting`: for more members. `incomplete`: members are left out. `overwritten`:
+   * another program's changes are lost, which no later `up` repairs.
+   */
+  readonly kind: (typeof kinds)[number];
+  /** Whether it has failed only because the member or its agent does not answer. Default: false. */
+  readonly isMemberDown?: boolean;
   /** Masked, and on one line. */
   readonly reason: string;
 }
@@ -30,9 +39,9 @@ export interface TemplateReport {
 const maxParallelReads = 8;
 
 export async function readTemplateReports(
-  members: readonly FoundContainer[],
+  members: readonly TemplateMember[],
 ): Promise<TemplateReport[]> {
-  const reports = new Map<FoundContainer, TemplateReport>();
+  const reports = new Map<TemplateMember, TemplateReport>();
   await forEachParallel(members, maxParallelReads, async (member) => {
     reports.set(member, await readReport(member));
   });
@@ -40,7 +49,7 @@ export async function readTemplateReports(
 }
 
 /** The workload can write the report too; see docker/member/internal/templates/templates.go. */
-async function readReport({ name: member, engine }: FoundContainer): Promise<TemplateReport> {
+async function readReport({ name: member, engine }: TemplateMember): Promise<TemplateReport> {
   const output = await execute(engine, member, [memberProgram, "templates"], 10_000, 2 ** 20).catch(
     (error: unknown) => {
       if (!(error instanceof EngineError)) throw error;
@@ -50,7 +59,11 @@ async function readReport({ name: member, engine }: FoundContainer): Promise<Tem
   const { revision, problems } = isMap(report) ? report : {};
   if (typeof revision !== "string" || !Array.isArray(problems)) {
     const reason = "the member does not answer";
-    return { member, revision: "", problems: [{ member, target: "*", kind: "failed", reason }] };
+    return {
+      member,
+      revision: "",
+      problems: [{ member, target: "*", kind: "failed", reason, isMemberDown: true }],
+    };
   }
   if (problems.length === 0) return { member, revision, problems: [] };
   const mask = await containerMask(engine, member);
@@ -60,7 +73,8 @@ async function readReport({ name: member, engine }: FoundContainer): Promise<Tem
     problems: problems.filter(isMap).map(({ target, kind, reason }) => ({
       member,
       target: onOneLine(String(target)),
-      kind: kind === "waiting" || kind === "incomplete" ? kind : "failed",
+      kind: kinds.find((known) => known === kind) ?? "failed",
+      ...(kind === "noAgent" && { isMemberDown: true }),
       reason: onOneLine(mask(String(reason))),
     })),
   };
@@ -77,15 +91,20 @@ export async function findTemplateProblems(
   return (await readTemplateReports(members)).flatMap(({ problems }) => problems);
 }
 
+const verbs: Readonly<Record<TemplateProblem["kind"], string>> = {
+  failed: "is not up to date:",
+  waiting: "is not up to date:",
+  incomplete: "leaves out",
+  overwritten: "was overwritten, although",
+};
+
 /** A sentence for each problem, in which the members with the same one are together. Failures come first. */
 export function describeTemplateProblems(problems: readonly TemplateProblem[]): string[] {
-  const order = ["failed", "waiting", "incomplete"];
-  const sorted = problems.toSorted((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
+  const sorted = problems.toSorted((a, b) => kinds.indexOf(a.kind) - kinds.indexOf(b.kind));
   const same = Map.groupBy(sorted, ({ target, reason }) => `${target} ${reason}`);
   return [...same.values()].map(([first, ...others]) => {
     const { member, target, kind, reason } = first!;
     const place = others.length === 0 ? member : `${member} and ${others.length} more`;
-    const verb = kind === "incomplete" ? "leaves out" : "is not up to date:";
-    return `The file ${target} in ${place} ${verb} ${reason.replace(/\.$/, "")}.`;
+    return `The file ${target} in ${place} ${verbs[kind]} ${reason.replace(/\.$/, "")}.`;
   });
 }

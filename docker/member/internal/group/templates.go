@@ -1,10 +1,8 @@
 package group
 
 import (
-	"encoding/json"
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -17,6 +15,8 @@ type Template struct {
 	Check        []string
 	// A command, or the name of a signal.
 	Reload []string
+	// Whether a file that it has written stays as it is.
+	Once bool
 }
 
 // See templatesFile in lib/serf/config.ts.
@@ -30,12 +30,13 @@ type Templates struct {
 
 // ReadTemplates takes the name of the group's configuration.
 func ReadTemplates(file string) (config Templates, err error) {
-	content, err := os.ReadFile(filepath.Join(container.ConfigFolder, strings.TrimSuffix(file, ".json")+".templates"))
+	err = container.ReadJSON(besideConfig(file, ".templates"), &config)
 	if errors.Is(err, fs.ErrNotExist) {
 		return config, nil
 	}
-	if err == nil {
-		err = json.Unmarshal(content, &config)
-	}
 	return config, err
+}
+
+func besideConfig(file, extension string) string {
+	return filepath.Join(container.ConfigFolder, strings.TrimSuffix(file, ".json")+extension)
 }

@@ -97,15 +97,35 @@ type templateTags map[string]any
 
 // A templateMember has no unguarded text, not even in private fields, which printf would show.
 type templateMember struct {
-	Name, Group, Endpoint, Port any
-	Address                     string
-	Ready                       bool
-	Tags                        templateTags
-	tag                         func(key any) any
+	Name, Group, Hostname, Index, Endpoint, Port any
+	Address                                      string
+	Ready                                        bool
+	Tags                                         templateTags
+	tag                                          func(key any) any
+}
+
+// hostnameOf is empty for the seed, the host agent and members of other stacks. The names of a stack's joiners differ only in
+// the part GROUP-INDEX, and so do their host names.
+func (r Request) hostnameOf(name string) string {
+	self := slices.IndexFunc(r.Members, func(m serfrpc.Member) bool { return m.Name == r.Self })
+	if self < 0 {
+		return ""
+	}
+	ownPart := fmt.Sprintf("%s-%d", r.Members[self].Tags[group.RoleTag], group.IndexOf(r.Hostname))
+	start := strings.LastIndex(r.Self, ownPart)
+	if start < 0 {
+		return ""
+	}
+	part, hasPrefix := strings.CutPrefix(name, r.Self[:start])
+	part, hasSuffix := strings.CutSuffix(part, r.Self[start+len(ownPart):])
+	if !hasPrefix || !hasSuffix || group.IndexOf(part) == 0 {
+		return ""
+	}
+	return strings.TrimSuffix(r.Hostname, ownPart) + part
 }
 
 // describe takes the port of the member's group, or zero.
-func (p *placeholders) describe(source serfrpc.Member, groupPort uint16) *templateMember {
+func (p *placeholders) describe(source serfrpc.Member, hostname string, groupPort uint16) *templateMember {
 	name, tags := source.Name, source.Tags
 	address, _ := netip.ParseAddrPort(source.Addr)
 	m := &templateMember{
@@ -117,6 +137,10 @@ func (p *placeholders) describe(source serfrpc.Member, groupPort uint16) *templa
 			text := fmt.Sprint(p.unguarded(key))
 			return p.guard(name, fmt.Sprintf("tag %.60q", text), tags[text])
 		},
+	}
+	m.Hostname = p.guard(name, "host name in this stack", hostname)
+	if m.Index = group.IndexOf(hostname); hostname == "" {
+		m.Index = m.Hostname
 	}
 	m.Group = m.tag(group.RoleTag)
 	// In order, because a template visits the keys in the order of their placeholders.
@@ -155,6 +179,9 @@ func (m *templateMember) MarshalJSON() ([]byte, error) {
 type memberList []*templateMember
 
 func (l memberList) Names() []any { return l.each(func(m *templateMember) any { return m.Name }) }
+func (l memberList) Hostnames() []any {
+	return l.each(func(m *templateMember) any { return m.Hostname })
+}
 func (l memberList) Addresses() []any {
 	return l.each(func(m *templateMember) any { return m.Address })
 }
@@ -171,7 +198,7 @@ func (l memberList) each(valueOf func(*templateMember) any) []any {
 }
 
 // templateFields are the fields and methods of templateMember and memberList.
-var templateFields = strings.Fields("Name Group Address Endpoint Port Ready Tag Tags Names Addresses Endpoints")
+var templateFields = strings.Fields("Name Group Hostname Index Address Endpoint Port Ready Tag Tags Names Hostnames Addresses Endpoints")
 
 // toJSON also escapes what ends a line in YAML, and what is special between the single quotes of quote.
 func (p *placeholders) toJSON(value any) (string, error) {

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"text/template"
-	"text/template/parse"
 
 	"serf-member/internal/group"
 	"serf-member/internal/serfrpc"
@@ -24,6 +23,9 @@ type Request struct {
 	// The live members in their order, and the name of this one.
 	Members []serfrpc.Member
 	Self    string
+	// This member's host name, and the declared count of its group.
+	Hostname string
+	Count    int
 	// By group, for members without a usable tag endpoint.
 	Ports map[string]uint16
 	// Whether the members only stand in for real ones, to find a template's errors. They are then in every group.
@@ -56,9 +58,9 @@ func Execute(request Request) Result {
 	r := &rendering{Request: request, placeholders: newPlaceholders()}
 	r.LeftOut, r.loops.owners = map[string]string{}, map[any]string{}
 	for _, source := range r.Members {
-		m := r.describe(source, r.Ports[source.Tags[group.RoleTag]])
+		m := r.describe(source, r.hostnameOf(source.Name), r.Ports[source.Tags[group.RoleTag]])
 		r.described = append(r.described, m)
-		for _, element := range []any{m, fmt.Sprint(m.Name), fmt.Sprint(m.Endpoint)} {
+		for _, element := range []any{m, fmt.Sprint(m.Name), fmt.Sprint(m.Hostname), fmt.Sprint(m.Endpoint)} {
 			r.loops.owners[element] = source.Name
 		}
 	}
@@ -162,6 +164,12 @@ func (r *rendering) functions() template.FuncMap {
 			}
 			return nil, errors.New("the agent does not list this member as alive")
 		},
+		"count": func() (int, error) {
+			if r.Count == 0 {
+				return 0, errors.New("the group's count is not known yet")
+			}
+			return r.Count, nil
+		},
 		"atLeast": func(needed int, members memberList) (memberList, error) {
 			if len(members) < needed && !r.IsTrial {
 				return nil, tooFewMembers{needed, len(members)}
@@ -204,70 +212,6 @@ func (r *rendering) tagIn(tags templateTags, key any) any {
 		return reflect.ValueOf(m.Tags).Pointer() == reflect.ValueOf(tags).Pointer()
 	}
 	return r.described[slices.IndexFunc(r.described, isOwner)].Tag(key)
-}
-
-// inspect finds unknown fields and atLeast, which an execution would find only in the branches that it takes. It also has
-// the ranges tracked.
-func (r *rendering) inspect(tree *parse.Tree, node parse.Node) error {
-	var fields []string
-	var children []parse.Node
-	branches := func(branch parse.BranchNode) []parse.Node {
-		if branch.ElseList == nil {
-			return []parse.Node{branch.Pipe, branch.List}
-		}
-		return []parse.Node{branch.Pipe, branch.List, branch.ElseList}
-	}
-	switch node := node.(type) {
-	case *parse.ListNode:
-		children = node.Nodes
-		r.loops.track(node)
-	case *parse.ActionNode:
-		children = []parse.Node{node.Pipe}
-	case *parse.TemplateNode:
-		if node.Pipe != nil {
-			children = []parse.Node{node.Pipe}
-		}
-	case *parse.IfNode:
-		children = branches(node.BranchNode)
-	case *parse.RangeNode:
-		children = branches(node.BranchNode)
-	case *parse.WithNode:
-		children = branches(node.BranchNode)
-	case *parse.PipeNode:
-		for _, command := range node.Cmds {
-			children = append(children, command.Args...)
-		}
-	case *parse.ChainNode:
-		fields, children = node.Field, []parse.Node{node.Node}
-	case *parse.FieldNode:
-		fields = node.Ident
-	case *parse.VariableNode:
-		fields = node.Ident[1:]
-	case *parse.IdentifierNode:
-		r.HasMinimum = r.HasMinimum || node.Ident == "atLeast"
-	}
-	if problem := fieldProblem(fields); problem != "" {
-		location, _ := tree.ErrorContext(node)
-		return fmt.Errorf("template: %s: %s", location, problem)
-	}
-	for _, child := range children {
-		if err := r.inspect(tree, child); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func fieldProblem(chain []string) string {
-	for index, name := range chain {
-		if index > 0 && (chain[index-1] == "Tags" || chain[index-1] == "Tag") {
-			return fmt.Sprintf("write .Tag %q instead of .%s.%[1]s", name, chain[index-1])
-		}
-		if !slices.Contains(templateFields, name) {
-			return fmt.Sprintf("there is no field .%s; the fields are .%s", name, strings.Join(templateFields, ", ."))
-		}
-	}
-	return ""
 }
 
 type limitedText struct{ text strings.Builder }

@@ -206,3 +206,16 @@ func FuzzMemberText(f *testing.F) {
 	f.Add("web\nserver", "a=b", "x'\n#", "[::ffff:10.0.0.7%\n]:80")
 	f.Fuzz(expectContained)
 }
+
+func TestOnlyTheJoinersOfThisStackHaveAHostNameAndAnIndex(t *testing.T) {
+	for _, test := range []struct{ prefix, suffix, hostPrefix string }{{"serf-dev-", "", ""}, {"db-1-", ".s123456", ""}, {"shop-dev-app-", "", "App-"}} {
+		own := func(name, role string) serfrpc.Member { return listed(test.prefix+name+test.suffix, role, 1) }
+		members := []serfrpc.Member{
+			own("db-1", "db"), own("my-web-12", "my-web"), own("seed", "seed"), own("a\nb-3", "db"),
+			listed(test.prefix+"db-2.s654321", "db", 2), listed("guest-4", "db", 3),
+		}
+		text := `{{ (members).Hostnames | join "," }}{{ range members }} {{ .Index }} {{ le .Index count }}{{ end }}`
+		result := Execute(Request{Text: text, Members: members, Self: members[0].Name, Hostname: test.hostPrefix + "db-1", Count: 3})
+		expect.Equal(t, test.prefix, result.Error+result.Content, fmt.Sprintf("%sdb-1,%[1]smy-web-12 1 true 12 false", test.hostPrefix))
+	}
+}

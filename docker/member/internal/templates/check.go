@@ -42,7 +42,7 @@ func Check(arguments []string) int {
 }
 
 func (c templateCheck) problemOf(template group.Template, source string) string {
-	request := render.Request{Text: template.Text, Self: "trial-1", IsTrial: true}
+	request := render.Request{Text: template.Text, Self: "trial-1", Hostname: "trial-1", Count: 3, IsTrial: true}
 	for index := 1; index <= 3; index++ {
 		address := fmt.Sprintf("192.0.2.%d", index)
 		tags := map[string]string{group.RoleTag: "trial", group.EndpointTag: address + ":80"}
@@ -69,7 +69,7 @@ func (c templateCheck) problemOf(template group.Template, source string) string 
 // targetProblem finds out by writing the file, which is lost with this container.
 func targetProblem(target string) string {
 	var cause syscall.Errno
-	err := replaceChecked(target, []byte("trial"), nil)
+	err := replace(target, []byte("trial"))
 	errors.As(err, &cause)
 	other := "choose another path, such as " + filepath.Join("/var/lib/serf", filepath.Base(target))
 	switch {

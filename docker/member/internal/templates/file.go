@@ -2,6 +2,8 @@ package templates
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"fmt"
 	"os"
 	"reflect"
 	"time"
@@ -19,11 +21,17 @@ type templateProblem struct {
 	Reason string `json:"reason"`
 }
 
-const kindFailed, kindWaiting, kindIncomplete = "failed", "waiting", "incomplete"
+const (
+	kindFailed, kindWaiting, kindNoAgent = "failed", "waiting", "noAgent"
+	// The file is up to date all the same.
+	kindIncomplete, kindOverwritten = "incomplete", "overwritten"
+)
 
 // A renderedFile is the target of a template.
 type renderedFile struct {
 	wanted *group.Template
+	// Whether that template has come while the workload ran.
+	isEdited bool
 	// The last template whose file the workload has taken. While a newer one fails, the file follows the members with this
 	// one: the newer one may be meant for an image that this member does not have. Nil if there is none.
 	proven *group.Template
@@ -42,6 +50,8 @@ type renderedFile struct {
 	leftOut map[string]string
 	retryAt time.Time
 	pause   time.Duration
+	// Nil unless the wanted template has replaced what another program wrote.
+	overwritten *templateProblem
 	// The end of the last reload.
 	reloadedAt time.Time
 	// Nil unless the last reload may have been lost.
@@ -55,6 +65,8 @@ type replacement struct {
 	template *group.Template
 	// What the workload has read; nil if there was no file.
 	previous []byte
+	// See sumSuffix.
+	previousSum string
 }
 
 const maxRetryPause = 10 * time.Second
@@ -62,15 +74,18 @@ const maxRetryPause = 10 * time.Second
 // want gives the file a new template.
 func (f *renderedFile) want(template *group.Template) {
 	f.wanted, f.earlier, f.isOutdated, f.problem, f.pause, f.reported = template, nil, true, nil, 0, fileReport{}
+	f.overwritten = nil
 	// Its commands are the wanted ones, since a less privileged process of the workload may have written the text.
 	if text, wasRendered := f.earlierTemplate(); wasRendered && text != template.Text {
 		f.earlier = &group.Template{Target: template.Target, Text: text, Check: template.Check, Reload: template.Reload}
 	}
 }
 
+func (f *renderedFile) isInEffect() bool { return f.proven == f.wanted }
+
 // fallback returns the template that keeps the file up to date while the wanted one fails, or nil.
 func (f *renderedFile) fallback() *group.Template {
-	if f.proven == f.wanted {
+	if f.isInEffect() {
 		return nil
 	}
 	return cmp.Or(f.proven, f.earlier)
@@ -79,7 +94,10 @@ func (f *renderedFile) fallback() *group.Template {
 // update renders the file if something has changed, or if a failure is to be tried again. Until the join the agent knows
 // only itself, which is a poorer list than that of before the restart.
 func (f *renderedFile) update(request render.Request, hasJoined bool) {
-	if !reflect.DeepEqual(request, f.request) || hasJoined != f.hasJoined {
+	// A deployment does not replace the file with the count in one step.
+	request.Count = cmp.Or(request.Count, f.request.Count)
+	isMissing := f.problem == nil && !container.Exists(f.wanted.Target)
+	if isMissing || !reflect.DeepEqual(request, f.request) || hasJoined != f.hasJoined {
 		f.request, f.hasJoined, f.isOutdated = request, hasJoined, true
 	}
 	if !hasJoined && f.isFromWanted() {
@@ -101,7 +119,13 @@ func (f *renderedFile) update(request render.Request, hasJoined bool) {
 	f.isOutdated = false
 }
 
+// write leaves the file alone unless it is missing or the template's output has changed, since the workload may write it too.
 func (f *renderedFile) write(template *group.Template) *templateProblem {
+	if _, wasRendered := f.earlierTemplate(); wasRendered && template.Once && f.unloaded == nil {
+		f.leftOut = nil
+		f.accept(template)
+		return nil
+	}
 	request := f.request
 	request.Text = template.Text
 	result := renderWithLimits(request)
@@ -113,12 +137,22 @@ func (f *renderedFile) write(template *group.Template) *templateProblem {
 		return &templateProblem{template.Target, kindFailed, result.Error}
 	}
 	previous, err := os.ReadFile(template.Target)
-	isSame := err == nil && string(previous) == result.Content
+	previousSum, _ := readBeside(template.Target, sumSuffix)
+	sum := checksum([]byte(result.Content))
+	isSame := err == nil && (sum == previousSum || string(previous) == result.Content)
 	// A file that another template or the image has provided has not passed this check.
 	if !isSame || template != f.proven {
-		if err := replaceChecked(template.Target, []byte(result.Content), template.Check); err != nil {
+		if err := replaceChecked(template.Target, []byte(result.Content), template.Check, isSame); err != nil {
 			return &templateProblem{template.Target, kindFailed, err.Error()}
 		}
+	}
+	if sum != previousSum {
+		writeBeside(template.Target, sumSuffix, sum)
+	}
+	if !isSame && err == nil && previousSum != "" && previousSum != checksum(previous) {
+		const reason = "another program had changed it; if the workload keeps its state there, set once to true in the template"
+		f.overwritten = &templateProblem{template.Target, kindOverwritten, reason}
+		logs.Printf("WARN", "the file %s was overwritten, although %s", template.Target, reason)
 	}
 	switch {
 	case f.unloaded != nil:
@@ -126,26 +160,29 @@ func (f *renderedFile) write(template *group.Template) *templateProblem {
 	case isSame:
 		f.accept(template)
 	default:
-		f.unloaded = &replacement{template, previous}
+		f.unloaded = &replacement{template, previous, previousSum}
 	}
 	return nil
 }
 
 // finishReload keeps the new file, or puts the previous one back if the reload has failed.
 func (f *renderedFile) finishReload(err error) {
-	template, previous := f.unloaded.template, f.unloaded.previous
+	unloaded := f.unloaded
+	template, previous := unloaded.template, unloaded.previous
 	f.unloaded = nil
 	if err == nil {
 		f.accept(template)
 		return
 	}
-	restore := func() error { return replaceChecked(template.Target, previous, nil) }
+	restore := func() error { return replace(template.Target, previous) }
 	if previous == nil {
 		restore = func() error { return os.Remove(linkedFile(template.Target)) }
 	}
 	// The next render would take the file for one that the workload has read.
 	if restore() != nil {
-		f.unloaded = &replacement{template, previous}
+		f.unloaded = unloaded
+	} else {
+		writeBeside(template.Target, sumSuffix, unloaded.previousSum)
 	}
 	f.fail(templateProblem{template.Target, kindFailed, "its reload has failed: " + err.Error()})
 	f.isOutdated = template == f.wanted && f.fallback() != nil
@@ -156,10 +193,7 @@ func (f *renderedFile) accept(template *group.Template) {
 		return
 	}
 	if template != f.proven {
-		if mark, err := createBeside(linkedFile(template.Target), markSuffix); err == nil {
-			mark.WriteString(template.Text)
-			mark.Close()
-		}
+		writeBeside(template.Target, markSuffix, template.Text)
 	}
 	if f.problem != nil {
 		logs.Printf("INFO", "the file %s is up to date", template.Target)
@@ -179,10 +213,15 @@ func (f *renderedFile) fail(problem templateProblem) {
 // lasts as long. A target without it is the image's, and no good file to start with.
 const markSuffix = "template"
 
+// The file with this suffix has the checksum of the template's last output.
+const sumSuffix = "sum"
+
+func checksum(content []byte) string { return fmt.Sprintf("%x", sha256.Sum256(content)) }
+
 // earlierTemplate returns the text from which the file was rendered, and whether it was rendered at all.
 func (f *renderedFile) earlierTemplate() (string, bool) {
-	text, err := os.ReadFile(siblingOf(linkedFile(f.wanted.Target), markSuffix))
-	return string(text), err == nil && container.Exists(f.wanted.Target)
+	text, err := readBeside(f.wanted.Target, markSuffix)
+	return text, err == nil && container.Exists(f.wanted.Target)
 }
 
 func (f *renderedFile) isFromWanted() bool {

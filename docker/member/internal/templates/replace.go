@@ -1,7 +1,6 @@
 package templates
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -42,9 +41,10 @@ func linkedFile(target string) string {
 	return target
 }
 
-// replaceChecked moves new content into place once it has passed the check, unless the file already has that content. The
-// file keeps its mode and owner.
-func replaceChecked(target string, content []byte, check []string) error {
+func replace(target string, content []byte) error { return replaceChecked(target, content, nil, false) }
+
+// replaceChecked moves new content into place once it has passed the check. The file keeps its mode and owner.
+func replaceChecked(target string, content []byte, check []string, checksOnly bool) error {
 	target = linkedFile(target)
 	candidate, err := createBeside(target, "new")
 	if err != nil {
@@ -67,7 +67,7 @@ func replaceChecked(target string, content []byte, check []string) error {
 			return fmt.Errorf("its check has failed: %w", err)
 		}
 	}
-	if current, err := os.ReadFile(target); err == nil && bytes.Equal(current, content) {
+	if checksOnly {
 		return nil
 	}
 	return os.Rename(candidate.Name(), target)
@@ -81,4 +81,16 @@ func createBeside(target, suffix string) (*os.File, error) {
 	path := siblingOf(target, suffix)
 	os.Remove(path)
 	return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+}
+
+func writeBeside(target, suffix, text string) {
+	if file, err := createBeside(linkedFile(target), suffix); err == nil {
+		file.WriteString(text)
+		file.Close()
+	}
+}
+
+func readBeside(target, suffix string) (string, error) {
+	content, err := os.ReadFile(siblingOf(linkedFile(target), suffix))
+	return string(content), err
 }

@@ -40,6 +40,9 @@ func (f *renderedFile) problems() (problems []templateProblem) {
 	if f.problem != nil {
 		problems = append(problems, *f.problem)
 	}
+	if f.overwritten != nil {
+		problems = append(problems, *f.overwritten)
+	}
 	var named []string
 	for index, name := range slices.Sorted(maps.Keys(f.leftOut)) {
 		if index == maxNamed {
@@ -63,9 +66,9 @@ func (t *templates) writeReport(files []*renderedFile, agentError error) {
 	t.reportMutex.Lock()
 	defer t.reportMutex.Unlock()
 	for _, file := range files {
-		file.reported = fileReport{file.proven == file.wanted || file.problem != nil, file.problems()}
+		file.reported = fileReport{file.isInEffect() || file.problem != nil, file.problems()}
 		if agentError != nil {
-			file.reported.problems = append(file.reported.problems, templateProblem{file.wanted.Target, kindFailed, agentError.Error()})
+			file.reported.problems = append(file.reported.problems, templateProblem{file.wanted.Target, kindNoAgent, agentError.Error()})
 		}
 	}
 	report := templateReport{Revision: t.config.Revision, Problems: []templateProblem{}}
@@ -89,8 +92,14 @@ func (t *templates) writeReport(files []*renderedFile, agentError error) {
 	}
 }
 
-// Report prints a templateReport.
-func Report([]string) int {
+// Command prints a templateReport, or runs apply.
+func Command(arguments []string) int {
+	if slices.Equal(arguments, []string{"apply"}) {
+		if err := apply(); err != nil {
+			return exit.Failure(err)
+		}
+		return 0
+	}
 	content, err := os.ReadFile(templateReportPath())
 	if errors.Is(err, fs.ErrNotExist) {
 		content, err = json.Marshal(templateReport{Problems: []templateProblem{}})

@@ -10,6 +10,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"reflect"
 	"slices"
@@ -18,8 +19,8 @@ import (
 	"time"
 
 	"serf-member/internal/agent"
+	"serf-member/internal/container"
 	"serf-member/internal/group"
-	"serf-member/internal/logs"
 	"serf-member/internal/render"
 	"serf-member/internal/serfrpc"
 	"serf-member/internal/wait"
@@ -45,7 +46,12 @@ type templates struct {
 // Start returns when the workload has its files, and keeps them up to date from then on.
 func Start(serfAgent *agent.Agent, program *workload.Workload, signals chan<- os.Signal) error {
 	t := &templates{agent: serfAgent, program: program, signals: signals, begun: time.Now()}
-	if err := t.configure(); err != nil {
+	requests, err := listen()
+	if err != nil {
+		return err
+	}
+	hasKept := container.ReadJSON(keptPath(), &t.config) == nil
+	if err := t.configure(hasKept); err != nil {
 		return err
 	}
 	for len(t.files) > 0 {
@@ -60,18 +66,20 @@ func Start(serfAgent *agent.Agent, program *workload.Workload, signals chan<- os
 		select {
 		case <-time.After(memberPollInterval):
 		case <-t.agent.Reloaded:
-			t.reconfigure()
+			t.reconfigure(nil)
+		case request := <-requests:
+			t.reconfigure(request)
 		}
 	}
 	t.mayStart = true
-	go t.follow()
+	go t.follow(requests)
 	return nil
 }
 
 // follow gives each of the batches a goroutine, so that a slow command delays no other batch. A member without templates
 // does nothing until it gets some.
-func (t *templates) follow() {
-	for {
+func (t *templates) follow(requests <-chan net.Conn) {
+	for firstReady := t.program.WasReady; ; {
 		var running sync.WaitGroup
 		stop := make(chan struct{})
 		for _, files := range t.batches() {
@@ -83,10 +91,22 @@ func (t *templates) follow() {
 				}
 			}()
 		}
-		<-t.agent.Reloaded
+		var request net.Conn
+		for isDue := false; !isDue; {
+			select {
+			case request = <-requests:
+				isDue = true
+			case <-t.agent.Reloaded:
+				isDue = true
+			case <-firstReady:
+				firstReady = nil
+				// Keeps the templates for another restart.
+				t.readConfig(true)
+			}
+		}
 		close(stop)
 		running.Wait()
-		t.reconfigure()
+		t.reconfigure(request)
 	}
 }
 
@@ -103,15 +123,9 @@ func (t *templates) batches() (batches [][]*renderedFile) {
 	return batches
 }
 
-func (t *templates) reconfigure() {
-	if err := t.configure(); err != nil {
-		logs.Printf("ERR", "the templates were not reloaded: %v", err)
-	}
-}
-
 // configure leaves the files of removed templates as they are, since the workload may still read them.
-func (t *templates) configure() error {
-	config, err := group.ReadTemplates(t.agent.File)
+func (t *templates) configure(holdsEditsBack bool) error {
+	config, err := t.readConfig(holdsEditsBack)
 	if err != nil {
 		return err
 	}
@@ -124,6 +138,7 @@ func (t *templates) configure() error {
 		}
 		if !reflect.DeepEqual(file.wanted, template) {
 			file.want(template)
+			file.isEdited = t.mayStart
 		}
 		t.files = append(t.files, file)
 	}
@@ -135,13 +150,20 @@ func (t *templates) update(files []*renderedFile) {
 	// Before the list is read, which then has the members of the join.
 	hasJoined := wait.IsClosed(t.agent.Joined)
 	members, err := t.liveMembers()
+	pending := slices.DeleteFunc(slices.Clone(files), (*renderedFile).isInEffect)
 	if err == nil {
+		hostname, _ := os.Hostname()
+		request := render.Request{Members: members, Self: t.agent.Name(), Hostname: hostname, Count: group.Count(), Ports: t.config.WorkloadPorts}
 		for _, file := range files {
-			file.update(render.Request{Members: members, Self: t.agent.Name(), Ports: t.config.WorkloadPorts}, hasJoined)
+			file.update(request, hasJoined)
 		}
 	}
 	t.reload(files)
 	t.repeatSignals(files)
+	// Before the report, after which a deployment asks whether the workload is ready.
+	if slices.ContainsFunc(pending, func(f *renderedFile) bool { return f.isEdited && f.isInEffect() }) {
+		t.program.RestartUptime()
+	}
 	t.writeReport(files, err)
 }
 

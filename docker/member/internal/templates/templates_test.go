@@ -22,7 +22,7 @@ func TestAFileIsWrittenThroughItsLinks(t *testing.T) {
 	for target, written := range map[string]string{
 		"enabled/site": "etc/real", "chain": "etc/real", "dangling": "new/file", "loop": "loop", "folder": "folder",
 	} {
-		expect.NoError(t, replaceChecked(target, []byte(target), nil))
+		expect.NoError(t, replace(target, []byte(target)))
 		content, _ := os.ReadFile(written)
 		expect.Equal(t, "the content of "+written, string(content), target)
 		_, err := os.Readlink(target)

@@ -9,12 +9,14 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"sync"
 	"syscall"
 	"time"
 
 	"serf-member/internal/container"
 	"serf-member/internal/exit"
+	"serf-member/internal/group"
 	"serf-member/internal/logs"
 	"serf-member/internal/proc"
 	"serf-member/internal/serfrpc"
@@ -102,6 +104,9 @@ func Load() (*Workload, error) {
 		if err != nil {
 			return nil, fmt.Errorf("secretEnvironment.%s: %w", variable, err)
 		}
+	}
+	if hostname, _ := os.Hostname(); os.Getenv("SERF_INDEX") == "" {
+		os.Setenv("SERF_INDEX", strconv.Itoa(group.IndexOf(hostname)))
 	}
 	serfrpc.UseToken()
 	os.Setenv("SERF_RPC_ADDR", container.RPCAddress())

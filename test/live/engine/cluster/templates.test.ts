@@ -73,6 +73,18 @@ test("a running member takes its first template, with endpoints that it reaches"
   await docker(["exec", lb, "/usr/local/libexec/serf-member", "connect", `${address!}:${port!}`]);
 });
 
+test("a template has host names that resolve, and its group's count", async () => {
+  const names = join(temporaryFolder(), "names.tmpl");
+  writeFileSync(
+    names,
+    '{{ self.Index }} of {{ count }}: {{ (members "web").Hostnames | join " " }}',
+  );
+  await apply({ source: names });
+  expect(await rendered()).toBe("1 of 1: web-1 web-2");
+  await docker(["exec", lb, "/usr/local/libexec/serf-member", "connect", "web-2:8000"]);
+  await apply({ source });
+});
+
 test("a member with a hostile tag is left out and reported, and one whose tag is not printed stays", async () => {
   await setTags(web1, "dc=eu\nserver evil");
   await setTags(web2, "note=eu west");

@@ -18,13 +18,20 @@ const configOf = (workload: object, group: object = {}) => ({
 
 test("templates are read in the order of their paths, with their texts", () => {
   const templates = {
-    "/var/lib/serf/b": { source, check: "test -s", reload: "SIGHUP" },
+    "/var/lib/serf/b": { source, check: "test -s", reload: "SIGHUP", once: true },
     "/a": { source, reload: ["nginx", "-s", "reload"] },
   };
   const text = "{{ self.Name }}";
   expect(parseSettings(configOf({ templates }), facts).groups[1]!.workload!.templates).toEqual([
-    { target: "/a", source, text, check: [], reload: ["nginx", "-s", "reload"] },
-    { target: "/var/lib/serf/b", source, text, check: ["test", "-s"], reload: ["SIGHUP"] },
+    { target: "/a", source, text, check: [], reload: ["nginx", "-s", "reload"], once: false },
+    {
+      target: "/var/lib/serf/b",
+      source,
+      text,
+      check: ["test", "-s"],
+      reload: ["SIGHUP"],
+      once: true,
+    },
   ]);
 });
 
@@ -35,6 +42,7 @@ test.for([
   [{ "/a": { source: "b.tmpl" } }, "templates./a.source is b.tmpl, but that file is missing"],
   [{ "/a": { source, command: "x" } }, "command is not a setting; … source, check, reload"],
   [{ "/a": { source, reload: "HUP" } }, 'reload must be a command, or … SIGHUP, … is "HUP"'],
+  [{ "/a": { source, reload: "sighup" } }, 'SIGHUP, … or restart, but is "sighup"'],
   [{ "/a": { source, reload: "SIGKILL" } }, 'but is "SIGKILL"'],
   [{ "/a": { source, check: "a | b" } }, "no shell runs it"],
   [{ a: { source } }, 'templates has the path "a", but a path must be absolute'],

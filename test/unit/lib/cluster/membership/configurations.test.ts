@@ -95,3 +95,12 @@ test("templates stay out of the file that members of 0.3.0 give to Serf, and the
   expect(reloaded()).toEqual(["joiner", "joiner"]);
   expect(sealedGeneration(files())).toBe("1");
 });
+
+test("a group's count is written without a reload", async () => {
+  await update("members");
+  await update("joiners");
+  runs("joiner");
+  const fleets = [{ ...fleet("joiner"), count: 5 }];
+  await updateConfigurations(engine, { ...place, part: "joiners", fleets }, secrets);
+  expect([files().get("joiner.count"), reloaded()]).toEqual(["5\n", []]);
+});

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { templateRows } from "../../../../../cli/support/drift/rows.ts";
 import { formatStatus, noStatus } from "../../../../../cli/support/status/screen.ts";
 import { agentContainers } from "../../../../../lib/cluster/containers/lifecycle.ts";
-import { awaitTemplates } from "../../../../../lib/cluster/templates/apply.ts";
+import { applyTemplates, awaitTemplates } from "../../../../../lib/cluster/templates/apply.ts";
 import { findTemplateProblems } from "../../../../../lib/cluster/templates/report.ts";
 import { groupLabel, labelsOf, roleLabel } from "../../../../../lib/naming/labels.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
@@ -99,5 +99,46 @@ test("`status` and `drift` report what the groups with templates say, and a memb
   ]);
   expect(formatStatus("test", { ...noStatus, templateProblems })).toMatch(
     /is unhealthy[^]*The file \/a.cfg in lb-2 is not up to date: its check has failed/,
+  );
+});
+
+test("one member is given an edit, and is waited for only if the edit is new to it", async () => {
+  const engine = engineWith(() => report("of 0.4.0"));
+  let revision = "old";
+  engine.addContainer("lb-2", {
+    run: (command) => {
+      if (!command.includes("apply")) return report(Date.now() < 3000 ? "" : revision);
+      const isNew = revision === "old";
+      revision = "new";
+      return JSON.stringify({ revision, isNew });
+    },
+  });
+  const apply = (name: string) => applyTemplates({ name, engine }, input);
+  expect([await apply("lb-1"), await apply("gone"), Date.now()]).toEqual([false, false, 0]);
+  expect([await apply("lb-2"), await apply("lb-2"), Date.now()]).toEqual([true, false, 3000]);
+});
+
+test("a template's error shows no secret", async () => {
+  const engine = engineWith(applied);
+  engine.addVolume("secrets").files.set("db", { content: "hunter22" });
+  engine.addContainer("lb-2", {
+    labels: engine.containers[0]!.labels,
+    volumes: { "/run/secrets": "secrets" },
+    run: () => report("new", problem("failed", "hunter22 is wrong")),
+  });
+  await expect(wait(engine)).rejects.toThrow("is not up to date: [secret] is wrong.");
+});
+
+test("an overwritten edit is reported, but is neither a failure nor drift", async () => {
+  const note = vi.spyOn(console, "error").mockReturnValue();
+  const sentence = "The file /a.cfg in lb-2 was overwritten, although it had changed.";
+  await wait(engineWith(applied, () => report("new", problem("overwritten", "it had changed"))));
+  expect(note).toHaveBeenLastCalledWith(sentence);
+  const templateProblems = [
+    { member: "lb-2", target: "/a.cfg", kind: "overwritten", reason: "it had changed" },
+  ] as const;
+  expect(templateRows(templateProblems)).toEqual([]);
+  expect(formatStatus("test", { ...noStatus, templateProblems })).toMatch(
+    new RegExp(`is healthy[^]*${sentence}`),
   );
 });

@@ -185,7 +185,13 @@ test("the table counts the workloads that a failed `up` has added", () => {
 
 test("a template is not blamed for a member whose workload has exited", () => {
   const problem = (member: string, reason: string) =>
-    ({ member, target: `/${member}`, kind: "failed", reason }) as const;
+    ({
+      member,
+      target: `/${member}`,
+      kind: "failed",
+      reason,
+      isMemberDown: member !== "b",
+    }) as const;
   const text = formatStatus("dev", {
     ...noStatus,
     unready: ["a", "b"].map((member) => ({ member, failure: "has exited" })),

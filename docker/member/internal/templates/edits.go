@@ -1,0 +1,94 @@
+package templates
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"time"
+
+	"serf-member/internal/container"
+	"serf-member/internal/group"
+	"serf-member/internal/logs"
+	"serf-member/internal/wait"
+)
+
+// A running workload takes edited templates only when a deployment applies them, which it does member by member.
+
+func socketPath() string { return filepath.Join(container.RunFolder(), "templates.sock") }
+
+// keptPath returns a file with the templates that a restart is to keep, while an edit waits for this member's turn.
+func keptPath() string { return filepath.Join(container.DataFolder(), "kept-templates") }
+
+type applyResult struct {
+	Revision string `json:"revision"`
+	IsNew    bool   `json:"isNew"`
+}
+
+// apply makes the container's first process take the declared templates, and prints an applyResult.
+func apply() error {
+	os.Remove(keptPath())
+	connection, err := net.Dial("unix", socketPath())
+	// It has not read any yet.
+	if errors.Is(err, fs.ErrNotExist) {
+		return json.NewEncoder(os.Stdout).Encode(applyResult{})
+	}
+	if err != nil {
+		return err
+	}
+	result, err := io.ReadAll(connection)
+	os.Stdout.Write(result)
+	return err
+}
+
+// listen returns the connections of apply.
+func listen() (<-chan net.Conn, error) {
+	os.Remove(socketPath())
+	listener, err := net.Listen("unix", socketPath())
+	if err != nil {
+		return nil, err
+	}
+	requests := make(chan net.Conn)
+	go func() {
+		for {
+			if connection, err := listener.Accept(); err == nil {
+				requests <- connection
+			} else {
+				time.Sleep(memberPollInterval)
+			}
+		}
+	}()
+	return requests, nil
+}
+
+// reconfigure takes a connection of apply, or nil.
+func (t *templates) reconfigure(request net.Conn) {
+	previous := t.config.Revision
+	if err := t.configure(request == nil && t.mayStart); err != nil {
+		logs.Printf("ERR", "the templates were not reloaded: %v", err)
+	}
+	if request != nil {
+		json.NewEncoder(request).Encode(applyResult{t.config.Revision, t.config.Revision != previous})
+		request.Close()
+	}
+}
+
+// readConfig returns the declared configuration, with the member's present templates if it holds edits back.
+func (t *templates) readConfig(holdsEditsBack bool) (group.Templates, error) {
+	config, err := group.ReadTemplates(t.agent.File)
+	if err != nil {
+		return config, err
+	}
+	os.Remove(keptPath())
+	if holdsEditsBack && len(config.Files) > 0 && config.Revision != t.config.Revision {
+		config.Files, config.Revision = t.config.Files, t.config.Revision
+		// A workload that cannot start with these gets the declared ones at its next attempt.
+		if wait.IsClosed(t.program.WasReady) {
+			container.WriteJSON(keptPath(), config, 0o600)
+		}
+	}
+	return config, nil
+}

@@ -1,0 +1,74 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, expect, test } from "vitest";
+import { parse } from "yaml";
+import { makeProgramImage } from "../../../../cli/setup/tools/debianImages.ts";
+import { applyTemplates } from "../../../../lib/cluster/templates/apply.ts";
+import { docker } from "../../../support/docker.ts";
+import { haproxyImage } from "../../support/baseImages.ts";
+import { temporaryFolder } from "../../support/stack.ts";
+import { ClusterBed } from "./bed.ts";
+
+// The load balancers of docs/templates.md. The tests run in order.
+
+const image = "serf-e2e-template-examples-nginx:1";
+afterAll(() => docker(["image", "rm", "--force", image]));
+
+const place = { subnet: "172.31.201.0/24", gossipPort: 19_201, hostAgent: false };
+const bed = new ClusterBed("e2e-template-examples", place, { isUp: false });
+
+const [, included] = /```yaml\n(workload:[^`]*)```/.exec(
+  readFileSync("docs/templates.md", "utf8"),
+)!;
+const source = "examples/nginx/web.conf.tmpl";
+
+/** What the official image has. */
+const officialFiles = [
+  "mkdir -p /var/lib/nginx /var/log/nginx /etc/nginx /run /tmp",
+  "echo 'daemon off; events {} http { include conf.d/*.conf; }' > /etc/nginx/nginx.conf",
+  "echo nobody:x:65534:65534::/: >> /etc/passwd",
+  "echo nogroup:x:65534: >> /etc/group",
+];
+
+async function groupsWith(count: number, nginxSource = source) {
+  const common = { image, port: 8000, minUptime: 0, joinFirst: true };
+  const haproxy = {
+    image: await haproxyImage(),
+    command: "haproxy -W -db -f /var/lib/serf/cfg",
+    port: 80,
+    templates: {
+      "/var/lib/serf/cfg": { source: "examples/haproxy/haproxy.cfg.tmpl", reload: "SIGHUP" },
+    },
+  };
+  const { workload } = parse(included!.replace(source, nginxSource)) as { workload: object };
+  const nginx = { ...workload, image, command: "nginx" };
+  return {
+    web: { count, workload: { ...common, command: "busybox httpd -f -p 8000 -h /etc" } },
+    haproxy: { count: 1, workload: { ...common, ...haproxy } },
+    nginx: { count: 1, workload: { ...common, ...nginx } },
+  };
+}
+
+test("they start without a server, and take one that comes later", async () => {
+  await makeProgramImage(bed.engine, image, { nginx: "sbin/nginx" });
+  const context = temporaryFolder();
+  writeFileSync(join(context, "Dockerfile"), `FROM ${image}\nRUN ${officialFiles.join(" && ")}`);
+  await docker(["build", "--tag", image, context], 120_000);
+  await bed.up({ groups: await groupsWith(0) });
+  await bed.up({ groups: await groupsWith(1) });
+  for (const balancer of ["haproxy:80", "nginx:8000"]) {
+    const get = () =>
+      docker(["exec", bed.names.seed, "wget", "-qO-", `http://${balancer}/hostname`]);
+    await expect.poll(get, { timeout: 30_000, interval: 500 }).toBe("web-1\n");
+  }
+});
+
+test("the check finds a mistake in the file that nginx includes", async () => {
+  const misspelt = join(temporaryFolder(), "web.conf.tmpl");
+  writeFileSync(misspelt, readFileSync(source, "utf8").replace("proxy_pass", "proxy_pas"));
+  await bed.configure({ groups: await groupsWith(1, misspelt) });
+  const member = { name: bed.named("nginx-1"), engine: bed.engine };
+  await expect(applyTemplates(member, { setting: "nginx", startTimeout: 60 })).rejects.toThrow(
+    /its check has failed.*unknown directive "proxy_pas"/,
+  );
+});
