@@ -7,7 +7,7 @@ import { engineTime } from "../docker/engineInfo.ts";
 import { describeLogTail } from "../docker/logs.ts";
 import { isCrashLooping, keepsExiting } from "../docker/restarts.ts";
 import { poll } from "../host/poll.ts";
-import { healthCommandAdvice, runHealthCommand } from "./healthCommand.ts";
+import { type CheckFailure, runHealthCommand } from "./healthCommand.ts";
 import {
   type AppCheck,
   probeApp,
@@ -29,13 +29,9 @@ export interface CheckedInstance extends Omit<InstanceContainer, "member"> {
   readonly startTimeout: number;
 }
 
-export interface HealthFailure {
-  /** The rest of a sentence that begins with the instance. */
-  readonly what: string;
+export interface HealthFailure extends CheckFailure {
   /** Whether it has exited by itself. */
   readonly hasExited: boolean;
-  /** Whole sentences. Default: there is no likely cause. */
-  readonly advice?: string | undefined;
 }
 
 /** Milliseconds between two inspections of an instance. */
@@ -97,8 +93,8 @@ export async function awaitHealthy(
     }
     const failure = isRestarting ? undefined : await checkOnce(instance, state);
     if (failure !== undefined && isLate) {
-      const what = `${failure}, and ${startTimeout} s are over`;
-      const advice = healthCommandAdvice(failure);
+      const what = `${failure.what}, and ${startTimeout} s are over`;
+      const { advice } = failure;
       return { what: hasPassed ? afterPass(what) : what, hasExited: false, advice };
     }
     if (failure !== undefined || isRestarting) {
@@ -131,7 +127,7 @@ export async function confirmHealthy(
     const state = await instanceState(instance.engine, instance.container);
     if (!state.isRunning || state.isRestarting) return exitFailure(state);
     if (state.startedAt !== startedAt) return { what: "exited", hasExited: true };
-    const what = state.isPaused ? "is paused" : await checkOnce(instance, state);
+    const what = state.isPaused ? "is paused" : (await checkOnce(instance, state))?.what;
     return what === undefined ? undefined : { what, hasExited: false };
   };
   const failure = await poll(check, {
@@ -157,14 +153,14 @@ function exitFailure({ exitCode }: InstanceState): HealthFailure {
   };
 }
 
-/** Returns the first health check that fails, as the rest of a sentence that begins with the instance. */
+/** Returns the first health check that fails. */
 async function checkOnce(
   { engine, container, check, askedBy }: CheckedInstance,
   { address, healthCommand }: InstanceState,
-): Promise<string | undefined> {
+): Promise<CheckFailure | undefined> {
   const probeFailure = check && (await probeApp(engine, address, check, askedBy));
   if (probeFailure !== undefined)
-    return `${probeFailure} at port ${check!.port}${check!.path ?? ""}`;
+    return { what: `${probeFailure} at port ${check!.port}${check!.path ?? ""}` };
   return await runHealthCommand(engine, container, healthCommand, check?.path);
 }
 

@@ -24,7 +24,16 @@ const shownLength = 300;
 /** How many bytes of its end are kept until secrets are masked. */
 const keptBytes = 65_536;
 
-const imageCheck = "the HEALTHCHECK of its image";
+/** A worker often shares the image of a web app, whose check it cannot pass. */
+const imageCheckAdvice =
+  "If that check is meant for another program of the image, set `checkCommand` to a command for this one, or `checkCommand: none`.";
+
+export interface CheckFailure {
+  /** The rest of a sentence that begins with the instance. */
+  readonly what: string;
+  /** Whole sentences. Default: there is no likely cause. */
+  readonly advice?: string | undefined;
+}
 
 /** Undefined if the container has no health check. */
 export function healthCommandOf(config: InspectedContainer["Config"]): HealthCommand | undefined {
@@ -44,28 +53,23 @@ export function healthCommandOf(config: InspectedContainer["Config"]): HealthCom
  * Runs an instance's health command now. Docker would first run it after its interval, by default 30 s.
  *
  * @param path the app's setting `check`, which takes the place of the image's command.
- * @returns undefined if the command succeeds or does not apply, otherwise the rest of a sentence about the instance.
+ * @returns undefined if the command succeeds or does not apply.
  */
 export async function runHealthCommand(
   engine: Engine,
   container: string,
   health: HealthCommand | undefined,
   path: string | undefined,
-): Promise<string | undefined> {
+): Promise<CheckFailure | undefined> {
   if (health === undefined || (health.isFromImage && path !== undefined)) return undefined;
   try {
     await execute(engine, container, health.command, health.timeout, keptBytes);
     return undefined;
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
-    const name = health.isFromImage ? imageCheck : "its checkCommand";
+    const name = health.isFromImage ? "the HEALTHCHECK of its image" : "its checkCommand";
     const mask = await containerMask(engine, container);
-    return `fails ${name} (${onOneLine(shortened(mask(error.reason, true), shownLength))})`;
+    const what = `fails ${name} (${onOneLine(shortened(mask(error.reason, true), shownLength))})`;
+    return { what, advice: health.isFromImage ? imageCheckAdvice : undefined };
   }
-}
-
-/** A worker often shares the image of a web app, whose check it cannot pass. */
-export function healthCommandAdvice(failure: string): string | undefined {
-  if (!failure.startsWith(`fails ${imageCheck}`)) return undefined;
-  return "If that check is meant for another program of the image, set `checkCommand` to a command for this one, or `checkCommand: none`.";
 }

@@ -65,12 +65,9 @@ export async function unhealthyInstances(
       const { isReportedUnhealthy, healthCommand } = await instanceState(engine, id);
       if (!isReportedUnhealthy) return [];
       const { checks } = await latestRecord(readRecord(undefined), containers);
-      const failure = await runHealthCommand(
-        engine,
-        id,
-        healthCommand,
-        checks?.[labels[groupLabel]!]?.path,
-      );
+      const failure = (
+        await runHealthCommand(engine, id, healthCommand, checks?.[labels[groupLabel]!]?.path)
+      )?.what;
       return failure === undefined ? [] : [{ member: labels[memberLabel]!, failure }];
     },
   );
