@@ -76,6 +76,8 @@ function clientBuild(
     secrets,
     ssh,
     workloadImage: source.workloadImage,
+    pull: source.pull,
+    bases: source.bases,
   };
   const variables = source.secretValues?.map(
     (value, index) => [secretVariable(index), pulumi.secret(orUnknown(value))] as const,

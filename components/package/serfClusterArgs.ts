@@ -246,8 +246,8 @@ export interface SerfWorkloadArgs {
   readonly image?: pulumi.Input<string>;
   /**
    * The directory to build the image from, which contains a Dockerfile: the path of a folder, for example ./web,
-   * ../web, /srv/web or ~/web, or a map with context, dockerfile, target, args, secrets, ssh. Default: none; then
-   * image must be set.
+   * ../web, /srv/web or ~/web, or a map with context, dockerfile, target, args, pull, secrets, ssh. Default: none;
+   * then image must be set.
    */
   readonly build?: string | SerfBuildArgs;
   /**
@@ -371,8 +371,8 @@ export interface SerfAppArgs {
   readonly image?: pulumi.Input<string>;
   /**
    * The directory to build the image from, which contains a Dockerfile: the path of a folder, for example ./web,
-   * ../web, /srv/web or ~/web, or a map with context, dockerfile, target, args, secrets, ssh. Default: none; then
-   * image or container must be set.
+   * ../web, /srv/web or ~/web, or a map with context, dockerfile, target, args, pull, secrets, ssh. Default: none;
+   * then image or container must be set.
    */
   readonly build?: string | SerfBuildArgs;
   /**
@@ -558,6 +558,8 @@ export interface SerfBuildArgs {
   readonly target?: string;
   /** Build arguments, in plain text: a map from names to strings. Default: none. */
   readonly args?: Readonly<Record<string, string>>;
+  /** Whether to rebuild with docker build --pull when a tag in the Dockerfile's FROM has moved. Default: false. */
+  readonly pull?: boolean;
   /**
    * Entries of the top-level secrets setting to expose to RUN --mount=type=secret,id=NAME: a list of names. Default:
    * none.

@@ -24,6 +24,7 @@ import { recordFact } from "../../lib/review/facts.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { outsideSourceNotes } from "../../lib/settings/localSources.ts";
 import type { Settings } from "../../lib/settings/types.ts";
+import { withBaseDigests } from "./baseDigests.ts";
 import { chooseBaseImages } from "./baseImages.ts";
 import type { Cluster } from "./cluster.ts";
 import { checkData } from "./dataChecks.ts";
@@ -77,7 +78,7 @@ export async function planStack<Plan, Chosen extends Topology>(
   const input: LayerInput = {
     cluster,
     engines,
-    settings,
+    settings: await withBaseDigests(settings, recorded, isReachable ? engines[0] : undefined),
     recorded,
     isReachable,
     owner: await resolveOwner(cluster, provider, recorded),

@@ -2,7 +2,7 @@
 import { normalize } from "node:path/posix";
 import type { ImageSource } from "../docker/images/buildContext.ts";
 import { newInstances, texts, stringMap } from "./strings.ts";
-import { optionalText, readAll, type Setting } from "./values/kinds.ts";
+import { flag, optionalText, readAll, type Setting } from "./values/kinds.ts";
 import { matching } from "./values/reader.ts";
 
 const context = {
@@ -49,6 +49,11 @@ export const buildSettings = {
     },
     { allowed: "made of letters, digits and _", parse: matching(/^[a-zA-Z_]\w*$/) },
   ),
+  pull: flag(false, {
+    description:
+      "Whether to rebuild with docker build --pull when a tag in the Dockerfile's FROM has moved",
+    change: newInstances,
+  }),
   secrets: texts({
     description:
       "Entries of the top-level secrets setting to expose to RUN --mount=type=secret,id=NAME",
@@ -78,7 +83,13 @@ export const buildSetting: Setting<ImageSource | undefined> = {
     }
     const buildReader = reader.within(key);
     buildReader.refuseOthers(Object.keys(buildSettings));
-    const { context: folder = "", secrets, ssh, ...others } = readAll(buildSettings, buildReader);
+    const {
+      context: folder = "",
+      secrets,
+      ssh,
+      pull,
+      ...others
+    } = readAll(buildSettings, buildReader);
     for (const [index, entry] of ssh.entries()) {
       if (!sshEntry.pattern.test(entry))
         buildReader.refuse(`ssh[${index}]`, entry, sshEntry.allowed);
@@ -86,6 +97,7 @@ export const buildSetting: Setting<ImageSource | undefined> = {
     return {
       context: folder,
       ...others,
+      ...(pull && { pull }),
       ...(secrets.length > 0 && { secrets }),
       ...(ssh.length > 0 && { ssh }),
     };

@@ -26,12 +26,14 @@ export function builtImage(
   }: { readonly group: string; readonly buildArgs?: ImageSource["args"] },
   build: ImageSource,
 ): { readonly ref: string; readonly buildArgs: ImageSource["args"] } {
-  const { context, dockerfile, target, args } = build;
+  const { context, args, pull } = build;
+  // No registry has the fallback image, or else a stranger has published it.
   const fallbackArgs =
-    runtimeImage === undefined || hasOwnRuntimeImage(build) ? {} : { RUNTIME_IMAGE: runtimeImage };
+    runtimeImage === undefined || pull || hasOwnRuntimeImage(build)
+      ? {}
+      : { RUNTIME_IMAGE: runtimeImage };
   const buildArgs = explicitArgs ?? { ...fallbackArgs, ...args };
-  const hash =
-    hashes.get(build) ?? hashBuild(expandHome(context), buildArgs, { dockerfile, target });
+  const hash = hashes.get(build) ?? hashBuild(expandHome(context), buildArgs, build);
   hashes.set(build, hash);
   return { ref: imageName(names.prefix, `${group}-${hash}`), buildArgs };
 }
@@ -45,7 +47,7 @@ function hasOwnRuntimeImage({ context, dockerfile = "Dockerfile" }: ImageSource)
 
 /** How the image of {@link builtImage} is built. */
 export function userBuild(
-  { context, dockerfile, target, secrets, ssh }: ImageSource,
+  { context, dockerfile, target, secrets, ssh, pull, bases }: ImageSource,
   { ref, ...image }: Pick<BuildSource, "buildArgs" | "setting"> & { readonly ref: string },
   secretValues: Readonly<Record<string, string>>,
 ): BuildSource {
@@ -58,6 +60,8 @@ export function userBuild(
     secrets,
     secretValues: secrets?.map((name) => secretValues[name]!),
     ssh,
+    pull,
+    bases,
     // The provider would not say why a build fails.
     needsClient: true,
     isCachedByTag: true,

@@ -127,6 +127,7 @@ function buildCommand(build: ImageBuild, { frontend }: Builder): string[] {
     "--force-rm",
     "--tag",
     image,
+    ...(build.pull ? ["--pull"] : []),
     ...(target === undefined ? [] : ["--target", target]),
     ...keyValueOptions("--build-arg", {
       ...(frontend && { BUILDKIT_SYNTAX: frontend }),

@@ -17,13 +17,17 @@ export interface ImageSource {
   readonly secrets?: readonly string[] | undefined;
   /** SSH agents and keys, each as `ID` or `ID=PATH`. Default: none. */
   readonly ssh?: readonly string[] | undefined;
+  /** Whether the image follows the tags of its base images. Default: no. */
+  readonly pull?: boolean | undefined;
+  /** With `pull`, the digests of those tags, as far as they are known. */
+  readonly bases?: Readonly<Record<string, string>> | undefined;
 }
 
 /** 12 hexadecimal digits, the same for the same inputs on every machine, wherever the folder is. */
 export function hashBuild(
   contextDir: string,
   buildArgs: Readonly<Record<string, string>>,
-  { dockerfile, target }: Pick<ImageSource, "dockerfile" | "target"> = {},
+  { dockerfile, target, bases }: Pick<ImageSource, "dockerfile" | "target" | "bases"> = {},
 ): string {
   const hash = createHash("sha256");
   // The length before each part keeps, for example, "ab" + "c" different from "a" + "bc".
@@ -41,7 +45,11 @@ export function hashBuild(
   const options = [
     ...argNames.map((name) => [name, buildArgs[name]] as const),
     // No build argument can have these names.
-    ...Object.entries({ "--file": dockerfile, "--target": target }),
+    ...Object.entries({
+      "--file": dockerfile,
+      "--target": target,
+      "--pull": bases && JSON.stringify(bases),
+    }),
   ];
   for (const part of options.filter(([, value]) => value !== undefined).flat()) add(part!);
   return hash.digest("hex").slice(0, 12);

@@ -17,7 +17,36 @@ export function buildKitFeature(dockerfile: string): BuildKitFeature | undefined
   return features.find(({ isRecent }) => isRecent) ?? features[0];
 }
 
-function instructionsOf(dockerfile: string): string[] {
+/** The images in `FROM` that a tag names, with the values of the build arguments. Stages are no images. */
+export function taggedBases(dockerfile: string, args: Readonly<Record<string, string>>): string[] {
+  const values = new Map<string, string>();
+  const expand = (text: string) =>
+    text
+      .replaceAll(/["']/g, "")
+      .replaceAll(
+        /\$(\w+)|\$\{(\w+)(?::?-([^}]*))?\}/g,
+        (written, bare?: string, braced?: string, fallback?: string) => {
+          const value = values.get(bare ?? braced!);
+          return value || (fallback ?? value ?? written);
+        },
+      );
+  const stages = new Set<string>();
+  const images = new Set<string>();
+  for (const line of instructionsOf(dockerfile)) {
+    // Only the arguments before the first stage count in FROM.
+    const declared = stages.size === 0 ? /^\s*ARG\s(.*)/i.exec(line)?.[1] : undefined;
+    for (const [, name = "", value = ""] of declared?.matchAll(/(\w+)(?:=(\S*))?/g) ?? [])
+      values.set(name, args[name] ?? expand(value));
+    const [, base, stage = ""] =
+      /^\s*FROM\s+(?:--\S+\s+)*(\S+)(?:\s+AS\s+(\S+))?\s*$/i.exec(line) ?? [];
+    if (base === undefined) continue;
+    if (!stages.has(expand(base).toLowerCase())) images.add(expand(base));
+    stages.add(stage.toLowerCase());
+  }
+  return [...images].filter((image) => image !== "scratch" && !image.includes("@"));
+}
+
+export function instructionsOf(dockerfile: string): string[] {
   return dockerfile
     .split(/\r?\n/)
     .filter((line) => !/^\s*(#|$)/.test(line))

@@ -30,6 +30,7 @@ export interface EngineImage {
     readonly Entrypoint?: readonly string[] | null;
     readonly Cmd?: readonly string[] | null;
     readonly User?: string;
+    readonly ExposedPorts?: object | null;
     readonly WorkingDir?: string;
     readonly StopSignal?: string;
     readonly Shell?: readonly string[] | null;
@@ -151,4 +152,9 @@ export function normalizeImageName(image: string): string {
  */
 export function ignoreEngineError(error: unknown): undefined {
   if (!(error instanceof EngineError)) throw error;
+}
+
+/** Whether a string from a file can be an image's name, and so a part of a request's path. */
+export function isImageName(text: string): boolean {
+  return /^[a-z0-9]([\w/:@-]|\.(?!\.))*$/.test(text);
 }

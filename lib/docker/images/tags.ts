@@ -8,6 +8,7 @@ import type { RegistryLogin } from "./logins.ts";
 import {
   findImage,
   type ImagePullInput,
+  normalizeImageName,
   pullImage,
   repositoryOf,
   ignoreEngineError,
@@ -158,3 +159,18 @@ export function otherThan(
 
 /** A trigger that marks an image that the cluster pulled after its tag had moved. */
 export const pulledMark = "pulled";
+
+/** Docker ignores the tag beside a digest, so a new tag with the previous digest changes nothing. */
+export function ignoredTagWarning(
+  { setting, image }: ImagePullInput,
+  previous = "",
+): string | undefined {
+  const [[name = "", digest], [oldName = "", oldDigest]] = [image.split("@"), previous.split("@")];
+  const tagOf = (name: string) => normalizeImageName(name).split(":").at(-1);
+  if (digest === undefined || digest !== oldDigest || tagOf(name) === tagOf(oldName))
+    return undefined;
+  return (
+    `${setting} names ${name}, but still has the digest of ${oldName}, so the same version runs. ` +
+    "To change the version, remove the @sha256:… part, or write the new tag's digest."
+  );
+}

@@ -141,6 +141,7 @@ const examples: Readonly<Record<string, readonly [value: unknown, stack?: Config
       "build.target": ["last", built],
       "build.args": [{ VERSION: "third-marker" }, built],
       "build.secrets": [["other"], built],
+      "build.pull": [true, built],
       "build.ssh": [["default"], built],
     }),
     ...within("groups.web.app.", {

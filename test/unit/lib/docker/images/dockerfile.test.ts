@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import {
   buildKitFeature,
   frontendOf,
+  taggedBases,
   withoutFrontend,
 } from "../../../../../lib/docker/images/dockerfile.ts";
 import { randomNumbers } from "../../../../support/random.ts";
@@ -62,4 +63,27 @@ test.each([
 ])("the parser of %j is %s", (text, frontend, without) => {
   expect(frontendOf(text)).toBe(frontend);
   expect(withoutFrontend(text)).toBe(without);
+});
+
+test("the base images of a generated Dockerfile are found, however they are written", () => {
+  const random = randomNumbers(7);
+  const pick = (...items: string[]) => items[Math.floor(random() * items.length)]!;
+  for (let round = 0; round < 200; round++) {
+    const images = ["a", "host:5000/b", "c"].filter(() => random() < 0.7);
+    const stages = images.flatMap((image, index) => [
+      `${pick("FROM", " from", "FROM --platform=$BUILDPLATFORM \\\n")} ${image}:${pick("1", "$ONE", "${GIVEN}", "${NONE:-1}")} AS s${index}`,
+      pick(
+        "ARG ONE=2",
+        "# FROM comment",
+        "from os import path",
+        `FROM S${index}`,
+        "FROM scratch",
+        "FROM d:1@sha256:aa",
+      ),
+    ]);
+    const text = ['ARG ONE="1" GIVEN=0', ...stages].join(pick("\n", "\r\n"));
+    expect(taggedBases(text, { GIVEN: "1", NONE: "2" }), text).toEqual(
+      images.map((image) => `${image}:1`),
+    );
+  }
 });
