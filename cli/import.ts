@@ -55,10 +55,9 @@ await command(appCommands.import, async ({ positionals, options, ...target }) =>
   }
   await writeStackFile(target, imported);
 
-  const secrets = [...imported.secrets.keys()];
-  print(
-    `Wrote ${file}${secrets.length > 0 ? `, with these encrypted secrets: ${secrets.join(", ")}` : ""}.`,
-  );
+  const secrets = [...imported.secrets.keys()].join(", ");
+  const encrypted = `, with these encrypted secrets, which no longer follow .env or other files: ${secrets}`;
+  print(`Wrote ${file}${secrets && encrypted}.`);
   // YAML and Pulumi give some strings a meaning, so only reading the file back shows that it is right.
   const errors = [...findErrors(stack, imported), ...(await findChanges(target, imported))];
   print((list("What you have to fix in the file:", errors) + report.text).slice(1));

@@ -1,5 +1,6 @@
 /** What an import tells its user: first what to decide, then what to run, then the other differences. */
 import { basename } from "node:path";
+import { filesOf } from "../../lib/apps/compose/containers.ts";
 import type { ImportNote, ImportOptions } from "../../lib/apps/compose/conversion.ts";
 import type { ImportedStack } from "../../lib/apps/compose/convert.ts";
 import { moveCommand } from "../../lib/apps/compose/dataMoves.ts";
@@ -30,23 +31,20 @@ const unknownEnvFiles =
   "env_file: this Compose does not say which files it has read. Check that none is outside the project, or install version 2.35 or newer.";
 
 export function importReport(source: Source, imported: ImportedStack): ImportReport {
-  const linesOf = (level: ImportNote["level"]) =>
-    noteLines(imported.notes.filter((note) => note.level === level));
-  const unseen = unseenProject(source);
   const leftOut = leftOutServices(source, imported);
-  const decisions = [
-    ...unnamedFiles(source),
-    ...leftOut.flatMap(({ text, isSerious }) => (isSerious ? text : [])),
-    ...linesOf("decision"),
-    ...(source.listsEnvFiles ? [] : [unknownEnvFiles]),
+  const linesOf = (level: ImportNote["level"]) => [
+    ...leftOut.flatMap((service) => (service.level === level ? service.text : [])),
+    ...noteLines(imported.notes.filter((note) => note.level === level)),
   ];
-  const disabled = leftOut.flatMap(({ text, isSerious }) => (isSerious ? [] : text));
-  const others = [...(imported.hasData ? [] : unseen), ...linesOf("note"), ...disabled];
+  const unseen = unseenProject(source);
+  const decisions = [...unnamedFiles(source), ...linesOf("decision")];
+  if (!source.listsEnvFiles) decisions.push(unknownEnvFiles);
   const warnings = [...(imported.hasData ? unseen : []), ...linesOf("warning")];
+  const others = [...(imported.hasData ? [] : unseen), ...linesOf("note")];
   const text = [
     list("Decide before you start, or the site may break or lose data:", decisions),
     list("Warnings:", warnings),
-    hintsFor([decisions, warnings].join(), source),
+    decisions.length + warnings.length > 0 ? hintsFor(source) : "",
     stepsOf(source, imported),
     list("What else differs from Compose:", [...others, ...ofAllApps]),
   ].join("");
@@ -57,15 +55,12 @@ export function importReport(source: Source, imported: ImportedStack): ImportRep
 }
 
 /** How to do what several decisions ask for. */
-function hintsFor(decisions: string, { stack, isDeployed }: Source): string {
-  const hints = [
-    !isDeployed &&
-      /import again/i.test(decisions) &&
-      `To import again, first delete ${stackFileOf(stack)}.`,
-    decisions.includes("relax the policy") &&
-      `Relax a policy in policy/config/${stack}.json; see "Policies" in docs/security.md.`,
-  ].filter(Boolean);
-  return hints.length === 0 ? "" : `\n${hints.join(" ")}`;
+function hintsFor({ stack, isDeployed }: Source): string {
+  const again = isDeployed ? "" : `To import again, first delete ${stackFileOf(stack)}. `;
+  return (
+    `\n${again}To relax a policy, add \`"NAME": "advisory"\` to policy/config/${stack}.json. ` +
+    'If you create that file, start from `{ "neighbour-table": "advisory", "protected": "disabled" }`.'
+  );
 }
 
 /** The services that the stack lacks. That matters if one runs, or if Compose would run it on a volume that is left behind. */
@@ -89,7 +84,8 @@ function leftOutServices(
         ? [`Under Compose it would keep using the old data in ${old.join(", ")}.`]
         : []),
     ];
-    return { text: `${service}: ${sentences.join(" ")}`, isSerious: sentences.length > 1 };
+    const level = sentences.length > 1 ? "decision" : "note";
+    return { text: `${service}: ${sentences.join(" ")}`, level };
   });
 }
 
@@ -106,7 +102,7 @@ function unseenProject({ project, engine, isDeployed }: Source): string[] {
 function unnamedFiles({ project, engine, files, isDeployed }: Source): string[] {
   if (isDeployed) return [];
   return (engine?.containers ?? [])
-    .flatMap((container) => container.files)
+    .flatMap(filesOf)
     .filter((used) => !files.some((file) => basename(file) === basename(used)))
     .map((used) => `${project.name}: was started with ${used}. Import again with that file.`);
 }
@@ -125,7 +121,11 @@ function stepsOf(source: Source, { moves, tags }: ImportedStack): string {
     ...moves.map(moveCommand),
   ];
   const own = (name: string) => ownCommand(name, `--stack ${stack}`);
-  const title = `Before the first start, retire Compose's containers${moves.length > 0 ? " and copy their data" : ""}, on the Docker host:`;
+  const when =
+    source.engine?.containers.length === 0 && moves.every(({ isMissing }) => isMissing)
+      ? "Only if the project ran elsewhere"
+      : "Before the first start";
+  const title = `${when}, retire Compose's containers${moves.length > 0 ? " and copy their data" : ""}, on the Docker host:`;
   const revival = revivalOf(source, compose);
   const rollback = ` To go back, run ${own("stop")} and \`${revival}\`.${moves.length > 0 ? " What the stack has written to its volumes stays behind." : ""}`;
   return `${list(title, commands, "    ")}\n\nThen read the file, and run ${own("preview")}.${revival && onOneLine(rollback)}`;
@@ -167,7 +167,7 @@ function revivalOf({ project, engine }: Source, compose: string): string {
 
 /** What holds for several services is said once. */
 function noteLines(notes: readonly ImportNote[]): string[] {
-  return [...Map.groupBy(notes, ({ key, text }) => `${key}: ${text}`)].map(
+  return [...Map.groupBy(notes, ({ text }) => text)].map(
     ([text, same]) => `${[...new Set(same.map(({ service }) => service))].join(" + ")}, ${text}`,
   );
 }

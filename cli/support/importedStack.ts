@@ -91,17 +91,13 @@ async function encrypt(
  */
 export async function findChanges(
   { stack, env }: Stack,
-  imported: ImportedStack,
+  { settings }: ImportedStack,
 ): Promise<string[]> {
   const current = await readSettings(stack, env);
   return [
-    ...describeChanges(
-      "importedFrom",
-      current.value("importedFrom"),
-      imported.settings["importedFrom"],
-    ),
+    ...describeChanges("importedFrom", current.value("importedFrom"), settings["importedFrom"]),
     ...["groups", "balancer"].flatMap((key) =>
-      describeChanges(key, parseJson(current.value(key) ?? "{}"), imported.settings[key] ?? {}),
+      describeChanges(key, parseJson(current.value(key) ?? "{}"), settings[key] ?? {}),
     ),
   ];
 }

@@ -3,10 +3,10 @@ import * as pulumi from "@pulumi/pulumi";
 import { recordedHaproxyFallback } from "../../lib/apps/balancer/image.ts";
 import {
   findUnretired,
-  listComposeContainers,
+  inspectProject,
   unretiredWarning,
 } from "../../lib/apps/compose/containers.ts";
-import { uncopiedWarnings } from "../../lib/apps/compose/uncopied.ts";
+import { byGroup, uncopiedWarnings } from "../../lib/apps/compose/uncopied.ts";
 import { AppState } from "../../lib/apps/plan/appState.ts";
 import { balancerEngine, type BalancerPlan, planBalancer } from "../../lib/apps/plan/balancer.ts";
 import type { AppContext, ImageContext } from "../../lib/apps/plan/context.ts";
@@ -39,7 +39,7 @@ import type { Layer, LayerInput } from "../stack/layer.ts";
 import { claimPorts } from "../stack/portClaims.ts";
 import { isReadOnlyRun, savedPlan } from "../stack/runMode.ts";
 import type { StackPlan } from "../stack/stackPlan.ts";
-import { refreshTags } from "./refreshTags.ts";
+import { ignoredTagWarnings, refreshTags } from "./refreshTags.ts";
 import {
   findCapabilityErrors,
   findConflicts,
@@ -124,15 +124,14 @@ class AppsLayer implements Layer<AppsPlan> {
       );
     }
     const { engines, isReachable } = this.#input;
-    const imported =
-      isReachable && settings.importedFrom !== undefined
-        ? await listOnEach(engines, (engine) =>
-            listComposeContainers(engine, settings.importedFrom),
-          )
-        : [];
+    const project = isReachable ? settings.importedFrom : undefined;
+    const imported = byGroup(
+      project ? await listOnEach(engines, (engine) => inspectProject(engine, project)) : [],
+    );
     checkData(changedInstanceData(plan), [
       ...splitDataWarnings(plan),
-      ...uncopiedWarnings(plan, imported),
+      ...(await uncopiedWarnings(plan, imported)),
+      ...(await ignoredTagWarnings(plan, imported)),
     ]);
     if (pulumi.runtime.isDryRun()) refuseLosses(await previewedLosses(plan));
     return plan;

@@ -1,8 +1,10 @@
-import type { ImageContext } from "../../lib/apps/plan/context.ts";
+import type { ComposeContainer } from "../../lib/apps/compose/containers.ts";
+import type { AppContext, ImageContext } from "../../lib/apps/plan/context.ts";
 import { planApps } from "../../lib/apps/plan/groupApps.ts";
 import { deployedInstance, imageResource, imageToPull } from "../../lib/apps/plan/images.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
-import type { ResolvedTag } from "../../lib/docker/images/tags.ts";
+import { findImage } from "../../lib/docker/images/pull.ts";
+import { ignoredTagWarning, type ResolvedTag } from "../../lib/docker/images/tags.ts";
 import type { Agents } from "../../lib/cluster/plan/agents.ts";
 import { appLabel } from "../../lib/naming/labels.ts";
 import { refreshTag } from "../stack/refreshTag.ts";
@@ -30,6 +32,27 @@ export async function refreshTags(
     return [[resource, tag] as const];
   });
   return new Map((await Promise.all(lookups)).flat());
+}
+
+/** @param imported Compose's containers by group, which have the previous images until the first `up`. */
+export async function ignoredTagWarnings(
+  context: AppContext,
+  imported: ReadonlyMap<string, readonly ComposeContainer[]>,
+): Promise<string[]> {
+  const warnings = context.apps.map(async (app) => {
+    const wanted = imageToPull(context, app);
+    const digest = wanted?.image.split("@")[1];
+    if (!wanted?.followsTag || digest === undefined) return [];
+    const recorded = context.recordedApps.appImages.get(
+      imageResource(app.group, app.instances[0]!.engine),
+    );
+    const [container] = imported.get(app.group) ?? [];
+    if (recorded || !container) return ignoredTagWarning(wanted, recorded?.name) ?? [];
+    const { Image: id, Config } = container.inspected;
+    if ((await findImage(container.engine, wanted.image))?.Id !== id) return [];
+    return ignoredTagWarning(wanted, `${Config.Image}@${digest}`) ?? [];
+  });
+  return (await Promise.all(warnings)).flat();
 }
 
 /** A Swarm's images are pulled only on its manager. */

@@ -1,3 +1,4 @@
+import * as pulumi from "@pulumi/pulumi";
 import { isDeepStrictEqual } from "node:util";
 import { ownMounts } from "../../lib/cluster/containers/volumes.ts";
 import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
@@ -8,7 +9,11 @@ import {
   type WorkloadImage,
 } from "../../lib/cluster/workloads/image.ts";
 import { loginFor } from "../../lib/docker/images/logins.ts";
-import { type RecordedImage, recordedImage } from "../../lib/docker/images/tags.ts";
+import {
+  ignoredTagWarning,
+  type RecordedImage,
+  recordedImage,
+} from "../../lib/docker/images/tags.ts";
 import { dataAmong } from "../../lib/docker/mounts.ts";
 import { parseJson } from "../../lib/host/json.ts";
 import {
@@ -53,6 +58,8 @@ async function planPull(
   const pull = { image, setting: `groups.${group}.workload.image` };
   const login = loginFor(image, cluster.logins ?? []);
   const recorded = findRecordedImage(input.recorded, group);
+  const warning = ignoredTagWarning(pull, recorded?.name);
+  if (warning !== undefined) void pulumi.log.warn(warning);
   const withData = hasData && image === recorded?.name ? { group, id: recorded.id } : undefined;
   const lookup = { ...pull, login, followsTag: true, mayPull: !isReadOnlyRun() };
   // A new image is pulled by its resource.

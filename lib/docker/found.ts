@@ -30,6 +30,8 @@ export interface FoundContainer extends FoundVolume {
   readonly volumes?: Readonly<Record<string, string>>;
   /** The volumes and host folders that hold its data. */
   readonly data?: readonly Mount[];
+  /** The names of all its volumes and the paths of all its host folders, also of read-only ones. */
+  readonly sources?: readonly string[];
   /** The published host addresses, as `address:port/protocol`. */
   readonly published: readonly string[];
 }

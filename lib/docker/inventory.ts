@@ -23,7 +23,7 @@ import type {
   InspectedContainer,
   Inventory,
 } from "./found.ts";
-import { reportedData } from "./mounts.ts";
+import { hostPathOf, reportedData } from "./mounts.ts";
 
 /** Timeout in milliseconds for pinging one of a stack's engines. */
 export const answerTime = 8000;
@@ -160,6 +160,7 @@ export async function findContainers(
         (Mounts ?? []).flatMap(({ Destination, Name }) => (Name ? [[Destination, Name]] : [])),
       ),
       data: reportedData(Mounts ?? []),
+      sources: Mounts?.map(({ Name, Source }) => Name || hostPathOf(Source)) ?? [],
       published: (Ports ?? [])
         .filter(({ PublicPort }) => PublicPort !== undefined)
         .map(({ IP, PublicPort, Type }) => `${IP ?? ""}:${String(PublicPort)}/${Type}`),

@@ -1,5 +1,6 @@
 /** Reads the files in the setting `envFile` of apps and workloads. */
 import { onOneLine } from "../host/printable.ts";
+import { unknownString } from "../naming/resourceTypes.ts";
 import type { Report } from "./values/reader.ts";
 import { type EnvFile, EnvFormatError, parseEnvFile } from "./envFormat.ts";
 import { type GroupProgram, type ProgramGroup, type ProgramKind, programsOf } from "./program.ts";
@@ -109,6 +110,27 @@ export function envFileWarnings(
         `${subject}, in which a line has a name without a value. Docker Compose would take the value from your shell, but ` +
           "here the line sets nothing. Write NAME=value, or remove the line.",
     ].filter((warning) => warning !== false);
+  });
+}
+
+/** Warns of the variables that a secret overrides with another value, as after a password was changed only in the file. */
+export function overriddenWarnings(
+  { kind, setting, program }: GroupProgram,
+  secrets: Readonly<Record<string, string>>,
+  readText: TextReader,
+): string[] {
+  const files = program.envFile.flatMap((path) => {
+    const file = readEnvFile(path, kind, readText);
+    return typeof file === "string" ? [] : { path, ...file };
+  });
+  return Object.entries(program.secretEnvironment).flatMap(([name, secret]) => {
+    const file = files.findLast(({ variables }) => variables.has(name));
+    if (file === undefined || file.unexpanded.includes(name)) return [];
+    if ([file.variables.get(name), unknownString].includes(secrets[secret])) return [];
+    return (
+      `${setting}.envFile has ${file.path}, whose ${name} has no effect: the secret ${secret} overrides it with another value. ` +
+      `Change secrets.${secret}, or remove the line.`
+    );
   });
 }
 

@@ -15,7 +15,7 @@ import { projectFolder } from "../host/projectFiles.ts";
 import { isWithin, realPath, secretFileDetector, secretPlaceWithin } from "../host/secretFiles.ts";
 import type { AppGroup } from "./apps/groups.ts";
 import { hostFoldersOf } from "./apps/mounts.ts";
-import { envFileWarnings } from "./envFiles.ts";
+import { envFileWarnings, overriddenWarnings } from "./envFiles.ts";
 import { filesWarnings } from "./fileRules.ts";
 import { programsOf } from "./program.ts";
 
@@ -37,6 +37,7 @@ export interface LocalSource {
 interface Reading {
   readonly handlerFolder?: string | undefined;
   readonly groups: readonly AppGroup[];
+  readonly secrets?: Readonly<Record<string, string>>;
 }
 
 function localSources({ handlerFolder, groups }: Reading): LocalSource[] {
@@ -161,10 +162,11 @@ function readPaths({ path, kind, dockerfile = "Dockerfile" }: LocalSource): stri
 }
 
 /** Warnings about the size and the content of the files that apps and workloads read. */
-export function localFileWarnings({ groups }: Reading): string[] {
+export function localFileWarnings({ groups, secrets = {} }: Reading): string[] {
   return programsOf(groups).flatMap((found) => [
     ...filesWarnings(found.setting, found.program.files, { sizeOf, filesBelow }),
     ...envFileWarnings(found, readText),
+    ...overriddenWarnings(found, secrets, readText),
   ]);
 }
 

@@ -114,6 +114,16 @@ describe.each(Object.entries(modes))("%s", (_, mode) => {
   });
 });
 
+test("a host folder in place of a copied volume is refused without the claim that it lacks the data", async () => {
+  const site = { engines: [keepingEngine()] as const };
+  site.engines[0].addVolume("serf-test-db-1-data");
+  const hostFolders = { "/data": "/srv/db" };
+  expect(await refusal(site, { db: { hostFolders } })).toMatch(
+    /has the host folder \/srv\/db at \/data.*add `detachedVolumes: \{ data: \/data \}`/,
+  );
+  await accepted(site, { db: { hostFolders, detachedVolumes: { data: "/data" } } });
+});
+
 test("another group's shared volume is not taken from an app without confirmation", async () => {
   const web = { sharedVolumes: { user_files: "/srv" } };
   const site = await running({ web, worker: { sharedVolumes: { "web/user_files": "/shared" } } });

@@ -1,10 +1,12 @@
 // Nobody has asked for the version that a moved tag brings, so its effect on data is announced.
 import * as pulumi from "@pulumi/pulumi";
+import { writeFileSync } from "node:fs";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { appType, workloadImageType } from "../../lib/naming/resourceTypes.ts";
 import { FakeEngine, startable } from "./support/fakeEngine.ts";
-import { ofType, types } from "./support/mocks.ts";
-import { deploy } from "./support/program.ts";
+import { ofType, stateOf, types } from "./support/mocks.ts";
+import { deploy, downEngine } from "./support/program.ts";
+import { temporaryFolder } from "./support/temporaryFolder.ts";
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -99,4 +101,61 @@ describe.for(["app", "workload"] as const)("%s", (kind) => {
   ] as const)("nothing is said %s", async ([, settings, change]) => {
     expect(await warningsAfter(kind, settings, change)).toEqual([]);
   });
+});
+
+test("a preview warns of a new tag beside the deployed digest, even without an engine", async () => {
+  const pin = (name: string, digit: string) => `${name}@sha256:${digit.repeat(64)}`;
+  const images = { a: pin("db:2", "1"), b: pin("db:2", "2"), c: pin("db:1", "1") };
+  const groups = Object.entries(images).flatMap(([name, image]) =>
+    ["app", "workload"].map((kind) => [`${name}${kind}`, { count: 1, [kind]: { image } }] as const),
+  );
+  const state = Object.keys(images).flatMap((name) =>
+    [
+      `${appType}$${types.image}::${name}app-app`,
+      `${workloadImageType}$${types.image}::${name}workload-workload-base`,
+    ].map((urn) => ({
+      urn: `urn:pulumi:test::serf::${urn}`,
+      type: types.image,
+      outputs: { name: images.c, imageId: "sha256:old" },
+    })),
+  );
+  const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
+  const config = { groups: JSON.stringify(Object.fromEntries(groups)) };
+  await deploy({ config, engines: [downEngine()], state, preview: true });
+  expect(
+    warn.mock.calls
+      .map(([text]) => text)
+      .join(" ")
+      .match(/\S+(?= names \S+ but still has the digest)/g),
+  ).toEqual(["groups.aworkload.workload.image", "groups.aapp.app.image"]);
+});
+
+test("with build.pull, an image changes with the digest of its base, and stays if that is unknown", async () => {
+  const context = temporaryFolder();
+  writeFileSync(`${context}/Dockerfile`, "FROM base:1\n");
+  const build = { context, pull: true };
+  const groups = { web: { count: 1, app: { build } }, db: { count: 1, workload: { build } } };
+  const buildsWith = async (digest: string | undefined, state = stateOf([])) => {
+    const engine = new FakeEngine();
+    engine.answers["GET /distribution/base:1/json"] = () => ({ Descriptor: { digest } });
+    const config = { joiners: "0", groups: JSON.stringify(groups) };
+    const { declared } = await deploy({
+      config,
+      engines: [digest ? engine : downEngine()],
+      state,
+      preview: true,
+    });
+    const builds = declared.filter(({ inputs }) => String(inputs["stdin"]).includes('"pull":true'));
+    return {
+      images: new Set(
+        builds.map(
+          ({ inputs }) => (JSON.parse(String(inputs["stdin"])) as { image: string }).image,
+        ),
+      ),
+      state: stateOf(builds.map(({ type, name, inputs }) => [type, name, inputs])),
+    };
+  };
+  const { images, state } = await buildsWith("sha256:1");
+  expect((await buildsWith(undefined, state)).images).toEqual(images);
+  expect(new Set([...images, ...(await buildsWith("sha256:2", state)).images]).size).toBe(4);
 });

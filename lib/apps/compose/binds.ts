@@ -67,10 +67,14 @@ export function reasonToStay(conversion: Conversion, source: string): string | u
 
 /** The sources of the bind mounts that are a path, contain it or lie in it. Those of the whole project do not count. */
 export function overlapping(conversion: Conversion, path: string): string[] {
-  const real = (path: string) => realPath(path) ?? path;
-  return [...new Set(bindsOf(conversion).map(({ source }) => source!))]
-    .filter((other) => isWithin(real(other), real(path)) || isWithin(real(path), real(other)))
-    .filter((other) => !isProject(conversion, other));
+  const sources = new Set(bindsOf(conversion).map(({ source }) => source!));
+  return [...sources].filter((other) => overlap(other, path) && !isProject(conversion, other));
+}
+
+/** Whether one of two paths is the other, or contains it. */
+export function overlap(first: string, second: string): boolean {
+  const [a, b] = [realPath(first) ?? first, realPath(second) ?? second];
+  return isWithin(a, b) || isWithin(b, a);
 }
 
 /** Whether any service may write through a mount of exactly this source. */

@@ -7,6 +7,7 @@ import {
   isStorable,
   projectPath,
   type Service,
+  withoutEmpty,
   type WrittenApp,
 } from "./conversion.ts";
 import { imageNameOf, normalizeImage, shortName } from "./images.ts";
@@ -14,10 +15,6 @@ import type { ComposeProject } from "./model.ts";
 import { hasData } from "./mounts.ts";
 import { requireSource } from "./sources.ts";
 import { convertSecrets } from "./variables.ts";
-
-/** The keys of `build` that do not change what the image runs. */
-const harmlessKeys =
-  /^(cache_from|cache_to|labels|tags|pull|no_cache|platforms|provenance|sbom|x-.*)$/;
 
 /** The name of the service that builds an image; undefined if it comes from elsewhere. */
 export function builderOf(project: ComposeProject, image: string): string | undefined {
@@ -55,12 +52,11 @@ function pinImage(conversion: Conversion, service: Service): string | undefined 
   const { compose, image, note, requireDecision } = service;
   if (compose.image?.includes("@") ?? true) return compose.image;
   const pinned = image.digest ? `${compose.image!}@${image.digest}` : localTagOf(service)?.name;
-  if (pinned) note("image", "is pinned. To upgrade, replace the whole value with NAME:TAG.");
+  if (pinned) note("image: is pinned. To upgrade, replace the whole value with NAME:TAG.");
   // If the engine has no containers of the project, the report says this once for all services.
   if (image.id === undefined && conversion.engine?.containers.length) {
     (hasData(conversion) ? requireDecision : note)(
-      "image",
-      "is not on this Docker engine, so the stack follows the tag, which may upgrade your data. Name the version that ran.",
+      "image: is not on this Docker engine, so the stack follows the tag, which may upgrade your data. Name the version that ran.",
     );
   }
   return pinned ?? compose.image;
@@ -73,8 +69,7 @@ function reportRebuild(conversion: Conversion, service: Service): void {
   // The container's own name for its image may have been built again.
   const { id, name } = tagFor(service.name.toLowerCase(), containers[0].inspected.Image);
   (hasData(conversion, [service]) ? requireDecision : note)(
-    "build",
-    `runs again, and FROM may name a newer image by now. To keep the one that ran, run \`docker tag ${id} ${name}\`, and make that the image.`,
+    `build: runs again, and FROM may name a newer image by now. To keep the one that ran, run \`docker tag ${id} ${name}\`, and replace groups.${service.group}.app.build by \`image: ${name}\`.`,
   );
 }
 
@@ -83,35 +78,24 @@ export function convertSource(conversion: Conversion, service: Service): Written
   const { compose, build, note, requireDecision } = service;
   if (build === undefined) return { image: pinImage(conversion, service) };
   reportRebuild(conversion, service);
-  const { context, dockerfile = "Dockerfile", target, args = {}, secrets, ssh, ...others } = build;
+  const { context, dockerfile = "Dockerfile", target, args = {}, secrets, ssh, pull } = build;
   if (compose.image !== undefined)
-    note("image", "is left out: the stack builds this image, and names it itself.");
+    note("image: is left out: the stack builds this image, and names it itself.");
   const baseBuilder = builderOf(project, normalizeImage(service.dockerfile?.base ?? ""));
   if (baseBuilder !== undefined && baseBuilder !== service.name) {
     requireDecision(
-      "build",
-      `starts from the image of ${baseBuilder}, which only Compose builds under that name. Make the two stages of one Dockerfile.`,
+      `build: starts from the image of ${baseBuilder}, which only Compose builds under that name. Make the two stages of one Dockerfile.`,
     );
   }
-  for (const key of Object.keys(others)) {
-    if (harmlessKeys.test(key)) note(`build.${key}`, "is left out: it has no equivalent.");
-    else
-      requireDecision(
-        `build.${key}`,
-        "is left out: it has no equivalent. Use a Dockerfile that does without.",
-      );
-  }
   const plainArgs = Object.entries(args).filter(([name, value]) => {
-    if (value === null) note("build.args", `${name} is left out: it has no value here.`);
+    if (value === null) note(`build.args: ${name} is left out: it has no value here.`);
     else if (passwords.hasPassword(name, value) || passwords.isPrivate(name, value))
       requireDecision(
-        "build.args",
-        `${name} is left out: its value may be private. Add it to build.secrets, or else to build.args.`,
+        `build.args: ${name} is left out: its value may be private. Add it to build.secrets, or else to build.args.`,
       );
     else if (!isStorable(value))
       requireDecision(
-        "build.args",
-        `${name} is left out: it must not begin with a tab or a line break.`,
+        `build.args: ${name} is left out: it must not begin with a tab or a line break.`,
       );
     else return true;
     return false;
@@ -124,9 +108,7 @@ export function convertSource(conversion: Conversion, service: Service): Written
   for (const [, key] of (ssh ?? []).map(sshSource)) {
     if (key !== undefined) requireSource(conversion, service, "build.ssh", resolve(key));
   }
-  const file = isAbsolute(dockerfile)
-    ? relative(context, dockerfile)
-    : dockerfile.replace(/^\.\//, "");
+  const file = relative(context, resolve(context, dockerfile));
   const folder = isLocal ? projectPath(context) : context.replace(/\/\/.*@/, "//");
   const details = {
     dockerfile: file === "Dockerfile" ? undefined : file,
@@ -134,7 +116,8 @@ export function convertSource(conversion: Conversion, service: Service): Written
     args: Object.fromEntries(plainArgs),
     secrets: convertSecrets(conversion, service, secrets),
     ssh,
+    pull,
   };
-  const hasDetails = Object.values(details).some((value = {}) => Object.keys(value).length > 0);
-  return { build: hasDetails ? { context: folder, ...details } : folder };
+  const isPlain = Object.keys(withoutEmpty(details)).length === 0;
+  return { build: isPlain ? folder : { context: folder, ...details } };
 }

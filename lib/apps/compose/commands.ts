@@ -34,35 +34,29 @@ function wordsOf({ entrypoint = [], command = [] }: Program): Words {
 
 /** Turns commands into shell scripts that read their private values from variables. */
 class Scripts {
-  readonly #conversion: Conversion;
+  readonly #secrets: Conversion["secrets"];
   readonly #group: string;
   readonly #variables: Map<string, string>;
   /** Sets the variables again that the shell drops, such as `discovery.type`. */
   readonly #restore: Words;
 
-  constructor(
-    conversion: Conversion,
-    { group }: Service,
-    { unencrypted, secretEnvironment }: Variables,
-  ) {
-    this.#conversion = conversion;
+  constructor({ secrets }: Conversion, { group }: Service, variables: Variables) {
+    this.#secrets = secrets;
     this.#group = group;
-    this.#variables = secretEnvironment;
-    this.#restore = restoreEnvCommand(unencrypted);
+    this.#variables = variables.secretEnvironment;
+    this.#restore = restoreEnvCommand(variables.unencrypted);
   }
 
   /** Whether a stack's file cannot have a command as it is. */
   isNeededFor(words: Words): boolean {
-    return this.#conversion.secrets.spansIn(words).length > 0 || !words.every(isStorable);
+    return this.#secrets.spansIn(words).length > 0 || !words.every(isStorable);
   }
 
   /** Runs the commands in order, up to the first that fails. */
   of(commands: readonly Words[]): string {
     const restored = commands.map((words) => [...this.#restore, ...words]);
     const lines = restored.map((words) =>
-      commandLine(words, this.#conversion.secrets.spansIn(words), (value) =>
-        this.#variableFor(value),
-      ),
+      commandLine(words, this.#secrets.spansIn(words), (value) => this.#variableFor(value)),
     );
     return [...lines.slice(0, -1), `exec ${lines.at(-1)!}`].join(" && ");
   }
@@ -74,7 +68,7 @@ class Scripts {
   }
 
   #variableFor(password: string): string {
-    const { secrets } = this.#conversion;
+    const secrets = this.#secrets;
     const same = [...this.#variables].find(([, secret]) => secrets.values.get(secret) === password);
     if (same !== undefined) return same[0];
     const secret = secrets.add(secrets.originOf(password) ?? `${this.#group}_password`, password);
@@ -138,8 +132,9 @@ function convertPrograms(
       ? ""
       : " The stack's file now has a copy of the image's entrypoint.";
     (isKnown ? note : requireDecision)(
-      "command",
-      isKnown ? reason + copy : `${reason} It lacks the image's entrypoint. ${pullAdvice}.`,
+      isKnown
+        ? `command: ${reason}${copy}`
+        : `command: ${reason} It lacks the image's entrypoint. ${pullAdvice}.`,
     );
     return {
       entrypoint: [shell, "-c"],
@@ -149,11 +144,10 @@ function convertPrograms(
   }
   if (own.entrypoint?.length !== 0) {
     requireDecision(
-      "command",
-      `${reason} That works only if the image's entrypoint executes its arguments. ${pullAdvice}.`,
+      `command: ${reason} That works only if the image's entrypoint executes its arguments. ${pullAdvice}.`,
     );
   } else if (needsScript) {
-    note("command", reason);
+    note(`command: ${reason}`);
   }
   return {
     command: writtenCommand && scripts.combine([writtenCommand]),
@@ -169,15 +163,14 @@ function convertCheck(service: Service, scripts: Scripts): string | Words | unde
     const isWorker =
       !runsDefaultProgram(compose) && (compose.ports ?? compose.expose) === undefined;
     if (!isWorker || image.hasHealthCheck !== true) return undefined;
-    note("healthcheck", "of the image is turned off: it is meant for the image's own command.");
+    note("healthcheck: of the image is turned off: it is meant for the image's own command.");
     return noCheck;
   }
   if (check[0] === noCheck) return noCheck;
   const { timeout } = healthcheck;
   if (timeout !== undefined && seconds(timeout) !== checkTimeout) {
     note(
-      "healthcheck",
-      `timeout is ${checkTimeout} s instead of ${seconds(timeout)} s. A check that takes longer fails the release.`,
+      `healthcheck: timeout is ${checkTimeout} s instead of ${seconds(timeout)} s. A check that takes longer fails the release.`,
     );
   }
   const command = scripts.combine([check])!;

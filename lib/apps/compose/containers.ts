@@ -1,7 +1,7 @@
 /** The containers that Compose has created: which project they are, and whether they can still run beside a stack. */
 import { resolve } from "node:path";
 import { type Engine, type Engines, listOnEach } from "../../docker/engine.ts";
-import type { FoundContainer } from "../../docker/found.ts";
+import type { FoundContainer, InspectedContainer } from "../../docker/found.ts";
 import { ignoreEngineError } from "../../docker/images/pull.ts";
 import { findContainers } from "../../docker/inventory.ts";
 import { inspectIfExists } from "../../docker/requests.ts";
@@ -30,15 +30,22 @@ function envFilesOf(container: FoundContainer): string[] {
 }
 
 /** An image that Compose has built passes the project's label on to any container, also a stack's, but not `oneoff`. */
-export function listComposeContainers(engine: Engine, project?: string): Promise<FoundContainer[]> {
+function listComposeContainers(engine: Engine, project?: string): Promise<FoundContainer[]> {
   const ofProject = `com.docker.compose.project${project === undefined ? "" : `=${project}`}`;
   return findContainers(engine, { label: [ofProject, "com.docker.compose.oneoff"] });
 }
 
-export async function inspectProject(engine: Engine, project: string) {
+export interface ComposeContainer extends FoundContainer {
+  readonly service: string;
+  readonly inspected: InspectedContainer;
+}
+
+export async function inspectProject(engine: Engine, project: string): Promise<ComposeContainer[]> {
   const inspections = (await listComposeContainers(engine, project)).map(async (container) => {
     const inspected = await inspectIfExists(engine, container.id);
-    return inspected === undefined ? [] : [{ ...container, inspected }];
+    return inspected
+      ? { ...container, service: composeLabel(container, "service"), inspected }
+      : [];
   });
   return (await Promise.all(inspections)).flat();
 }

@@ -1,11 +1,12 @@
 /** What the parts of an import share. */
 import { relative, resolve, sep } from "node:path";
+import { isMap } from "../../host/json.ts";
 import type { Dockerfile } from "./dockerfile.ts";
 import type { ImageFacts } from "./images.ts";
-import type { Input } from "./inputs.ts";
 import type { Literals } from "./literals.ts";
 import type { ComposeBuild, ComposeProject, ComposeService } from "./model.ts";
 import type { EngineFacts, ServiceContainer } from "./observe.ts";
+import type { ParsedProject } from "./read.ts";
 import type { Secrets } from "./secrets.ts";
 
 /** Settings of an app as they are written in a stack's file. Those that are undefined or empty are left out. */
@@ -15,23 +16,17 @@ export type WrittenApp = Readonly<Record<string, unknown>>;
 export interface ImportNote {
   /** The name of a service, or the path of a Compose file. */
   readonly service: string;
-  /** Compose's key. */
-  readonly key: string;
-  /** The reason, and what to do. It never contains the value of a variable or a command. */
+  /** Compose's key and a colon, then the reason and what to do. It never contains the value of a variable or a command. */
   readonly text: string;
   /** After a `decision` the site may break or lose data unless the user acts. A `warning` names a risk, but stops no script. */
   readonly level: "decision" | "warning" | "note";
 }
 
-export interface ImportOptions {
+export interface ImportOptions extends Omit<
+  ParsedProject,
+  "project" | "program" | "listsEnvFiles"
+> {
   readonly stack: string;
-  /** The folder of the Compose file. Together with the working directory it counts as the project. */
-  readonly folder: string;
-  readonly inputs: readonly Input[];
-  /** The services that only a profile enables, which the project does not have. */
-  readonly disabled: Readonly<Record<string, ComposeService>>;
-  /** The content of the Compose files, without the values of variables. */
-  readonly documents: readonly unknown[];
   /** Whether the stack is running, and so has had its first start. */
   readonly isDeployed: boolean;
   /** Whether files in the home folder may be read although they are outside the project. */
@@ -50,7 +45,7 @@ export interface Conversion extends ImportOptions {
   readonly secrets: Secrets;
 }
 
-type Reporter = (key: string, text: string) => void;
+type Reporter = (text: string) => void;
 
 /** What notes are about: a service, or a Compose file. It has a reporter for each {@link ImportNote.level}. */
 export interface Subject extends Readonly<Record<"requireDecision" | "warn" | "note", Reporter>> {
@@ -107,4 +102,14 @@ export function best<T>(
     return rankOf(a).reduce<number>((order, part, i) => order || +part - +other[i]!, 0);
   };
   return items.toSorted(compare)[0];
+}
+
+/** Removes undefined values, and empty lists and maps, at any depth of maps. */
+export function withoutEmpty(map: object): Record<string, unknown> {
+  const isEmpty = (value: unknown) =>
+    value === undefined || (typeof value === "object" && Object.keys(value ?? {}).length === 0);
+  const entries = Object.entries(map).map(
+    ([key, value]: [string, unknown]) => [key, isMap(value) ? withoutEmpty(value) : value] as const,
+  );
+  return Object.fromEntries(entries.filter(([, value]) => !isEmpty(value)));
 }

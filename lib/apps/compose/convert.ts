@@ -2,7 +2,6 @@
  * Converts a Compose project to the settings of a stack. For every key of every service, the stack does what Compose
  * does, or a note says what differs and what to do.
  */
-import { isMap } from "../../host/json.ts";
 import { sizeOf } from "../../host/localFiles.ts";
 import { shell } from "../entrypoint.ts";
 import { builderOf, convertSource, type ImageTag, missingTags } from "./build.ts";
@@ -14,9 +13,10 @@ import {
   projectPath,
   type Service,
   type Subject,
+  withoutEmpty,
   type WrittenApp,
 } from "./conversion.ts";
-import type { DataMove } from "./dataMoves.ts";
+import { type DataMove, planMoves } from "./dataMoves.ts";
 import { readDockerfile } from "./dockerfile.ts";
 import { builtImageFacts, databasePort, imageNameOf, normalizeImage } from "./images.ts";
 import { Literals } from "./literals.ts";
@@ -29,9 +29,9 @@ import { convertEntrance, convertPorts, type Entrance, findEntrance } from "./po
 import { Secrets } from "./secrets.ts";
 import { requireInput, requireSource } from "./sources.ts";
 import { reportChangesSinceStart } from "./started.ts";
-import { reportUnconverted } from "./unconverted.ts";
+import { reportExit, reportUnconverted } from "./unconverted.ts";
 import { convertSecrets, convertVariables, exposedVariables } from "./variables.ts";
-import { convertVolumes, planMoves, planVolumes, stopsFirst, type Volume } from "./volumes.ts";
+import { convertVolumes, planVolumes, stopsFirst, type Volume } from "./volumes.ts";
 
 export interface ImportedStack {
   /** The settings without the secrets, by key. */
@@ -60,23 +60,25 @@ export function convertProject(project: ComposeProject, options: ImportOptions):
   const all = describeServices(project, options, notes);
   const oneShots = findOneShots(all);
   const services = all.filter((service) => !oneShots.includes(service));
-  const literals = new Literals(options.documents, Object.keys(project.services ?? {}));
+  const committed = options.documents.filter((document) => !options.ignored?.has(document));
+  const literals = new Literals(committed, Object.keys(project.services ?? {}));
   const secrets = new Secrets(project.services ?? {}, literals);
   const conversion: Conversion = { ...options, project, services, oneShots, literals, secrets };
   for (const input of options.inputs)
     requireInput(conversion, subject(projectPath(input.referrer), notes), input);
+  for (const file of options.ignored?.values() ?? [])
+    subject(projectPath(file), notes).warn(
+      "file: Git ignores it, or cannot read its repository, so its values are encrypted. Its names and paths are not.",
+    );
   for (const service of all) {
     reportChangesSinceStart(conversion, service);
-    const envFiles = (service.compose.env_file ?? []).filter(
-      ({ path }) => sizeOf(path) !== undefined,
-    );
-    for (const { path } of envFiles) requireSource(conversion, service, "env_file", path);
+    for (const { path } of service.compose.env_file ?? [])
+      if (sizeOf(path) !== undefined) requireSource(conversion, service, "env_file", path);
   }
   const exposed = exposedVariables(conversion);
   if (exposed.length > 0) {
     subject(".env", notes).requireDecision(
-      "variables",
-      `names or paths in the stack's file show the values of ${exposed.join(", ")}. Check that before you commit.`,
+      `variables: names or paths in the stack's file show the values of ${exposed.join(", ")}. Check that before you commit.`,
     );
   }
   const entrance = findEntrance(services);
@@ -103,8 +105,8 @@ export function convertProject(project: ComposeProject, options: ImportOptions):
 
 /** @param notes receives what is reported. */
 function subject(name: string, notes: ImportNote[]): Subject {
-  const reporter = (level: ImportNote["level"]) => (key: string, text: string) =>
-    void notes.push({ service: name, key, text, level });
+  const reporter = (level: ImportNote["level"]) => (text: string) =>
+    void notes.push({ service: name, text, level });
   return {
     name,
     note: reporter("note"),
@@ -143,10 +145,11 @@ function convertService(
   const variables = convertVariables(conversion, service);
   const commands = convertCommands(conversion, service, order.stepsOf(service), variables);
   const { files, hostFolders, tmpfs } = convertMounts(conversion, service);
-  const volumes = convertVolumes(relations.volumes, service);
+  const volumes = convertVolumes(conversion, relations.volumes, service);
   const limits = compose.deploy?.resources?.limits ?? {};
   const { memory = compose.mem_limit, cpus = compose.cpus } = limits;
-  reportUnconverted(conversion, service, ports.port !== undefined);
+  reportUnconverted(conversion, service);
+  if (ports.port === undefined) reportExit(service);
   return withoutConflicts(service, {
     ...source,
     ...ports,
@@ -177,16 +180,12 @@ function withoutConflicts(service: Service, app: WrittenApp): WrittenApp {
   const lacksShell = /^scratch$|distroless/.test(dockerfile?.base ?? compose.image ?? "");
   if (lacksShell && secretEnvironment !== undefined) {
     requireDecision(
-      "environment",
-      `secretEnvironment needs ${shell}, which the image lacks. Use secrets, which are files, or envFile.`,
+      `environment: secretEnvironment needs ${shell}, which the image lacks. Use secrets, which are files, or envFile.`,
     );
   }
   if (compose["read_only"] !== true || (files ?? secrets ?? secretEnvironment) === undefined)
     return app;
-  note(
-    "read_only",
-    "is left out: Docker cannot copy files and secrets into a read-only container.",
-  );
+  note("read_only: is left out: Docker cannot copy files and secrets into a read-only container.");
   return {
     ...app,
     containerOptions: { ...(app["containerOptions"] as object), readOnly: undefined },
@@ -202,14 +201,4 @@ function startTimeoutOf({ services }: Conversion, { compose }: Service, hasPort:
   const { start_period: startPeriod, interval = "30s", retries = 3 } = compose.healthcheck;
   const timeout = Math.min(seconds(startPeriod) + seconds(interval) * retries, 3600);
   return timeout > defaultStartTimeout ? timeout : undefined;
-}
-
-/** Removes undefined values, and empty lists and maps, at any depth of maps. */
-function withoutEmpty(map: object): Record<string, unknown> {
-  const isEmpty = (value: unknown) =>
-    value === undefined || (typeof value === "object" && Object.keys(value ?? {}).length === 0);
-  const entries = Object.entries(map).map(
-    ([key, value]: [string, unknown]) => [key, isMap(value) ? withoutEmpty(value) : value] as const,
-  );
-  return Object.fromEntries(entries.filter(([, value]) => !isEmpty(value)));
 }

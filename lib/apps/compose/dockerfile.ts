@@ -1,5 +1,6 @@
 /** What a Dockerfile says about its image. Variables are not expanded, so an instruction with one counts as unknown. */
 import { join, posix, resolve } from "node:path";
+import { instructionsOf } from "../../docker/images/dockerfile.ts";
 import { parseJson } from "../../host/json.ts";
 import { readText } from "../../host/localFiles.ts";
 import { shell } from "../entrypoint.ts";
@@ -25,9 +26,7 @@ export interface Dockerfile {
 /** Undefined if the file cannot be read, or lacks the target. */
 export function readDockerfile(build: ComposeBuild): Dockerfile | undefined {
   const { context, dockerfile = "Dockerfile", target } = build;
-  const lines = (readText(resolve(context, dockerfile)) ?? "")
-    .replaceAll(/^\s*#.*$/gm, "")
-    .replaceAll(/\\\s*\n/g, " ");
+  const lines = instructionsOf(readText(resolve(context, dockerfile)) ?? "").join("\n");
   const named = new Map<string, Dockerfile>();
   let stage: Dockerfile | undefined;
   let name = "";

@@ -40,14 +40,11 @@ export function normalizeImage(name: string): string {
 
 /** @param base the Dockerfile's base image, or else the image that Compose has built last, which may be out of date. */
 export function builtImageFacts(dockerfile: Dockerfile, base: ImageFacts = {}): ImageFacts {
-  const union = (own: readonly string[], inherited: readonly string[] = []) => [
-    ...new Set([...own, ...inherited]),
-  ];
   return {
     entrypoint: dockerfile.entrypoint ?? base.entrypoint,
     command: dockerfile.command ?? base.command,
-    ports: union(dockerfile.ports, base.ports),
-    volumes: union(dockerfile.volumes, base.volumes),
+    ports: [...new Set(dockerfile.ports.concat(base.ports ?? []))],
+    volumes: [...new Set(dockerfile.volumes.concat(base.volumes ?? []))],
     user: dockerfile.user ?? base.user,
     hasHealthCheck: dockerfile.hasHealthCheck ?? base.hasHealthCheck,
   };

@@ -2,7 +2,8 @@
  * Finds the files that Compose reads while it loads a project. Its output has their content, but not their names, so this
  * follows the same references. One that it cannot follow is reported as unknown.
  */
-import { delimiter, dirname, isAbsolute, resolve } from "node:path";
+import { spawnSync } from "node:child_process";
+import { basename, delimiter, dirname, isAbsolute, resolve } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { isMap } from "../../host/json.ts";
 import { expandHome, readText } from "../../host/localFiles.ts";
@@ -18,14 +19,20 @@ export interface Input {
   readonly path: string | undefined;
 }
 
+export interface Inputs {
+  /** The files that Compose reads to load a project. */
+  readonly inputs: readonly Input[];
+  /** The content of those that are Compose files, without the values of variables. */
+  readonly documents: readonly unknown[];
+  /** The paths of those that Git ignores, by their documents. Default: none. */
+  readonly ignored?: ReadonlyMap<unknown, string>;
+}
+
 /** In Compose's order of preference. */
 const defaultNames = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 
 /** @param named the files on the command line. The user has asked for them, but not for what they link to. */
-export function findInputs(
-  named: readonly string[],
-  envFiles: readonly string[] = [],
-): Pick<Search, "inputs" | "documents"> {
+export function findInputs(named: readonly string[], envFiles: readonly string[] = []): Inputs {
   const search = new Search();
   const files = named.length > 0 ? named : search.findFiles(envFiles);
   const folder = dirname(files[0] ?? resolve(defaultNames[0]!));
@@ -35,7 +42,7 @@ export function findInputs(
   }
   for (const place of new Set([folder, resolve()])) search.addDotEnv(files[0] ?? folder, place);
   for (const file of envFiles) search.add(files[0] ?? folder, "--env-file", file);
-  return { inputs: search.inputs, documents: search.documents };
+  return { inputs: search.inputs, documents: search.documents, ignored: search.ignored };
 }
 
 /** The Compose files of a project: those that are named, or else those that Compose finds. */
@@ -48,8 +55,8 @@ export function composeFiles(
 
 class Search {
   readonly inputs: Input[] = [];
-  /** The content of the Compose files, without the values of variables. */
   readonly documents: unknown[] = [];
+  readonly ignored = new Map<unknown, string>();
   readonly #followed = new Set<string>();
 
   add(referrer: string, key: string, path: string | undefined): void {
@@ -80,6 +87,7 @@ class Search {
     if (documents === undefined) this.add(file, "file", undefined);
     for (const document of documents ?? []) {
       this.documents.push(document);
+      if (mayBeIgnored(file)) this.ignored.set(document, file);
       for (const entry of listOf(field(document, "include")))
         this.#include(file, entry, folder, isIncluded);
       for (const service of servicesIn(document)) {
@@ -125,6 +133,14 @@ class Search {
       return found;
     });
   }
+}
+
+/** Also true if Git cannot read the repository. Without `core.fsmonitor`, it runs no program that the repository names. */
+function mayBeIgnored(file: string): boolean {
+  const args = ["-c", "core.fsmonitor=", "check-ignore", "--quiet", `./${basename(file)}`];
+  const env = { ...process.env, LC_ALL: "C" };
+  const { status, stderr } = spawnSync("git", args, { cwd: dirname(file), env, encoding: "utf8" });
+  return status === 0 || (status === 128 && !stderr.includes("not a git repository"));
 }
 
 /** Without the paths that Compose would expand or download, even if a local file has that very name. */

@@ -84,6 +84,7 @@ export interface ComposeBuild {
   readonly target?: string;
   readonly args?: Readonly<Record<string, string | null>>;
   readonly secrets?: readonly ComposeReference[];
+  readonly pull?: true;
   readonly ssh?: readonly string[];
 }
 

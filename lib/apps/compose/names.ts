@@ -20,7 +20,7 @@ export function groupNames(services: readonly string[]): ReadonlyMap<string, str
 
 export function convertNames(conversion: Conversion, service: Service): string[] {
   const { name, group, note, requireDecision } = service;
-  if (group !== name) note("name", `is not valid for a group, so the group is ${group}.`);
+  if (group !== name) note(`name: is not valid for a group, so the group is ${group}.`);
   const has = (other: Service, alias: string) =>
     namesOf(conversion, other).some((name) => name.toLowerCase() === alias.toLowerCase());
   return namesOf(conversion, service).filter((alias) => {
@@ -31,8 +31,7 @@ export function convertNames(conversion: Conversion, service: Service): string[]
     if (owner === service && !isReserved) return alias.toLowerCase() !== group;
     const user = isReserved ? "the stack itself" : owner!.group;
     requireDecision(
-      "name",
-      `${alias} no longer leads to this service, since ${user} has that name. Use ${group} instead.`,
+      `name: ${alias} no longer leads to this service, since ${user} has that name. Use ${group} instead.`,
     );
     return false;
   });

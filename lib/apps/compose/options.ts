@@ -77,8 +77,7 @@ export function convertOptions(
     if (value === undefined) continue;
     if (["pid", "ipc"].includes(key) && /^(service|container):/.test(value as string)) {
       requireDecision(
-        key,
-        "is left out: apps cannot share a namespace. Run both programs in one container.",
+        `${key}: is left out: apps cannot share a namespace. Run both programs in one container.`,
       );
       continue;
     }
@@ -86,9 +85,9 @@ export function convertOptions(
     options[option] = convert ? convert(value as never, compose) : value;
     const subject = `is containerOptions.${option}`;
     if (refusedKeys.includes(key))
-      requireDecision(key, `${subject}. To allow it, relax the policy that a preview names.`);
+      requireDecision(`${key}: ${subject}. To allow it, relax the policy that a preview names.`);
     if (checkedKeys.includes(key))
-      note(key, `${subject}. A preview shows whether a policy refuses it.`);
+      note(`${key}: ${subject}. A preview shows whether a policy refuses it.`);
   }
   if (Object.keys(tmpfs).length > 0)
     options["tmpfs"] = { ...tmpfs, ...(options["tmpfs"] as object | undefined) };
@@ -104,14 +103,12 @@ function withProfile(conversion: Conversion, service: Service, option: string): 
   const profile = parseJson(readText(path) ?? "");
   if (!isMap(profile)) {
     service.requireDecision(
-      "security_opt",
-      `seccomp is left out: ${file} must be a file with a profile in JSON.`,
+      `security_opt: seccomp is left out: ${file} must be a file with a profile in JSON.`,
     );
     return [];
   }
   service.requireDecision(
-    "security_opt",
-    `has a copy of the seccomp profile ${file}. To allow it, relax the policy that a preview names.`,
+    `security_opt: has a copy of the seccomp profile ${file}. To allow it, relax the policy that a preview names.`,
   );
   return [`seccomp=${JSON.stringify(profile)}`];
 }

@@ -106,21 +106,19 @@ export class Order {
       const reason = isKnown
         ? "no app with its image can run it in time, as a release command. Run it yourself before each start, or add it to an app's image and release"
         : `its command is unknown. ${pullAdvice}`;
-      requireDecision("service", `is left out: it runs once, and ${reason}.`);
+      requireDecision(`service: is left out: it runs once, and ${reason}.`);
       return;
     }
     this.#hosts.set(oneShot, host);
     const outcome = `so it is now the release command of ${host.group}, with its settings. It runs while the old version serves, which keeps serving if it fails.`;
-    if (isAwaited(name, [...services, ...oneShots])) note("service", `runs once, ${outcome}`);
+    if (isAwaited(name, [...services, ...oneShots])) note(`service: runs once, ${outcome}`);
     else
       requireDecision(
-        "service",
-        `seems to run once, ${outcome} If it keeps running, give it restart: always and import again.`,
+        `service: seems to run once, ${outcome} If it keeps running, give it restart: always and import again.`,
       );
     for (const [key, what] of lostSettings(oneShot, host))
       requireDecision(
-        key,
-        `${what} not as in ${host.group}, whose settings the release command gets. Give both the same.`,
+        `${key}: ${what} not as in ${host.group}, whose settings the release command gets. Give both the same.`,
       );
   }
 

@@ -12,7 +12,7 @@ const login = /^[\w.@-]+[:/](?!\/)\S/;
 
 /** The last words of names that only describe a secret, or say where it is. */
 const descriptiveEnd =
-  /^(file|path|dir|length|size|ttl|enabled?|required|method|type|algorithm|alg|name|header|prefix|id|policy|encryption)$/;
+  /^(file|path|dir|length|size|ttl|enabled?|required|method|type|algorithm|alg|name|header|prefix|policy|encryption)$/;
 
 /** With a number as their value, names with these words are limits. */
 const limitWord =
@@ -33,6 +33,8 @@ export function isNamedSecret(name: string, value: string): boolean {
   const isHarmless =
     /^(|true|false|yes|no|[01]|\/run\/secrets\/.*)$/i.test(value) ||
     descriptiveEnd.test(words.at(-1) ?? "") ||
+    // Vault's SECRET_ID is a password, unlike an ACCESS_KEY_ID.
+    (words.at(-1) === "id" && !has(/secret/)) ||
     (has(limitWord) && /^\d{1,8} ?[a-z]{0,7}$/i.test(value)) ||
     (has(/^(public|publishable)$/) && has(/^key$/) && !has(/secret|private/));
   const isLogin = words.at(-1) === "auth" && login.test(value);

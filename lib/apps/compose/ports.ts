@@ -73,28 +73,24 @@ export function convertEntrance(entrance: Entrance): object {
   const subject = `${published} is the site's port, and belongs to the balancer now`;
   if (speaksHttp(entrance)) {
     service.note(
-      "ports",
-      `${subject}. It waits 60 s for a response, unless you set balancer.answerTimeout.`,
+      `ports: ${subject}. It waits 60 s for a response, unless you set balancer.answerTimeout.`,
     );
   } else {
     service.requireDecision(
-      "ports",
-      `${subject}, which speaks only HTTP. For another protocol, move it to the app's ports and remove balancer.`,
+      `ports: ${subject}, which speaks only HTTP. For another protocol, remove balancer, and add \`"${address ?? "127.0.0.1"}:${published}:${port.target}"\` to groups.${service.group}.app.ports.`,
     );
   }
   if (address === undefined) {
     // Only a site that is meant to be public has port 80 or 443.
     (published === "80" ? service.requireDecision : service.warn)(
-      "ports",
-      `${published} is published on 127.0.0.1 only. For other hosts, set balancer.address to 0.0.0.0.`,
+      `ports: ${published} is published on 127.0.0.1 only. For other hosts, set balancer.address to 0.0.0.0.`,
     );
   }
   // On loopback, requests from outside come through a proxy on the host, which knows the client and its protocol.
   const isLoopback = /^(127\.|::1$)/.test(address ?? "127.0.0.1");
   if (!isLoopback) {
     service.note(
-      "ports",
-      "the balancer overwrites X-Forwarded-For and X-Forwarded-Proto. Behind a CDN or a proxy, set balancer.trustedProxies.",
+      "ports: the balancer overwrites X-Forwarded-For and X-Forwarded-Proto. Behind a CDN or a proxy, set balancer.trustedProxies.",
     );
   }
   return { port: Number(published), address, trustedProxies: isLoopback ? [dockerHostProxy] : [] };
@@ -120,24 +116,21 @@ function publish({ note, warn, requireDecision }: Service, port: ComposePort): s
   if (parsePort(text) === undefined) {
     // Nothing can rely on a port that the engine chooses.
     (published === undefined ? note : requireDecision)(
-      "ports",
-      `${target} is not published: that needs one fixed port on an IPv4 address of the host. Add one to ports.`,
+      `ports: ${target} is not published: that needs one fixed port on an IPv4 address of the host. Add one to ports.`,
     );
     return undefined;
   }
   // Without an address, Compose opens a port to other hosts.
   if (address === undefined) {
     (published === "443" ? requireDecision : warn)(
-      "ports",
-      `${text} is published on 127.0.0.1 only. For other hosts, write 0.0.0.0:${text} and relax the policy no-open-ports.`,
+      `ports: ${text} is published on 127.0.0.1 only. For other hosts, write 0.0.0.0:${text} and relax the policy no-open-ports.`,
     );
   } else if (address === "0.0.0.0") {
     requireDecision(
-      "ports",
-      `${text} is open to other hosts. To allow it, relax the policy no-open-ports.`,
+      `ports: ${text} is open to other hosts. To allow it, relax the policy no-open-ports.`,
     );
   }
-  note("ports", "the app sees the address of its group's proxy instead of the client's.");
+  note("ports: the app sees the address of its group's proxy instead of the client's.");
   return text;
 }
 
@@ -173,12 +166,11 @@ function exposedPort({ services, oneShots }: Conversion, service: Service): numb
   const exposed = runsDefaultProgram(compose) ? onlyTcpPort(image.ports ?? []) : undefined;
   const port = mayHaveMoved ? undefined : (exposed ?? wellKnown);
   if (port !== undefined) {
-    note("expose", "port is the image's. If the app listens elsewhere, change it.");
+    note("expose: port is the image's. If the app listens elsewhere, change it.");
   } else if (!hasCheck) {
     const advice = image.ports === undefined ? ` ${pullAdvice}, or set` : " Set";
     note(
-      "expose",
-      `names no port, so the app counts as healthy after 5 s, ready or not.${advice} port or checkCommand.`,
+      `expose: names no port, so the app counts as healthy after 5 s, ready or not.${advice} port or checkCommand.`,
     );
   }
   return port;

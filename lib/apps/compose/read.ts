@@ -6,7 +6,7 @@ import { isNestedTooDeeply, nestingError } from "../../host/json.ts";
 import { onOneLine } from "../../host/printable.ts";
 import { CommandError, run, runWithErrorOutput } from "../../host/run.ts";
 import type { StartOptions } from "./containers.ts";
-import { findInputs, type Input } from "./inputs.ts";
+import { findInputs, type Inputs } from "./inputs.ts";
 import type { ComposeProject, ComposeService } from "./model.ts";
 
 /** The plugin of the docker client, and the standalone program. */
@@ -15,16 +15,12 @@ const candidates = [["docker", "compose"], ["docker-compose"]] as const;
 /** In milliseconds. */
 const defaultTimeout = 60_000;
 
-export interface ParsedProject {
+export interface ParsedProject extends Inputs {
   readonly project: ComposeProject;
   /** The services that only a profile enables, which the project does not have. */
   readonly disabled: Readonly<Record<string, ComposeService>>;
-  /** The folder that its relative paths start from. */
+  /** The folder that its relative paths start from. Together with the working directory it counts as the project. */
   readonly folder: string;
-  /** The files that Compose has read to load it. */
-  readonly inputs: readonly Input[];
-  /** The content of those that are Compose files, without the values of variables. */
-  readonly documents: readonly unknown[];
   /** The command that runs Compose. */
   readonly program: string;
   /** Whether the services have their `env_file`. Compose prints that since version 2.35. */
@@ -57,14 +53,8 @@ export async function readCompose(
     const all = await servicesOfAllProfiles(compose, listsEnvFiles);
     const disabled = Object.fromEntries(all.filter(([name]) => !project.services?.[name]));
     const folder = files[0] === undefined ? resolve() : dirname(files[0]);
-    return {
-      project,
-      disabled,
-      folder,
-      ...findInputs(files, envFiles),
-      program: found.join(" "),
-      listsEnvFiles,
-    };
+    const inputs = findInputs(files, envFiles);
+    return { project, disabled, folder, ...inputs, program: found.join(" "), listsEnvFiles };
   } catch (error) {
     throw error instanceof CommandError ? refusal(error, timeout) : error;
   }
@@ -78,11 +68,8 @@ async function servicesOfAllProfiles(
   const config = async (...args: string[]) =>
     (await compose("--profile", "*", "config", ...args)).stdout;
   try {
-    const json = await config(
-      ...(canSkipEnvFiles ? ["--no-env-resolution"] : []),
-      "--format",
-      "json",
-    );
+    const skip = canSkipEnvFiles ? ["--no-env-resolution"] : [];
+    const json = await config(...skip, "--format", "json");
     return Object.entries(parseProject(json).services ?? {});
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;

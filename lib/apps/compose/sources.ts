@@ -34,23 +34,15 @@ export function mayCopy(
 ): boolean {
   const below = sizeOf(path) === "folder" ? filesBelow(path).map((file) => join(path, file)) : [];
   const refusal = check(conversion, service, key, [path, ...below]);
-  if (refusal !== undefined) service.requireDecision(key, `is left out: ${refusal}.`);
+  if (refusal !== undefined) service.requireDecision(`${key}: is left out: ${refusal}.`);
   return refusal === undefined;
 }
 
-/**
- * As {@link mayCopy}, for a path that is mounted, or that a printed command would copy. Its links stay links.
- *
- * @param outcome what happens to the mount otherwise.
- */
-export function mayMove(
-  conversion: Conversion,
-  service: Service,
-  folder: string,
-  outcome: string,
-): boolean {
+/** As {@link mayCopy}, for a path that is mounted, or that a printed command would copy. Its links stay links. */
+export function mayMove(conversion: Conversion, service: Service, folder: string): boolean {
   const refusal = check(conversion, service, "volumes", [folder]);
-  if (refusal !== undefined) service.requireDecision("volumes", `${outcome}: ${refusal}.`);
+  if (refusal !== undefined)
+    service.requireDecision(`volumes: the content is left out: ${refusal}.`);
   return refusal === undefined;
 }
 
@@ -75,7 +67,7 @@ export function requireInput(conversion: Conversion, file: Subject, { key, path 
     "the import cannot tell which files this reads, as with a variable, a URL, or the env_file of a nested include";
   if (path !== undefined) requireSource(conversion, file, key, path);
   else if (conversion.allowsHome)
-    file.requireDecision(key, `${unknown}. Check that the stack may have them.`);
+    file.requireDecision(`${key}: ${unknown}. Check that the stack may have them.`);
   else refuse(file, key, `${unknown}; check them and ${allowHome}`);
 }
 
@@ -107,7 +99,9 @@ function check(
     return `${inHome.name} is in your home folder, outside the project; if the stack may have its content, ${allowHome}`;
   for (const { name, place } of outside) {
     const report = place === "home" ? note : requireDecision;
-    report(key, `reads ${name}, which is outside the project. Check that the stack may have it.`);
+    report(
+      `${key}: reads ${name}, which is outside the project. Check that the stack may have it.`,
+    );
   }
   return undefined;
 }

@@ -7,14 +7,16 @@ import { isSameFolder } from "../../docker/mounts.ts";
 import { realPath } from "../../host/secretFiles.ts";
 import type { Conversion, Service } from "./conversion.ts";
 import { normalizeImage } from "./images.ts";
-import { type ComposeProject, type ComposeService, volumeNameOf } from "./model.ts";
+import { type ComposeProject, type ComposeService, countOf, volumeNameOf } from "./model.ts";
 import type { ServiceContainer } from "./observe.ts";
 
-export function reportChangesSinceStart(
-  { project, isDeployed }: Conversion,
-  service: Service,
-): void {
-  if (isDeployed) return;
+export function reportChangesSinceStart(conversion: Conversion, service: Service): void {
+  const { project, engine, services, isDeployed } = conversion;
+  if (isDeployed || !engine?.containers.length) return;
+  if (service.containers.length === 0 && services.includes(service) && countOf(service.compose) > 0)
+    service.requireDecision(
+      "service: has no container under Compose, but the stack would run it all the time. If you only run it by hand, give it `profiles: [manual]` and import again.",
+    );
   const names = service.containers.flatMap((container) => [
     ...changedVariables(service.compose, container),
     ...changedKeys(service, container),
@@ -22,8 +24,7 @@ export function reportChangesSinceStart(
   ]);
   if (names.length === 0) return;
   service.requireDecision(
-    "container",
-    `differs from the stack in ${[...new Set(names)].join(", ")}. If the container is right, set the variables that Compose had, or undo your edit, and import again.`,
+    `container: differs from the stack in ${[...new Set(names)].join(", ")}. If the container is right, set the variables that Compose had, or undo your edit, and import again.`,
   );
 }
 

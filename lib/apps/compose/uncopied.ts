@@ -1,38 +1,52 @@
-/** Finds the volumes that an imported stack is about to create empty, although Compose has data for them. */
+/** Finds the volumes of an imported stack that lack data which Compose has. */
 import { imageVolumeName } from "../../cluster/data/groupVolumes.ts";
-import type { FoundContainer } from "../../docker/found.ts";
+import { listOnEach } from "../../docker/engine.ts";
+import { listVolumes } from "../../docker/inventory.ts";
 import { isAnonymous, isHostFolder, isSameFolder } from "../../docker/mounts.ts";
 import { ownCommand } from "../../host/advice.ts";
 import type { AppContext } from "../plan/context.ts";
 import { appInstanceData } from "../plan/instanceData.ts";
-import { composeLabel } from "./containers.ts";
+import type { ComposeContainer } from "./containers.ts";
 import { isScratch } from "./mounts.ts";
 import { groupNames } from "./names.ts";
 
-/** @param containers those of the imported project. */
-export function uncopiedWarnings(
+/** The containers of an imported project, by the groups that their services have become. */
+export function byGroup(containers: readonly ComposeContainer[]): Map<string, ComposeContainer[]> {
+  const groups = groupNames([...new Set(containers.map(({ service }) => service))].sort());
+  return Map.groupBy(containers, ({ service }) => groups.get(service)!);
+}
+
+export async function uncopiedWarnings(
   context: AppContext,
-  containers: readonly FoundContainer[],
-): string[] {
-  const serviceOf = (container: FoundContainer) => composeLabel(container, "service");
-  const groups = groupNames([...new Set(containers.map(serviceOf))].sort());
-  const volumes = containers.flatMap((container) => {
-    const app = context.apps.find(({ group }) => group === groups.get(serviceOf(container)));
-    const instance = app?.instances[0];
-    if (app === undefined || instance === undefined) return [];
+  imported: ReturnType<typeof byGroup>,
+): Promise<string[]> {
+  if (imported.size === 0) return [];
+  const volumes = await listOnEach(context.engines, (engine) => listVolumes(engine));
+  const [missing, outdated] = [new Set<string>(), new Set<string>()];
+  for (const app of context.apps) {
+    const instance = app.instances[0]!;
     const { declared, previous } = appInstanceData(context, app, instance);
-    if (previous !== undefined) return [];
-    return (container.data ?? []).flatMap(({ path, name }) => {
-      const mount = declared.find((mount) => isSameFolder(mount.path, path));
-      if (mount !== undefined) return isHostFolder(mount) ? [] : mount.name;
-      const prefix = `${context.names.prefix}-${instance.id}`;
-      return isAnonymous(name) && !isScratch(path) ? imageVolumeName(prefix, path) : [];
-    });
-  });
-  const missing = [...new Set(volumes)].filter((name) => !context.data.exists(name)).sort();
-  if (missing.length === 0) return [];
+    const prefix = `${context.names.prefix}-${instance.id}`;
+    for (const { data = [], inspected } of imported.get(app.group) ?? []) {
+      for (const { path, name } of data) {
+        const mount = declared.find((mount) => isSameFolder(mount.path, path));
+        if (mount ? isHostFolder(mount) : !isAnonymous(name) || isScratch(path)) continue;
+        const target = mount?.name ?? imageVolumeName(prefix, path);
+        if (previous === undefined && !context.data.exists(target)) missing.add(target);
+        // The engine reports a volume's time in whole seconds.
+        const { created = Infinity } = volumes.find(({ name }) => name === target) ?? {};
+        if (Date.parse(inspected.State.StartedAt) > created + 1000) outdated.add(target);
+      }
+    }
+  }
+  const advice = `Run ${ownCommand("import")} for the commands, after ${ownCommand("stop")} if the stack has started.`;
+  const warn = (names: ReadonlySet<string>, text: string) =>
+    names.size > 0 ? [`These volumes ${text}: ${[...names].sort().join(", ")}. ${advice}`] : [];
   return [
-    `These volumes start empty, since the data of the imported Compose project has not been copied: ${missing.join(", ")}. ` +
-      `Before the first start, run the commands that ${ownCommand("import")} prints; after it, see "Moving the data" in docs/repository.md.`,
+    ...warn(
+      missing,
+      "start empty, since the data of the imported Compose project has not been copied",
+    ),
+    ...warn(outdated, "lack what the imported Compose project has written since it ran again"),
   ];
 }

@@ -43,8 +43,7 @@ export function convertVariables({ secrets, literals }: Conversion, service: Ser
       kept.push([name, value]);
     } else if (name === "<<") {
       service.requireDecision(
-        "environment",
-        "<< is not set: YAML reserves that name. Rename the variable.",
+        "environment: << is not set: YAML reserves that name. Rename the variable.",
       );
     } else if (
       !secrets.hasPassword(name, value) &&
@@ -56,31 +55,27 @@ export function convertVariables({ secrets, literals }: Conversion, service: Ser
       secretEnvironment.set(name, secrets.add(name, value));
       if (!isStorable(value))
         service.note(
-          "environment",
-          `${name} is a secret: in plain text, Pulumi cannot keep its first character.`,
+          `environment: ${name} is a secret: in plain text, Pulumi cannot keep its first character.`,
         );
     } else {
       service.requireDecision(
-        "environment",
-        `${name} is not set: it has to be a secret, and a secret's variable must have only letters, digits and _. Rename it, or put it into an envFile.`,
+        `environment: ${name} is not set: it has to be a secret, and a secret's variable must have only letters, digits and _. Rename it, or put it into an envFile.`,
       );
     }
   }
   if (unset.length > 0)
-    service.note("environment", `these have no value here, and are not set: ${unset.join(", ")}.`);
+    service.note(`environment: these have no value here, and are not set: ${unset.join(", ")}.`);
   const codes = [...environment]
     .filter(([name, value]) => /^\d{4,}$/.test(value) && !literals.isWritten(`${name}=${value}`))
     .flatMap(([name]) => (/(PORT|[UG]ID)$/.test(name) ? [] : name));
   if (codes.length > 0)
     service.note(
-      "environment",
-      `these numbers stay in plain text, so encrypt any that is private: ${codes.join(", ")}.`,
+      `environment: these numbers stay in plain text, so encrypt any that is private: ${codes.join(", ")}.`,
     );
   const envFile = kept.length > 0 ? files.map(({ path }) => projectPath(path)) : [];
   if (envFile.length > 0)
     service.note(
-      "env_file",
-      "stays, as envFile, and the state has its values unencrypted. Variables that are secrets now override it.",
+      "env_file: stays, as envFile, and the state has its values unencrypted. Variables that are secrets now override it.",
     );
   const unencrypted = [...kept, ...environment].map((variable) => variable.join("="));
   return { environment: Object.fromEntries(environment), envFile, unencrypted, secretEnvironment };
@@ -129,17 +124,15 @@ export function convertSecrets(
     ].find(Boolean);
     if (reason) {
       service.requireDecision(
-        "secrets",
-        `${source} is left out: ${reason}. Add it to secrets yourself.`,
+        `secrets: ${source} is left out: ${reason}. Add it to secrets yourself.`,
       );
       return [];
     }
     if (file === undefined)
-      service.note("secrets", `${source} has the value that your variable ${environment} has now.`);
+      service.note(`secrets: ${source} has the value that your variable ${environment} has now.`);
     if ((uid ?? gid ?? mode) !== undefined)
       service.note(
-        "secrets",
-        `${source} belongs to root, and every user in the container may read it.`,
+        `secrets: ${source} belongs to root, and every user in the container may read it.`,
       );
     secrets.values.set(name, value!);
     return name;

@@ -259,6 +259,14 @@ function describeLoss(
     );
   }
   const setEntry = `set \`${isShared ? "sharedVolumes" : "volumes"}: ${entry}\``;
+  const folder = instance.declared.find((mount) => mount.path === path && isHostFolder(mount));
+  // The volume may be a mere copy of the folder, as after an import.
+  if (folder !== undefined && instance.previous === undefined) {
+    return (
+      `groups.${group}.${kind} has the host folder ${folder.name} at ${path}, and would leave the volume ${name} unused. If the folder ` +
+      `has the current data, add \`detachedVolumes: ${entry}\`. If the volume has it, ${restore ?? setEntry} in place of the folder.`
+    );
+  }
   const keep =
     leftEngine === undefined
       ? `in the volume ${name}. To keep the data, ${restore ?? setEntry}`

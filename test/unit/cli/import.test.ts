@@ -243,3 +243,40 @@ test("the import asks about a profile's service that would stay on the old data"
   await importServices({ db: { image, volumes } }, {}, { backup: { volumes } });
   expect(printed.join()).toMatch(/- backup: .* old data in shop_data[^]*Before the first start/);
 });
+
+test("the import names the other containers that mount what moves, or a folder above it", async () => {
+  write("uploads/a.png");
+  Object.assign(engine.containers[0]!, {
+    volumes: { "/data": "shop_data" },
+    hostFolders: { "/up": resolve("uploads") },
+  });
+  engine.addContainer("dump", { volumes: { "/from": "shop_data" }, state: "exited" });
+  engine.addContainer("restic", { hostFolders: { "/from": `/host_mnt${resolve("..")}:ro` } });
+  engine.addContainer("unrelated", {
+    volumes: { "/a": "shop" },
+    hostFolders: { "/b": resolve("up") },
+  });
+  await importServices({
+    db: { image, volumes: [volume("data", "/data"), bind("uploads", "/up")] },
+  });
+  expect(printed.join()).toMatch(
+    /shop_data [^.]* mounted by dump\.[^]*uploads [^.]* mounted by restic\./,
+  );
+});
+
+test("a target that exists is a decision, unless it is the only copy", async () => {
+  const services = { db: { image, volumes: [volume("data", "/data")] } };
+  engine.addVolume("serf-test-db-1-data");
+  await importServices(services);
+  expect(printed.join()).not.toContain("volume rm");
+  engine.addVolume("shop_data");
+  await importServices(services);
+  expect(printed.at(-1)).toMatch(/Decide[^]*`docker volume rm serf-test-db-1-data`[^]*retire/);
+});
+
+test("a service that never had a container is a decision", async () => {
+  expect(
+    await importServices({ db: { image }, restore: { image }, off: { image, scale: 0 } }),
+  ).toBe(2);
+  expect(printed.join()).toContain("- restore, service: has no container");
+});

@@ -63,6 +63,7 @@ export interface FakeNetwork {
 }
 
 export interface FakeVolume {
+  createdAt?: string;
   readonly name: string;
   readonly labels: FoundLabels;
   /** By path within the volume. */

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { afterEach, expect, test, vi } from "vitest";
 import { composeLabels } from "../../lib/apps/compose/converted.ts";
-import { FakeEngine } from "../../support/fakeEngine.ts";
+import { FakeEngine, startable } from "../../support/fakeEngine.ts";
 import { deploy } from "../../support/program.ts";
 
 afterEach(() => vi.restoreAllMocks());
@@ -62,3 +62,24 @@ test.for([true, false])(
     );
   },
 );
+
+test("a preview warns of a copy that is older than Compose's last start, and of a new tag with the imported digest", async () => {
+  const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
+  const engine = new FakeEngine();
+  const image = `db:2@sha256:${"a".repeat(64)}`;
+  engine.addImage("sha256:0123", { ...startable, names: ["db:1", image] });
+  engine.addContainer("shop-db-1", {
+    image: "db:1",
+    labels: composeLabels("db"),
+    volumes: { "/a": "shop_a", "/b": "shop_b" },
+    startedAt: "2026-01-02T00:00:00.5Z",
+  });
+  engine.addVolume("serf-test-db-1-a").createdAt = "2026-01-01T00:00:00Z";
+  engine.addVolume("serf-test-db-1-b").createdAt = "2026-01-02T00:00:00Z";
+  const groups = JSON.stringify({
+    db: { count: 1, app: { image, volumes: { a: "/a", b: "/b" } } },
+  });
+  await deploy({ config: { importedFrom: "shop", groups }, engines: [engine], preview: true });
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining("ran again: serf-test-db-1-a. "));
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining("still has the digest of db:1"));
+});

@@ -1,6 +1,6 @@
 import { parseEnv } from "node:util";
 import { expect, test } from "vitest";
-import { envFileWarnings } from "../../../../lib/settings/envFiles.ts";
+import { envFileWarnings, overriddenWarnings } from "../../../../lib/settings/envFiles.ts";
 import { programsOf } from "../../../../lib/settings/program.ts";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
 import { place, settingsErrorsOf } from "../../support/settings.ts";
@@ -62,4 +62,17 @@ test("only a workload's file must not have the variables of the agent", () => {
     "groups.web.workload.envFile has .env, and that file has SERF_DATA, which the stack sets for the agent; remove it",
   ]);
   expect(errorsWith("SERF_DATA=/x")).toEqual([]);
+});
+
+test.for([
+  ["PW=changed", 1],
+  ["PW=stored", 0],
+  ["PW=${OTHER}", 0],
+  ["A=1", 0],
+] as const)("%s beside a secret for PW gives %i warnings", ([text, count]) => {
+  const found = programsOf([groupWith(text)])[0]!;
+  const program = { ...found.program, secretEnvironment: { PW: "pw" } };
+  const warnings = overriddenWarnings({ ...found, program }, { pw: "stored" }, () => text);
+  expect(warnings).toHaveLength(count);
+  expect(warnings.join()).not.toMatch(/changed|stored/);
 });

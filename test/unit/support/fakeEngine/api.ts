@@ -160,7 +160,11 @@ function routesOf(
     "GET /volumes": () => ({
       Volumes: engine.volumes
         .filter(({ name }) => !filters.dangling || !engine.containers.some(mounts(name)))
-        .map(({ name, labels }) => ({ Name: name, Labels: labels })),
+        .map(({ name, labels, createdAt }) => ({
+          Name: name,
+          Labels: labels,
+          CreatedAt: createdAt,
+        })),
     }),
     "POST /volumes/create": () => void engine.addVolume(body.Name, body.Labels),
     "DELETE /volumes/ID": (name) => {

@@ -49,7 +49,7 @@ test("whoever mounts a part of what is written sees the writes, and a volume is 
       expect(decisions, scene).toContain(
         `.${writer.source!.slice(resolve().length)} becomes a volume`,
       );
-      expect(decisions, scene).toContain(`":"${writer.source!}"}`);
+      expect(decisions, scene).toContain(`"${writer.target}": "${writer.source!}"`);
     }
   }
   expect(stores).toEqual(new Set(["host", "volume"]));

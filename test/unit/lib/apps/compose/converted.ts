@@ -35,7 +35,14 @@ export function engineWith(
     ([name, facts]) =>
       [name, { entrypoint: [], command: [], ports: [], volumes: [], ...facts }] as const,
   );
-  return { engine: { images: new Map(inspected), volumes: new Set(volumes), containers: [] } };
+  return {
+    engine: {
+      images: new Map(inspected),
+      volumes: new Set(volumes),
+      containers: [],
+      allContainers: [],
+    },
+  };
 }
 
 /** The labels of a container that Compose has created. */
@@ -79,7 +86,7 @@ export function convert(
   );
   const apps = Object.fromEntries(groups.map(([name, { app }]) => [name, app]));
   const text = (selected: typeof notes) =>
-    selected.map(({ service, key, text }) => `${service}, ${key}: ${text}`).join("\n");
+    selected.map(({ service, text }) => `${service}, ${text}`).join("\n");
   const decisions = text(notes.filter(({ level }) => level === "decision"));
   const warnings = text(notes.filter(({ level }) => level === "warning"));
   return { ...imported, apps, listed: text(notes), decisions, warnings };

@@ -68,7 +68,8 @@ describe.each(Object.entries(sources))("the command for %s", (_, source) => {
     write(`volumes/new/${name}`, "newer");
     expect(copy({ ...source(), needsPlaceholder: name !== "rows" })).toMatchObject({
       status: 1,
-      stderr: "Not copied: new has data already.\n",
+      stderr:
+        "Not copied: new has old or partial data. Run the import for advice before you start.\n",
     });
     expect(copied()).toEqual({ [name]: "newer" });
   });

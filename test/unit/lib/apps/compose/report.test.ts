@@ -1,7 +1,8 @@
-import { mkdirSync } from "node:fs";
+import { mkdirSync, readFileSync } from "node:fs";
 import { beforeEach, expect, test } from "vitest";
 import { importReport } from "../../../../../cli/support/importReport.ts";
 import { observeEngine } from "../../../../../lib/apps/compose/observe.ts";
+import { relaxedPolicies } from "../../../../support/importAdvice.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 import {
   bind,
@@ -13,6 +14,8 @@ import {
   volume,
   write,
 } from "./converted.ts";
+
+const defaultPolicies = JSON.parse(readFileSync("policy/config/default.json", "utf8")) as object;
 
 beforeEach(enterEmptyFolder);
 
@@ -110,4 +113,9 @@ test("the report says how to import again, but never to delete a running stack's
   const services = { web: { image, volumes: [bind("site.conf", "/etc/site.conf")] } };
   expect(report(services)).toContain("first delete");
   expect(report(services, {}, { isDeployed: true })).not.toContain("first delete");
+});
+
+test("the advised policy file keeps the default levels of the other policies", () => {
+  const text = report({ web: { image, volumes: [bind("data", "/data")] } });
+  expect(relaxedPolicies(text)).toEqual({ ...defaultPolicies, "no-host-folders": "advisory" });
 });

@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { beforeEach, expect, test } from "vitest";
 import { findInputs } from "../../../../../lib/apps/compose/inputs.ts";
 import type { ComposeService } from "../../../../../lib/apps/compose/model.ts";
@@ -72,3 +73,21 @@ test("a number that may be a PIN is named if it stays in plain text", () => {
   const environment = { PIN: "4821", DB_PORT: "5432", PUID: "1000", TTL: "3600" };
   expect(load(written, { environment }).listed).toMatch(/numbers stay in plain text.*: PIN\.$/m);
 });
+
+test("a name with SECRET is a secret even if it ends in _ID", () => {
+  const environment = { VAULT_SECRET_ID: "4f1c-77aa", AWS_ACCESS_KEY_ID: "AKIA77" };
+  expect([...convert({ web: { image, environment } }).secrets.keys()]).toEqual(["vault_secret_id"]);
+});
+
+test.for(["", "*.override.yaml"])(
+  "values from a Compose file are private if Git ignores it: %j",
+  (pattern) => {
+    execFileSync("git", ["init", "--quiet"], { stdio: "ignore" });
+    write(".gitignore", pattern);
+    write("compose.override.yaml", "services: { web: { environment: { B: hidden-value } } }");
+    const environment = { A: "open-value", B: "hidden-value" };
+    const { secrets, web } = load("{ environment: { A: open-value } }", { environment });
+    expect([...secrets.values()]).toEqual(pattern ? ["hidden-value"] : []);
+    expect(web["environment"]).toEqual(pattern ? { A: "open-value" } : environment);
+  },
+);

@@ -29,7 +29,7 @@ test.each([
   });
   expect(apps["web"]).toEqual({ build: ".", volumes: { [folder]: `/app/${folder}` } });
   expect(moves).toEqual([{ from: resolve(folder), to: `serf-dev-web-1-${folder}` }]);
-  expect(decisions).toContain(`hostFolders: {"/app/${folder}":"${resolve(folder)}"}`);
+  expect(decisions).toContain(`"/app/${folder}": "${resolve(folder)}"`);
 });
 
 test("read-only templates are copied unless the image has them", () => {
