@@ -57,6 +57,14 @@ await command(
     print("");
     for (const [job, { name }] of Object.entries(jobs)) print(`The job ${job} also gets ${name}.`);
     for (const note of otherAppNotes(target, history, restored)) print(note);
+    const withData = Object.keys({ ...restored, ...jobs }).filter((group) =>
+      history.withData.has(group),
+    );
+    if (withData.length > 0) {
+      print(
+        `Warning: the data of ${withData.join(", ")} is not rolled back. The previous version has to read what the newer one has written.`,
+      );
+    }
     if (spared.length > 0) print(sparedNote(spared));
     print("All other settings stay as they are configured now.\n");
     const isConfirmed =
