@@ -12,6 +12,8 @@ import type { ClusterSecrets } from "./clusterSecrets.ts";
 export interface StorageArgs {
   /** The names of the volumes on the engine. */
   readonly names: VolumeNames;
+  /** The name of one more volume, for advertised members. Default: none. */
+  readonly eventsVolume?: string | undefined;
   /** Whether the volume with the agents' data outlives the stack. */
   readonly retainData: boolean;
   /** The image of the temporary container through which files are written. */
@@ -30,7 +32,7 @@ export interface StorageArgs {
   readonly filesGeneration: (secrets: Secrets) => string;
 }
 
-/** An engine's two volumes for agents: their configurations with the keys, and their data, a folder for each. */
+/** An engine's volumes for agents: their configurations with the keys, and their data, a folder for each. */
 export class Storage extends pulumi.ComponentResource {
   /** Where configuration files are written; available once the keys have been written. */
   readonly files: {
@@ -43,7 +45,7 @@ export class Storage extends pulumi.ComponentResource {
   /**
    * Writes the configuration file of each group of agents in containers; only the agents' user can read them. The files
    * are not part of a container and name no individual agent, so changing a tag, handler or join address recreates no
-   * container, and adding a member changes no file.
+   * container, and adding a member reloads none.
    */
   readonly write: (name: string, files: WrittenFiles, parent: pulumi.Resource) => local.Command;
 
@@ -51,12 +53,12 @@ export class Storage extends pulumi.ComponentResource {
     const { names, retainData, image, secrets, seedConfig, needed, labels } = args;
     super(storageType, name, { names }, opts);
 
-    const volume = (kind: keyof VolumeNames) => {
-      const generation = args.volumeGeneration(names[kind]);
+    const volume = (kind: keyof VolumeNames | "events", volumeName: string) => {
+      const generation = args.volumeGeneration(volumeName);
       return new docker.Volume(
         `${name}-${kind}`,
         {
-          name: names[kind],
+          name: volumeName,
           ...(generation !== undefined && {
             labels: labelList({ ...labels, [generationLabel]: generation }),
           }),
@@ -71,7 +73,11 @@ export class Storage extends pulumi.ComponentResource {
         },
       );
     };
-    const volumes = pulumi.output({ config: volume("config").name, data: volume("data").name });
+    const volumes = pulumi.output({
+      config: volume("config", names.config).name,
+      data: volume("data", names.data).name,
+    });
+    if (args.eventsVolume !== undefined) volume("events", args.eventsVolume);
     const { gossipKey, rpcToken } = secrets;
     const input = pulumi.secret({ gossipKey, rpcToken });
     const generation = pulumi.unsecret(input.apply(args.filesGeneration));

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"serf-member/internal/container"
 	"serf-member/internal/events"
 	"serf-member/internal/expect"
 	"serf-member/internal/gossip"
@@ -15,6 +16,8 @@ import (
 
 // A testStack is a seed, which comes first, and its joiners. Each notes the user events for which its handler runs.
 type testStack []*testMember
+
+const positionPath = container.EventsFolder + "/serf"
 
 // newStack returns an advertising stack that has not started.
 func newStack(t *testing.T, joiners int) testStack {
@@ -102,7 +105,7 @@ func (s testStack) settle() {
 	})
 	for _, member := range s {
 		if member.has("/run/serf/events") {
-			member.awaitText("/var/lib/serf/event-clock", fmt.Sprint(member.eventClock()))
+			member.awaitText(positionPath, fmt.Sprint(`"Clock":`, member.eventClock()))
 		}
 	}
 	// For the join with which each member follows a leap.

@@ -44,6 +44,8 @@ func TestRetainedDataLeadsOnlyItsOwnStackBackIntoTheCluster(t *testing.T) {
 				m.awaitJoin(foreign)
 				m.stop()
 				foreign.awaitStatus(m, "left")
+				// As version 0.4.0 has left it.
+				m.remove(positionPath)
 				m.write("/var/lib/serf/event-clock", "1000", 0o644)
 			}
 			// Gossip about a leave would reach the next agent at that address.

@@ -53,6 +53,11 @@ export interface Names {
   readonly hostAgentDir: string;
 }
 
+/** The volume in which the members of a stack with `advertise` keep their positions in the events. */
+export function eventsVolume(prefix: string): string {
+  return `${prefix}-events`;
+}
+
 export type VolumeNames = Readonly<Names["volumes"]>;
 
 /** The name of a group's joiner. The index starts at 1. */

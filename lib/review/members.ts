@@ -223,6 +223,6 @@ function groupConfigsIn(inputs: Values = {}): ReadonlyMap<string, Values> {
     readonly fleets?: { group: string }[];
   };
   // These take no reload.
-  const unread = { count: undefined };
+  const unread = { count: undefined, roster: undefined };
   return new Map(groupConfigs.map((config) => [config.group, { ...config, ...unread }]));
 }

@@ -14,6 +14,9 @@ export const configFolder = "/etc/serf/config";
 /** The agents' data in a container, with a folder for each agent. */
 export const dataFolder = "/var/lib/serf";
 
+/** The positions of advertised members in the events. Unlike the data, workloads have this volume too. */
+export const eventsFolder = "/var/cache/serf";
+
 /** The user ID and group ID of the agents in the image. */
 export const agentUser = 7946;
 
@@ -155,6 +158,8 @@ export interface GroupConfig extends ReloadableConfig {
   readonly place?: AgentOverrides;
   /** For a workload, which reads it without a reload. Default: the group has none. */
   readonly count?: number;
+  /** For the seed of an advertised stack: the names of all members' containers. Default: none. */
+  readonly roster?: readonly string[];
 }
 
 /** A group's configuration before its join address is known. */

@@ -13,7 +13,7 @@ import { projectName } from "../../../lib/host/projectFiles.ts";
 import { CommandError } from "../../../lib/host/run.ts";
 import { isInOtherProgram } from "../../../lib/host/usage.ts";
 import { type Owner, projectLabel, stackLabel } from "../../../lib/naming/labels.ts";
-import { namePart, namesOf, project, volumesOn } from "../../../lib/naming/names.ts";
+import { namePart, eventsVolume, namesOf, project, volumesOn } from "../../../lib/naming/names.ts";
 import { type RecordedResource, volumeType } from "../../../lib/naming/resourceTypes.ts";
 import { passphraseError, passphraseSource } from "./passphrase.ts";
 import { readSettings, type StackSettings } from "./settings.ts";
@@ -213,10 +213,15 @@ export function keptVolumes(
       ({ type, retainOnDelete, id = "" }) =>
         type === volumeType && retainOnDelete && !holdsData(id),
     );
-  const { volumes, lease: ownershipRecord } = namesOf(labels[projectLabel], labels[stackLabel]);
+  const {
+    prefix,
+    volumes,
+    lease: ownershipRecord,
+  } = namesOf(labels[projectLabel], labels[stackLabel]);
   const engines = [undefined, ...settings.engines.map(({ name }) => name)];
   const recreated = [
     ownershipRecord,
+    eventsVolume(prefix),
     ...engines.map((engine) => volumesOn(volumes, engine).config),
   ];
   return (volume) =>

@@ -8,6 +8,7 @@ import {
   configFile,
   configFolder,
   dataFolder,
+  eventsFolder,
   fixedConfig,
   gossipPort,
   logging,
@@ -78,6 +79,8 @@ export interface AgentContainer extends AgentStart {
   readonly publish?: { readonly address: string; readonly port: number };
   readonly otherNetworks?: readonly string[];
   readonly ports?: readonly PublishedPort[];
+  /** Default: the member is not advertised, and needs none. */
+  readonly eventsVolume?: string;
   readonly ownMounts?: readonly AgentMount[];
   /** Seconds that the container may need to stop, in addition to the agent's own. Default: 0. */
   readonly extraStopTime?: number;
@@ -129,7 +132,10 @@ export function describeContainer(container: AgentContainer): ContainerDescripti
 function describeAgent(container: AgentContainer): ContainerDescription {
   const { name, image, network, address, volumes, limits, publish, rpcPort } = container;
   const { ports = [], otherNetworks = [], ownMounts = [], extraStopTime = 0 } = container;
-  const { advertised, port = gossipPort } = container;
+  const { advertised, eventsVolume, port = gossipPort } = container;
+  const events = eventsVolume
+    ? [{ volume: eventsVolume, path: eventsFolder, isReadOnly: false }]
+    : [];
   const protocols = publish === undefined ? [] : (["tcp", "udp"] as const);
   return {
     image,
@@ -140,7 +146,7 @@ function describeAgent(container: AgentContainer): ContainerDescription {
       ...(rpcPort === undefined ? [] : [`${rpcVariable}${rpcPort}`]),
     ],
     configuration: { ...fixedConfig({ rpcPort }), ...container.options },
-    mounts: [...agentMounts(volumes), ...ownMounts],
+    mounts: [...agentMounts(volumes), ...events, ...ownMounts],
     isRootReadOnly: true,
     tmpfs: {
       "/run": agentTmpfsOptions,

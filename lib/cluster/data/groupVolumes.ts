@@ -25,7 +25,7 @@ import {
   workloadLabel,
 } from "../../naming/labels.ts";
 import { joinerName, namesOf } from "../../naming/names.ts";
-import { configFolder } from "../../serf/config.ts";
+import { configFolder, eventsFolder } from "../../serf/config.ts";
 import type { Program } from "../../settings/program.ts";
 
 export interface StackGroups {
@@ -151,7 +151,10 @@ export function dataMountsOf({ labels, volumes = {} }: MountingContainer): Mount
     isAnonymous(name) && (isTemporary(path) || labels[roleLabel] === jobRole || isWorkload);
   return Object.entries(volumes)
     .map(([path, name]) => ({ path, name }))
-    .filter((mount) => !isScratch(mount) && !(isWorkload && mount.path === configFolder));
+    .filter(
+      (mount) =>
+        !isScratch(mount) && !(isWorkload && [configFolder, eventsFolder].includes(mount.path)),
+    );
 }
 
 interface DataMount extends Mount {

@@ -34,6 +34,7 @@ import { listContainers } from "../../docker/inventory.ts";
 import { checkKeyChange } from "./keyChange.ts";
 import { namedAgent, suffixesOf } from "./own.ts";
 import { awaitTagRemoval } from "./removedTags.ts";
+import { rosterFiles } from "./roster.ts";
 import { notRotated, rotateTo } from "./rotation.ts";
 
 export interface ConfigurationsInput extends WriterArgs {
@@ -84,7 +85,13 @@ export async function updateConfigurations(
     const templates = groupConfigs
       .filter((config) => hasTemplatesFile(config) || existingFiles.has(templatesFile(config)[0]))
       .map(templatesFile);
-    const files = new Map([...configs, ...templates, ...groupConfigs.flatMap(countFiles)]);
+    const roster = hasKeys ? rosterFiles(existingFiles, groupConfigs[0]?.roster) : [];
+    const files = new Map([
+      ...configs,
+      ...templates,
+      ...roster,
+      ...groupConfigs.flatMap(countFiles),
+    ]);
     const fileNames = [...files.keys(), ...(hasKeys ? [tokenName, keyringName] : [])];
     const sealEntry = (written: ReadonlyMap<string, string>) =>
       [sealFile(part), createSeal(written, fileNames, generation)] as const;

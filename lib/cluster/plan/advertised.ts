@@ -8,7 +8,7 @@
  */
 import { indexOfAddress } from "../../docker/subnet.ts";
 import { assignment } from "../../host/advice.ts";
-import { memberSuffix } from "../../naming/names.ts";
+import { eventsVolume, memberSuffix } from "../../naming/names.ts";
 import { rpcPort } from "../../serf/config.ts";
 import { formatRange } from "../../settings/advertise.ts";
 import { publishedPorts } from "../../settings/publishedPorts.ts";
@@ -29,11 +29,12 @@ export function withAdvertising(
   const { name, network, ports = [], workload } = container;
   const memberName = name + memberSuffix(prefix, advertise, advertisePorts.first);
   const advertised = { memberName, address: advertise };
-  if (network === hostNetwork) return { ...container, address, advertised };
+  const common = { ...container, advertised, eventsVolume: eventsVolume(prefix) };
+  if (network === hostNetwork) return { ...common, address };
   const index = indexOfAddress(subnet, container.address);
   const port =
     index === undefined ? settings.gossipPort : advertisePorts.first + portsPerJoiner * index;
-  const published = { ...container, port, publish: { address, port }, advertised };
+  const published = { ...common, port, publish: { address, port } };
   if (workload?.port === undefined) return published;
   const workloadPort = port + 1;
   return {

@@ -253,6 +253,8 @@ function planJoining(settings: ClusterSettings, members: readonly PlannedMember[
         ...(advertise !== undefined && { joinPort: gossipPort }),
         ...(group === "host" && hasFallback && { fallbackAddress: gossipEndpoint(seed) }),
         ...(group === "seed" && peers.length > 0 && { peers }),
+        ...(group === "seed" &&
+          advertise !== undefined && { roster: members.map(({ name }) => name) }),
       };
     },
   );

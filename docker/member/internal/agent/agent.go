@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"serf-member/internal/container"
+	"serf-member/internal/events"
 	"serf-member/internal/group"
 	"serf-member/internal/keyring"
 	"serf-member/internal/logs"
@@ -36,6 +37,8 @@ type Agent struct {
 	joinsAtStart bool
 	// Whether the agent has been in its cluster before, and knows which events it has had; see prepareEventClock.
 	resumesEvents bool
+	// The one with which it has started.
+	position events.Position
 	// The key that keeps the agent out of the cluster; see isolate. Empty if it starts with the cluster's keys.
 	isolationKey string
 	// The tags with which the agent starts, beside those of its group.
@@ -86,9 +89,16 @@ func (a *Agent) Start(output *os.File, variables ...string) (err error) {
 	if err := writeAgentConfig(a.config, tags, a.joinsAtStart); err != nil {
 		return err
 	}
+	followsEvents := a.isAdvertised() && !a.config.ReplayOnJoin
+	position, isNew := events.ReadPosition()
+	if !followsEvents {
+		os.Remove(events.PositionPath())
+	} else if isNew {
+		forgetCluster()
+	}
 	a.known = prepareSnapshot(a.snapshotPath(), a.joinsAtStart)
-	if a.isAdvertised() && !a.config.ReplayOnJoin {
-		if err := a.prepareEventClock(); err != nil {
+	if followsEvents {
+		if err := a.prepareEventClock(position); err != nil {
 			return err
 		}
 	}
@@ -127,6 +137,7 @@ func (a *Agent) Join() error {
 			return fmt.Errorf("the agent cannot join: %w", err)
 		}
 	}
+	a.restoreEventClock()
 	joinCluster(a.File, a.known, a.ownAddress(), a.resumesEvents)
 	close(a.Joined)
 	a.StayInCluster()
@@ -135,6 +146,9 @@ func (a *Agent) Join() error {
 
 // How long a leave waits at most for a join, which takes that long only if an address does not answer.
 const leaveDelay = 2 * time.Second
+
+// How long a handler may outlast its agent; see stopGrace in lib/serf/stop.ts.
+const handlerGrace = time.Second
 
 // Leave stops the agent, and returns its exit code. A join that ends during the leave would announce the member again, and the
 // others would then see it fail.
@@ -146,7 +160,15 @@ func (a *Agent) Leave() int {
 		<-a.Exited
 	}()
 	wait.ClosesWithin(locked, leaveDelay)
-	return a.Stop(syscall.SIGTERM)
+	code := a.Stop(syscall.SIGTERM)
+	// The event of a running handler counts as handled.
+	ended := make(chan struct{})
+	go func() {
+		events.EndHandlers()
+		close(ended)
+	}()
+	wait.ClosesWithin(ended, handlerGrace)
+	return code
 }
 
 // StayInCluster does what Serf does not do by itself for an agent that may be in the cluster.
@@ -161,6 +183,7 @@ func (a *Agent) StayInCluster() {
 	}
 	if a.isAdvertised() {
 		a.AwaitTags()
+		a.restoreEventClock()
 		go keyring.FollowRotations()
 		go keepJoiningPeers(a.File)
 		go greetOthers()

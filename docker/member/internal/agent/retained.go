@@ -22,8 +22,12 @@ func forgetPreviousStack() {
 	if previous, _ := os.ReadFile(path); err != nil || bytes.Equal(previous, id) {
 		return
 	}
-	for _, file := range []string{advertisedSnapshotPath(), knownPath(), keyring.RotatedPath(), events.SavedClockPath()} {
+	forgetCluster()
+	container.ReplaceFile(path, id, 0o644)
+}
+
+func forgetCluster() {
+	for _, file := range []string{advertisedSnapshotPath(), knownPath(), keyring.RotatedPath(), events.LegacyClockPath()} {
 		os.Remove(file)
 	}
-	container.ReplaceFile(path, id, 0o644)
 }

@@ -12,8 +12,10 @@ const (
 	SerfPath      = "/usr/local/libexec/serf"
 	ConfigFolder  = "/etc/serf/config"
 	HandlerFolder = "/etc/serf/handlers"
-	TokenPath     = ConfigFolder + "/rpc-token"
-	ShellPath     = "/bin/sh"
+	// With advertise, a volume that all members share.
+	EventsFolder = "/var/cache/serf"
+	TokenPath    = ConfigFolder + "/rpc-token"
+	ShellPath    = "/bin/sh"
 	// The user ID and group ID that own the agent's files.
 	AgentID = 7946
 )

@@ -5,7 +5,12 @@ package events
 // agent/contact.go), and none again after a crash: Serf may leave the last events out of its snapshot.
 
 import (
+	"bytes"
+	"crypto/sha256"
 	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -27,8 +32,9 @@ func IsLeap(from, to int) bool { return to-from > leap }
 
 // An eventRecord is shared by the container's first process and the handlers. Either may be the first to see a leap.
 type eventRecord struct {
-	// The latest clock that one of them has seen.
-	Clock int
+	Position
+	// What was Handled when the container started. The agent itself delivers no event twice.
+	Earlier map[string]int
 	// The Lamport times that it has leapt over, each range without its end. Events from before a leap may still wait for a handler.
 	Skipped [][2]int
 }
@@ -37,25 +43,29 @@ func (r *eventRecord) advance(clock int) {
 	if IsLeap(r.Clock, clock) {
 		r.Skipped = append(r.Skipped, [2]int{r.Clock + leap/2, clock})
 	}
+	// The first step from 1 is that of a new member into its cluster.
+	if IsLeap(r.Clock, clock) || r.Clock == 1 {
+		r.Settled = clock
+	}
 	r.Clock = max(r.Clock, clock)
+	r.settle(0)
 }
 
 func (r *eventRecord) skips(lamportTime int) bool {
 	return slices.ContainsFunc(r.Skipped, func(times [2]int) bool { return times[0] <= lamportTime && lamportTime < times[1] })
 }
 
-// The record is in memory, so that a full disk cannot make every event look like a leap. Only its clock is saved.
+// The record is in memory, so that a full disk cannot make every event look like a leap. Only its Position is saved.
 func eventRecordPath() string { return filepath.Join(container.RunFolder(), "events") }
-func SavedClockPath() string  { return filepath.Join(container.DataFolder(), "event-clock") }
 
-func saveClock(clock int) {
-	container.ReplaceFile(SavedClockPath(), []byte(strconv.Itoa(clock)), 0o644)
-}
-
-func CreateRecord(clock int) error {
-	saveClock(clock)
-	content, _ := json.Marshal(eventRecord{Clock: clock})
-	return container.ReplaceFile(eventRecordPath(), content, 0o600)
+func CreateRecord(position Position) error {
+	if position.Handled == nil {
+		position.Handled = map[string]int{}
+	}
+	container.WriteJSON(PositionPath(), position, 0o644)
+	os.Remove(LegacyClockPath())
+	record := eventRecord{Position: position, Earlier: position.Handled}
+	return errors.Join(os.WriteFile(handlersPath(), nil, 0o600), container.WriteJSON(eventRecordPath(), record, 0o600))
 }
 
 // updateEventRecord does nothing in a member that has no record.
@@ -66,20 +76,21 @@ func updateEventRecord(update func(*eventRecord)) {
 	}
 	defer file.Close()
 	var record eventRecord
-	if json.NewDecoder(file).Decode(&record) != nil {
+	previous, _ := io.ReadAll(file)
+	if json.Unmarshal(previous, &record) != nil {
 		return
 	}
-	previous := record.Clock
-	if update(&record); record.Clock != previous {
-		// The record never gets shorter.
-		content, _ := json.Marshal(record)
+	update(&record)
+	if content, _ := json.Marshal(record); !bytes.Equal(content, previous) {
 		file.WriteAt(content, 0)
-		saveClock(record.Clock)
+		file.Truncate(int64(len(content)))
+		container.WriteJSON(PositionPath(), record.Position, 0o644)
 	}
 }
 
-// Admit records the event for which a handler is called, and returns false if it is from before a first contact.
-func Admit() bool {
+// Admit records the event for which a handler is called, and returns false if the handler has had it, or if it is from before a
+// first contact.
+func Admit(handler string) bool {
 	lamportTime, err := strconv.Atoi(os.Getenv("SERF_USER_LTIME"))
 	if err != nil {
 		return true
@@ -95,8 +106,11 @@ func Admit() bool {
 			}
 			record.advance(stats.EventClock)
 		}
+		// Names can be long, and need not be text.
+		key := fmt.Sprintf("%s %.8x", handler, sha256.Sum256([]byte(os.Getenv("SERF_USER_EVENT"))))
+		record.Handled[key] = max(record.Handled[key], lamportTime)
 		record.advance(lamportTime + 1)
-		isAdmitted = !record.skips(lamportTime)
+		isAdmitted = !record.skips(lamportTime) && lamportTime > record.Earlier[key]
 	})
 	return isAdmitted
 }

@@ -10,7 +10,7 @@ import (
 
 func TestOnlyTheTimesThatALeapHasPassedAreSkipped(t *testing.T) {
 	const own, second, third = 10 * leap, 20 * leap, 30 * leap
-	record := eventRecord{Clock: own}
+	record := eventRecord{Position: Position{Clock: own}}
 	for _, clock := range []int{own + 600, second, second - 5, second + 2, third} {
 		record.advance(clock)
 	}

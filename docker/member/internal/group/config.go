@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -43,4 +44,10 @@ func (c Config) IsOfSeed() bool { return c.Tags["role"] == "seed" }
 
 func (c Config) HasHandler(name string) bool {
 	return slices.ContainsFunc(c.EventHandlers, func(entry string) bool { return strings.Contains(entry, "/handle "+name+" ") })
+}
+
+var userEventFilter = regexp.MustCompile(`(^|,)(user|\*)`)
+
+func (c Config) HandlesUserEvents() bool {
+	return slices.ContainsFunc(c.EventHandlers, userEventFilter.MatchString)
 }

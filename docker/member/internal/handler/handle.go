@@ -35,13 +35,14 @@ func Run(arguments []string) int {
 		return exit.Usage("handle NAME SECONDS")
 	}
 	name := arguments[0]
-	if !events.Admit() {
-		logs.Printf("INFO", "handler %s skips %s, which is from before this member met its sender", name, eventName())
-		return 0
-	}
+	defer events.BeginHandler()()
 	// The agent's own join comes before the workload that the handler may want to reload.
 	for container.HasWorkload() && !container.HasWorkloadStarted() {
 		time.Sleep(100 * time.Millisecond)
+	}
+	if !events.Admit(name) {
+		logs.Printf("INFO", "handler %s skips %s, which it has had, or which is from before this member met its sender", name, eventName())
+		return 0
 	}
 	code, reason := exit.NotRun, ""
 	run, err := startHandler(filepath.Join(container.HandlerFolder, name))

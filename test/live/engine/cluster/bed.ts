@@ -30,7 +30,7 @@ import { createVolume } from "../../../../lib/docker/requests.ts";
 import { readText } from "../../../../lib/host/localFiles.ts";
 import { forEachParallel } from "../../../../lib/host/run.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
-import { namesOf } from "../../../../lib/naming/names.ts";
+import { eventsVolume, namesOf } from "../../../../lib/naming/names.ts";
 import { withJoinAddress } from "../../../../lib/serf/config.ts";
 import {
   buildArgsOf,
@@ -216,7 +216,11 @@ export class ClusterBed {
       if (!(await findImage(engine, source.image)))
         await buildMemberImage(engine, { ...source, labels });
     }
-    for (const volume of [names.volumes.config, names.volumes.data])
+    for (const volume of [
+      names.volumes.config,
+      names.volumes.data,
+      ...(settings.advertise ? [eventsVolume(names.prefix)] : []),
+    ])
       await createVolume(engine, volume, labels);
     if ((await listNetworks(engine)).some(({ name }) => name === names.network)) return;
     const { cidr: Subnet, gateway: Gateway, dynamicRange: IPRange } = settings.subnet;

@@ -47,7 +47,11 @@ test("members get the events of the other half after a restart and a deployment 
   await far.up();
   await meet();
   const clocks = () =>
-    Promise.all([...members, far.names.seed].map((name) => read(name, "event-clock")));
+    Promise.all(
+      [...members, far.names.seed].map((name) =>
+        docker(["exec", name, "grep", "-o", '"Clock":[0-9]*', `/var/cache/serf/${name}`]),
+      ),
+    );
   await expect.poll(async () => new Set(await clocks()).size, wait).toBe(1);
 
   // The halves take turns, so neither hears the other.

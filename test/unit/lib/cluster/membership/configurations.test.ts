@@ -104,3 +104,22 @@ test("a group's count is written without a reload", async () => {
   await updateConfigurations(engine, { ...place, part: "joiners", fleets }, secrets);
   expect([files().get("joiner.count"), reloaded()]).toEqual(["5\n", []]);
 });
+
+async function declare(...roster: string[]): Promise<Record<string, string>> {
+  const fleets = [{ ...fleet("seed"), roster }];
+  await updateConfigurations(engine, { ...place, part: "members", fleets }, secrets);
+  return JSON.parse(files().get("roster")!) as Record<string, string>;
+}
+
+test("a member keeps its ID for exactly as long as it is declared", async () => {
+  const first = await declare("a", "b");
+  expect(await declare("a")).toEqual({ a: first["a"] });
+  expect([first["b"], "", undefined]).not.toContain((await declare("a", "b"))["b"]);
+  expect(await declare()).toEqual({});
+});
+
+test("the members of an upgraded stack keep the positions that they have without an ID", async () => {
+  await update("members");
+  await declare("a");
+  expect(await declare("a", "b")).toEqual({ a: "", b: expect.stringMatching(/./) as string });
+});

@@ -1,0 +1,55 @@
+package events
+
+import (
+	"os"
+	"path/filepath"
+	"sync"
+	"syscall"
+	"time"
+
+	"serf-member/internal/container"
+)
+
+// Serf does not tell which events wait for a handler. So each handler locks a file while it runs, and touches it afterwards.
+
+const (
+	// Serf holds coalesced events back for up to 3 s.
+	SettleTime = 5 * time.Second
+	// Longer than Serf takes between two handlers.
+	handlerGap = time.Second
+)
+
+func handlersPath() string { return filepath.Join(container.RunFolder(), "handlers") }
+
+// lockHandlers returns nil if it cannot, as in a member that has no record.
+func lockHandlers(how int) *os.File {
+	file, err := os.Open(handlersPath())
+	if err != nil || syscall.Flock(int(file.Fd()), how) != nil {
+		file.Close()
+		return nil
+	}
+	return file
+}
+
+// BeginHandler is for the handlers of all types of events, which share one queue.
+func BeginHandler() (end func()) {
+	lock := lockHandlers(syscall.LOCK_SH)
+	return func() {
+		os.Chtimes(handlersPath(), time.Time{}, time.Now())
+		lock.Close()
+	}
+}
+
+// EndHandlers waits for a running handler, and lets no other begin. The function keeps its result, and with it the lock.
+var EndHandlers = sync.OnceValue(func() *os.File { return lockHandlers(syscall.LOCK_EX) })
+
+// Settle takes the clock that the running agent had SettleTime ago. It returns false while handlers are busy.
+func Settle(clock int) bool {
+	lock := lockHandlers(syscall.LOCK_EX | syscall.LOCK_NB)
+	defer lock.Close()
+	if info, err := lock.Stat(); err != nil || time.Since(info.ModTime()) < handlerGap {
+		return false
+	}
+	updateEventRecord(func(record *eventRecord) { record.settle(clock) })
+	return true
+}

@@ -1,0 +1,51 @@
+package events
+
+import (
+	"maps"
+	"path/filepath"
+
+	"serf-member/internal/container"
+)
+
+// A Position says which events a member has had. It outlasts the member's containers, and counts for as long as the member
+// is declared.
+type Position struct {
+	// The member's entry in the roster.
+	ID string
+	// The latest clock that the member has seen.
+	Clock int
+	// No event before this Lamport time still waits for a handler.
+	Settled int
+	// For later events, the last time at which each handler has run for each name. An earlier event of that name has either
+	// run too, or Serf has coalesced it with that one.
+	Handled map[string]int
+}
+
+func containerName() string { return filepath.Base(container.DataFolder()) }
+func PositionPath() string  { return filepath.Join(container.EventsFolder, containerName()) }
+
+// LegacyClockPath returns the file in which version 0.4.0 has saved the clock.
+func LegacyClockPath() string { return filepath.Join(container.DataFolder(), "event-clock") }
+
+// ReadPosition returns one without a clock for a new member. The files of an earlier member with its name may still exist, so a
+// deployment gives a member a new ID whenever it is added; see lib/cluster/membership/roster.ts.
+func ReadPosition() (position Position, isNew bool) {
+	if container.ReadJSON(PositionPath(), &position) != nil {
+		clock := int(container.NumberIn(LegacyClockPath(), ""))
+		position = Position{Clock: clock, Settled: clock}
+	}
+	var roster map[string]string
+	container.ReadJSON(filepath.Join(container.ConfigFolder, "roster"), &roster)
+	if id, isKnown := roster[containerName()]; isKnown && id != position.ID {
+		return Position{ID: id}, true
+	}
+	return position, false
+}
+
+// The number of Lamport times whose events Serf can replay.
+const bufferSize = 512
+
+func (p *Position) settle(lamportTime int) {
+	p.Settled = max(p.Settled, lamportTime, p.Clock-bufferSize)
+	maps.DeleteFunc(p.Handled, func(_ string, handled int) bool { return handled < p.Settled })
+}
