@@ -1,5 +1,6 @@
 /** Refuses what would fail halfway, before any resource is declared. */
 import * as pulumi from "@pulumi/pulumi";
+import { retiredKeyWarnings } from "../../lib/cluster/membership/retiredKeys.ts";
 import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import { sharedClusterErrors } from "../../lib/cluster/preflight/advertised.ts";
 import { checkAdvertisingHost } from "../../lib/cluster/preflight/advertisingHost.ts";
@@ -75,7 +76,7 @@ export async function checkEngines(
   refuse((await Promise.all(removals)).flat());
 }
 
-/** Refuses what would split a cluster that the stack shares with others, and warns of a first contact. */
+/** Refuses what would split a cluster that the stack shares with others, and warns of a first contact or a retired key. */
 export async function checkSharedCluster(
   { settings, recorded }: DesiredStack,
   observed: ObservedCluster,
@@ -86,7 +87,7 @@ export async function checkSharedCluster(
   // Any new key gets the same answer as the one that this `up` would generate.
   const key = settings.gossipKey ?? (rotation === settings.keyRotation ? undefined : newKey());
   refuse(await sharedClusterErrors(settings, observed, key));
-  warn(firstContactWarnings(settings, observed));
+  warn([...firstContactWarnings(settings, observed), ...retiredKeyWarnings(key, observed.files)]);
 }
 
 export function refuse(errors: readonly string[]): void {

@@ -34,6 +34,7 @@ import { listContainers } from "../../docker/inventory.ts";
 import { checkKeyChange } from "./keyChange.ts";
 import { namedAgent, suffixesOf } from "./own.ts";
 import { awaitTagRemoval } from "./removedTags.ts";
+import { retiredKeyFiles } from "./retiredKeys.ts";
 import { rosterFiles } from "./roster.ts";
 import { notRotated, rotateTo } from "./rotation.ts";
 
@@ -116,8 +117,9 @@ export async function updateConfigurations(
     const keyring = existingFiles.get(keyringName);
     if (hasKeys) files.set(tokenName, rpcToken);
     if (hasKeys && keyring !== undefined) files.set(keyringName, keyring);
+    const retired = hasKeys ? retiredKeyFiles(existingFiles, gossipKey) : [];
     // Unchanged files are written too, because earlier versions wrote them with a mode that workloads cannot read.
-    await writeConfigVolume(engine, writer, files);
+    await writeConfigVolume(engine, writer, [...files, ...retired]);
     const running = await runningAgents(engine, labels);
     const affected = running.filter((agent) => changed.includes(configFileOf(agent)));
     await Promise.all(affected.map(reloadAgent));

@@ -1,6 +1,7 @@
 import { beforeEach, expect, test } from "vitest";
 import { sealedGeneration } from "../../../../../lib/serf/keyring.ts";
 import { updateConfigurations } from "../../../../../lib/cluster/membership/configurations.ts";
+import { retiredKeyWarnings } from "../../../../../lib/cluster/membership/retiredKeys.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 
 const place = {
@@ -122,4 +123,18 @@ test("the members of an upgraded stack keep the positions that they have without
   await update("members");
   await declare("a");
   expect(await declare("a", "b")).toEqual({ a: "", b: expect.stringMatching(/./) as string });
+});
+
+test("only a return to a retired key gets a warning, and the volume does not keep that key", async () => {
+  const warnings = [];
+  for (const gossipKey of ["first", "second", "third", "first", "first"]) {
+    warnings.push(retiredKeyWarnings(gossipKey, files()).length);
+    await updateConfigurations(
+      engine,
+      { ...place, part: "members", fleets: [] },
+      { ...secrets, gossipKey },
+    );
+  }
+  expect(warnings).toEqual([0, 0, 0, 1, 0]);
+  expect([...files().values()].join()).not.toContain("second");
 });

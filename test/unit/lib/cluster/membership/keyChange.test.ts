@@ -179,3 +179,25 @@ test("a stack without a running member cannot rotate the cluster's key", async (
   for (const agent of a.machine.agents) agent.stop("leave");
   expect(await refusalOf(a, "rotate-key")).toContain("run `npm start -- --stack a` first");
 });
+
+test("no stack takes the cluster back to a retired key", async () => {
+  const retired = a.key;
+  await a.run("rotate-key");
+  await a.run("rotate-key");
+  const present = (b.key = a.key);
+  await b.up();
+  for (const stack of [a, b]) {
+    stack.key = retired;
+    expect(await refusalOf(stack, "up")).toMatch(
+      /^gossipKey is a key that an earlier rotation has retired/,
+    );
+    stack.key = present;
+    expect(await stack.up()).toMatchObject(done);
+  }
+});
+
+test("a stack may return to a retired key that a peer uses", async () => {
+  await rotateWithoutB();
+  a.key = b.key;
+  expect(await a.up()).toMatchObject(done);
+});
