@@ -18,6 +18,7 @@ export interface PeerStatus {
     | "unencrypted"
     | "encrypted"
     | "no UDP"
+    | "no TCP"
     | "own address blocked"
     | "unknown";
   /** Why the peer is unreachable or its status unknown, or whose acknowledgements are missing. */
@@ -88,6 +89,7 @@ export function peerNotes(peers: readonly PeerStatus[]): string[] {
     }
     const problems = {
       unreachable: `is unreachable (${reason}). The seed keeps trying, and joins it when it answers`,
+      "no TCP": `is a live member, but admits no TCP (${reason}), which joins and missed events need. Open its firewall for TCP too`,
       "another key":
         "has another gossip key. Set the same gossipKey in all stacks of the cluster: after a rotation, that of the stack that ran it",
       unencrypted:

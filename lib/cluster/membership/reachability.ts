@@ -1,16 +1,18 @@
 /**
  * Whether each member of an advertised stack reaches all others by UDP, as `serf reachability` tests it. The member list does not
  * say: Serf also probes over TCP and through other members, so a member stays alive although its queries and gossip are lost.
+ * The same goes for a machine that admits only UDP.
  */
 import { EngineError } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
-import { ConnectionError } from "../../docker/tunnel.ts";
+import { ConnectionError, openTunnel } from "../../docker/tunnel.ts";
 import { findProxyDefect } from "../../docker/proxyDefects.ts";
 import { onOneLine } from "../../host/printable.ts";
 import { forEachParallel } from "../../host/run.ts";
 import { RpcError } from "../../serf/connection.ts";
 import type { ExpectedMember, Member } from "../../serf/members.ts";
 import type { SerfRpc } from "../../serf/rpc.ts";
+import { gossipEndpoint } from "../../serf/start.ts";
 import { memberNameOf, ownMembers } from "./own.ts";
 import { checkPeers, type PeerStatus } from "./peers.ts";
 import { summarizeNames } from "./rollout.ts";
@@ -32,7 +34,9 @@ export async function checkReachability(
   const [seed] = expected;
   if (seed?.memberName === undefined) return [];
   const joins = await checkPeers(engine, seed.name, peers);
-  const found = [...joins, ...unreachedAddresses(await pingFromEach(views), expected)];
+  const pings = await pingFromEach(views);
+  const closed = await machinesWithoutTcp(engine, seed, pings.get(seed.name));
+  const found = [...joins, ...unreachedAddresses(pings, expected), ...closed];
   return await Promise.all(
     found.map(async (peer) => {
       const kind = suspectedDefect(peer, seed.address);
@@ -97,6 +101,29 @@ async function ping(agent: SerfRpc): Promise<Ping> {
   // A member that had just gone down may have been declared failed meanwhile.
   const stillAlive = await listAlive();
   return { alive: stillAlive, silent: stillAlive.filter(({ name }) => awaited.has(name)) };
+}
+
+/** Connects to one member of each other machine that has just answered the seed by UDP. */
+async function machinesWithoutTcp(
+  engine: Engine,
+  seed: ExpectedMember,
+  { alive, silent }: Ping = { alive: [], silent: [] },
+): Promise<PeerStatus[]> {
+  const others = alive.filter(
+    (member) => member.address !== seed.address && !silent.includes(member),
+  );
+  const endpoints = new Map(others.map((member) => [member.address, gossipEndpoint(member)]));
+  const closed: PeerStatus[] = [];
+  await forEachParallel([...endpoints.values()], maxConcurrentPings, async (peer) => {
+    try {
+      (await openTunnel(engine, seed.name, ["connect", peer])).stream.destroy();
+    } catch (error) {
+      if (!(error instanceof ConnectionError || error instanceof EngineError)) throw error;
+      const status = error instanceof ConnectionError ? "no TCP" : "unknown";
+      closed.push({ peer, status, reason: onOneLine(error.message), members: [seed.name] });
+    }
+  });
+  return closed;
 }
 
 function unreachedAddresses(

@@ -87,6 +87,16 @@ describeUnless(whyHostsUnavailable(), "the reachability of a machine's members",
     await expectHealthy();
   });
 
+  test("`status` names a machine that admits no TCP", async () => {
+    const rule = `FORWARD -p tcp -d ${laptop.address} --syn -j DROP`;
+    await a.shell(`iptables -I ${rule}`);
+    try {
+      expect(await a.project.exit(1, "status")).toContain("is a live member, but admits no TCP");
+    } finally {
+      await a.shell(`iptables -D ${rule}`);
+    }
+  });
+
   test("with the manual's configuration, all members return from a reboot whose address comes late", async () => {
     const [, command = ""] = /^ExecStartPre=(.*)$/m.exec(page) ?? [];
     await a.reboot({ addressDelay: 5000, configure: command.replace("192.0.2.10", a.address) });

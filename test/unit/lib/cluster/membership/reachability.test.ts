@@ -24,6 +24,7 @@ const addresses = {
 
 let engine: FakeEngine;
 let failed: string[];
+let admitsTcp: boolean;
 /** Whether a member's acknowledgement of an agent's query is lost. The first attempt is 1. */
 let isLost: (agent: string, member: string, attempt: number) => boolean;
 
@@ -46,6 +47,13 @@ beforeEach(() => {
         socket.write(Buffer.concat([encode({ Seq: seq, Error: "" }), encode(record)]));
     };
   }
+  admitsTcp = true;
+  const seed = engine.containers[0]!;
+  const serveRpc = seed.serve!;
+  seed.serve = (command, stdio) =>
+    command.includes("connect") && admitsTcp
+      ? void stdio.end("tunnel: connected\n")
+      : serveRpc(command, stdio);
 });
 
 afterEach(closeViews);
@@ -127,4 +135,15 @@ test("a stack that is not advertised is not asked", async () => {
     peers: [],
   };
   expect([await checkReachability(engine, stack), engine.requests]).toEqual([[], []]);
+});
+
+test("a machine that admits no TCP is named once, unless it is down", async () => {
+  admitsTcp = false;
+  expect(peerNotes(await check())).toEqual([
+    expect.stringContaining(
+      `${there}:7946 is a live member, but admits no TCP (connection refused)`,
+    ),
+  ]);
+  failed = ["seed.s2", "joiner-1.s2"];
+  expect(await check()).toEqual([]);
 });
