@@ -3,11 +3,10 @@ config:
   serf:groups:
     etcd:
       count: 3
-      tags: { count: "3" } # always the same number
       workload:
         build: examples/etcd
         port: 2379
         joinFirst: true
-        checkCommand: etcdctl endpoint health
+        checkCommand: etcdctl get health
         startTimeout: 180
         volumes: { data: /var/lib/etcd }

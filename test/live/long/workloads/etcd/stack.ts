@@ -74,10 +74,10 @@ export class EtcdStack {
     return `serf-${this.name}-etcd-${index}`;
   }
 
-  /** Writes the stack's file: the example's, in which a user has changed the count and its tag. */
+  /** Writes the stack's file: the example's, in which a user has changed the count. */
   #configure(): void {
     const example = this.project.read("examples/stacks/Pulumi.etcd.yaml");
-    const { config } = parse(example.replaceAll(/(?<=count: "?)3/g, String(this.count))) as {
+    const { config } = parse(example.replace("count: 3", `count: ${this.count}`)) as {
       config: { "serf:groups": { etcd: { workload: object } } };
     };
     const { etcd } = config["serf:groups"];
