@@ -346,3 +346,13 @@ describe("an app starts empty with a warning", () => {
     );
   });
 });
+
+test("a workload's volume may not leave the folder that its image declares, and one without a volume is warned", async () => {
+  const kind = "workload";
+  const site = await running({ db: { ...db, kind } });
+  await expect(
+    accepted(site, { db: { kind, volumes: { db: "/other", x: "/x" } } }),
+  ).rejects.toThrow("groups.db.workload would start without its data in /data");
+  const { warnings } = await accepted({ engines: [keepingEngine()] }, { db: { kind } });
+  expect(warnings).toContain("The image of groups.db.workload keeps data in /data");
+});
