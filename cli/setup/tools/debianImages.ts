@@ -70,7 +70,9 @@ export async function makeProgramImage(
 
 /** Adds the library packages that the given Debian packages depend on, transitively. */
 async function withLibraries(packages: readonly string[]): Promise<readonly string[]> {
-  const output = await run("apt-cache", ["depends", "--important", ...packages]);
+  const output = await run("apt-cache", ["depends", "--important", ...packages], {
+    timeout: 120_000,
+  });
   const needed = [...output.matchAll(/^ *(?:Pre)?Depends: (z?lib\S+)$/gm)].map(([, name]) => name!);
   const expanded = new Set([...packages, ...needed]);
   return expanded.size === packages.length ? packages : await withLibraries([...expanded]);
