@@ -43,9 +43,10 @@ async function groupsWith(count: number, nginxSource = source) {
   const { workload } = parse(included!.replace(source, nginxSource)) as { workload: object };
   const nginx = { ...workload, image, command: "nginx" };
   return {
-    web: { count, workload: { ...common, command: "busybox httpd -f -p 8000 -h /etc" } },
     haproxy: { count: 1, workload: { ...common, ...haproxy } },
     nginx: { count: 1, workload: { ...common, ...nginx } },
+    // Last, because the bed assigns the addresses anew in each plan.
+    web: { count, workload: { ...common, command: "busybox httpd -f -p 8000 -h /etc" } },
   };
 }
 
