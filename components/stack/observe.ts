@@ -15,7 +15,7 @@ import { EngineError } from "../../lib/docker/api.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { engineInfo } from "../../lib/docker/engineInfo.ts";
 import type { FoundContainer, Inventory } from "../../lib/docker/found.ts";
-import { refusePodman } from "../../lib/docker/podman.ts";
+import { refuseUnsupported } from "../../lib/docker/unsupported.ts";
 import { onOneLine } from "../../lib/host/printable.ts";
 import { specLabel } from "../../lib/naming/labels.ts";
 import { recordFact } from "../../lib/review/facts.ts";
@@ -28,7 +28,7 @@ export async function isEngineReachable(engine: Engine, advice?: string): Promis
     return false;
   try {
     await engineInfo(engine);
-    await refusePodman(engine);
+    await refuseUnsupported(engine);
     return true;
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;

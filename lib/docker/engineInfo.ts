@@ -14,6 +14,8 @@ export interface EngineInfo {
   readonly isRootless: boolean;
   /** Whether the engine maps container users to other host users (`userns-remap`). */
   readonly remapsUsers: boolean;
+  /** Whether the engine is Ubuntu's snap, confined by AppArmor. */
+  readonly isConfinedSnap: boolean;
   readonly isSwarmNode: boolean;
   /** The known interface names of the engine's bridge networks. */
   readonly bridges: readonly string[];
@@ -79,12 +81,14 @@ async function fetchDetails(engine: Engine): Promise<EngineDetails> {
     readonly Network[],
   ];
   const options = (info.SecurityOptions ?? []).map((option) => option.split(",")[0]);
+  const isSnap = info.DockerRootDir?.startsWith("/var/snap/docker/") ?? false;
   const facts: EngineInfo = {
     name: info.Name,
     kernel: info.KernelVersion,
     system: info.OperatingSystem,
     isRootless: options.includes("name=rootless"),
     remapsUsers: options.includes("name=userns"),
+    isConfinedSnap: isSnap && options.includes("name=apparmor"),
     isSwarmNode: !["inactive", ""].includes(info.Swarm?.LocalNodeState ?? ""),
     bridges: networks.map(
       ({ Id, Options }) => Options?.["com.docker.network.bridge.name"] ?? `br-${Id.slice(0, 12)}`,
@@ -99,6 +103,7 @@ interface Info {
   readonly Name: string;
   readonly KernelVersion: string;
   readonly OperatingSystem: string;
+  readonly DockerRootDir?: string;
   readonly SystemTime: string;
   readonly SecurityOptions: readonly string[] | null;
   readonly Swarm?: { readonly LocalNodeState?: string };

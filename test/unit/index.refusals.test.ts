@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { labelList } from "../../lib/naming/labels.ts";
 import { FakeEngine } from "./support/fakeEngine.ts";
+import { info } from "./support/fakeEngine/forms.ts";
 import { type Declared, stateOf, types } from "./support/mocks.ts";
 import { addMember, deploy, ownLabels } from "./support/program.ts";
 
@@ -41,6 +42,19 @@ test("a changed subnet is refused in a rolling change, since it would take all m
   );
   expect([declared.map(({ type }) => type), engine.changes]).toEqual([[types.provider], []]);
   await move("all");
+});
+
+test("Docker from Ubuntu's snap is refused where AppArmor confines it", async () => {
+  const deployOn = (DockerRootDir: string, SecurityOptions: string[], declared?: Declared[]) => {
+    const engine = new FakeEngine();
+    engine.answers["GET /info"] = () => ({ ...info(engine), DockerRootDir, SecurityOptions });
+    return deploy({ preview: true, engines: [engine] }, declared);
+  };
+  const [snap, declared]: [string, Declared[]] = ["/var/snap/docker/common/var-lib-docker", []];
+  await expect(deployOn(snap, ["name=apparmor"], declared)).rejects.toThrow("Ubuntu's snap");
+  expect(declared).toEqual([]);
+  await deployOn(snap, []);
+  await deployOn("/var/lib/docker", ["name=apparmor"]);
 });
 
 test.each([true, false])("Podman is refused, preview: %s", async (preview) => {

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, existsSync, openSync } from "node:fs";
 import { type Engine, pingEngine } from "../../../lib/docker/engine.ts";
 import { defaultHost } from "../../../lib/docker/host.ts";
-import { refusePodman, refusePodmanClient } from "../../../lib/docker/podman.ts";
+import { refuseUnsupported, refusePodmanClient } from "../../../lib/docker/unsupported.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { poll } from "../../../lib/host/poll.ts";
 import { run } from "../../../lib/host/run.ts";
@@ -25,7 +25,7 @@ export function engineProvider(engine: Engine): Provider {
     find: async () => {
       const part = await findRunningEngine(engine, "already running");
       // Debian's docker.io would replace Podman's client.
-      await (part === undefined ? refusePodmanClient() : refusePodman(engine));
+      await (part === undefined ? refusePodmanClient() : refuseUnsupported(engine));
       return part;
     },
     provide: () => provideEngine(engine),

@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
 import { clientEngine } from "../../../lib/docker/engine.ts";
-import { refusePodman } from "../../../lib/docker/podman.ts";
+import { refusePodman } from "../../../lib/docker/unsupported.ts";
 import { enginesFrom } from "../../../lib/docker/storedEngines.ts";
 import { commandStackVariable, scriptLine } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";

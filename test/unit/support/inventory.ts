@@ -17,6 +17,7 @@ export const facts: EngineInfo = {
   kernel: "6.1.0",
   system: "Debian GNU/Linux 12 (bookworm)",
   isRootless: false,
+  isConfinedSnap: false,
   remapsUsers: false,
   isSwarmNode: false,
   bridges: [],

@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import { readdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { beforeEach, expect, test } from "vitest";
+import { query } from "../../../../lib/docker/api.ts";
 import { run } from "../../../../lib/host/run.ts";
 import { EngineServer } from "../../support/engineServer.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
@@ -60,6 +61,8 @@ test("a missing client is not mistaken for a missing engine", async () => {
   const engine = await EngineServer.start();
   engine.answers = {
     "GET /v1.41/version": { body: '{"Version":"29.0.0"}' },
+    "GET /v1.41/info": { body: "{}" },
+    [`GET /v1.41/networks?${query({ filters: { driver: ["bridge"] } })}`]: { body: "[]" },
     "GET /v1.41/images/json": { body: "[]" },
   };
   const env = bareMachine({ DOCKER_HOST: process.env["DOCKER_HOST"] });

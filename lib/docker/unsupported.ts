@@ -1,10 +1,22 @@
-/** Recognizes Podman, which has Docker's API but not its behavior; see "Supported machines" in docs/installation.md. */
+/** Recognizes engines that have Docker's API, but cannot run the members; see "Supported machines" in docs/installation.md. */
 import { UserError } from "../host/errors.ts";
 import { run } from "../host/run.ts";
 import { EngineError } from "./api.ts";
 import { describeChoice, type Engine } from "./engine.ts";
+import { engineInfo } from "./engineInfo.ts";
 
 const unsupported = "which is not supported; use Docker Engine or Docker Desktop.";
+
+/** For an engine that answers. Source for the snap: https://bugs.launchpad.net/snapd/+bug/1908448 */
+export async function refuseUnsupported(engine: Engine): Promise<void> {
+  await refusePodman(engine);
+  const info = await engineInfo(engine).catch(() => undefined);
+  if (!info?.isConfinedSnap) return;
+  throw new UserError(
+    `${describeChoice(engine)}, but Docker from Ubuntu's snap answers there, which cannot start containers with ` +
+      "no-new-privileges; install the package docker.io or docker-ce instead.",
+  );
+}
 
 /**
  * An engine that does not answer passes, and is left to the caller's own requests.
