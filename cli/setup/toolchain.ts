@@ -5,13 +5,14 @@ import { link, mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { pathToFileURL } from "node:url";
 import { clientEngine, type Engine } from "../../lib/docker/engine.ts";
 import { ownFolder } from "../../lib/host/ownFolder.ts";
+import { printNote } from "../../lib/host/printable.ts";
 import { projectLocations } from "../../lib/host/projectFiles.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { baseImageProvider, haproxyImageProvider } from "./parts/baseImages.ts";
 import { clientProvider, engineProvider } from "./parts/engine.ts";
 import { mayInstall } from "./npm.mjs";
 import type { Part, Provider } from "./parts/part.ts";
-import { pulumiProvider, hasLogin } from "./parts/pulumi.ts";
+import { pulumiProvider, currentLogin } from "./parts/pulumi.ts";
 
 /** The base images that a stack needs from setup. */
 export interface ImageNeeds {
@@ -107,11 +108,7 @@ async function provideTools(...sequences: readonly (readonly Provider[])[]) {
 export async function backendEnv(folder: string): Promise<Record<string, string>> {
   const env = absoluteBackendPaths(process.env);
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  // Pulumi's precedence: the environment variable, the project file, the login.
-  const hasBackend = process.env["PULUMI_BACKEND_URL"] || projectLocations().backend || hasLogin();
-  // A token alone selects Pulumi Cloud. It may be meant for other projects, so existing local stacks take precedence.
-  const usesPulumiCloud = process.env["PULUMI_ACCESS_TOKEN"] && !(await hasState(folder));
-  if (!hasBackend && !usesPulumiCloud) {
+  if (await usesOwnBackend(folder)) {
     const state = resolve(folder, "state");
     await mkdir(state, { recursive: true, mode: 0o700 });
     env["PULUMI_BACKEND_URL"] = pathToFileURL(state).href;
@@ -127,6 +124,23 @@ export async function backendEnv(folder: string): Promise<Record<string, string>
   // Pulumi then reads the salt from the state, so configuration files do not need it; see salt.ts.
   env["PULUMI_FALLBACK_TO_STATE_SECRETS_MANAGER"] = "true";
   return env;
+}
+
+let hasWarnedOfLogin = false;
+
+async function usesOwnBackend(folder: string): Promise<boolean> {
+  const { url, isEncrypted } = currentLogin();
+  if (process.env["PULUMI_BACKEND_URL"] || projectLocations().backend || url) return false;
+  if (!isEncrypted && !process.env["PULUMI_ACCESS_TOKEN"]) return true;
+  // Existing local stacks take precedence: a token may be meant for other projects, and version 0.4.0 missed encrypted logins.
+  if (!(await hasState(folder))) return false;
+  if (isEncrypted && !hasWarnedOfLogin) {
+    printNote(
+      `warning: Your Pulumi login is not used, because ${folder}/state has stacks. Set PULUMI_BACKEND_URL to choose a backend.`,
+    );
+    hasWarnedOfLogin = true;
+  }
+  return true;
 }
 
 /** Makes the backend and passphrase paths absolute, because npm and Pulumi do not run in the user's folder. */

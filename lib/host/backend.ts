@@ -6,13 +6,17 @@ import { ownFolder } from "./ownFolder.ts";
 import { projectLocations } from "./projectFiles.ts";
 import { shellQuote } from "./shellQuote.ts";
 
+export function backendUrl(env: NodeJS.ProcessEnv): string {
+  const configuredUrl = env["PULUMI_BACKEND_URL"] || projectLocations().backend || loginIn(env).url;
+  return configuredUrl || "https://api.pulumi.com";
+}
+
 /**
  * Identifies the current Pulumi backend: its URL without credentials and options. A file backend also gets the host
  * name and, after `#`, the folder's inode number, because a clone can be moved and another created at the same path.
  */
 export function backendName(env: NodeJS.ProcessEnv): string {
-  const configuredUrl = env["PULUMI_BACKEND_URL"] || projectLocations().backend || loginIn(env);
-  const address = configuredUrl || "https://api.pulumi.com";
+  const address = backendUrl(env);
   if (!URL.canParse(address)) return address;
   const { protocol, host, pathname } = new URL(address);
   const path = pathname.replace(/\/$/, "");
@@ -83,12 +87,20 @@ export function pulumiHome(env: NodeJS.ProcessEnv): string {
   return env["PULUMI_HOME"] || join(homedir(), ".pulumi");
 }
 
-export function loginIn(env: NodeJS.ProcessEnv): string | undefined {
+export interface Login {
+  readonly url?: string | undefined;
+  /** Whether it is encrypted with a key in the system's credential store, so that only Pulumi knows the URL. */
+  readonly isEncrypted?: boolean;
+}
+
+/** Source: https://github.com/pulumi/pulumi/tree/v3.276.0/sdk/go/common/util/securestore */
+export function loginIn(env: NodeJS.ProcessEnv): Login {
   try {
     const text = readFileSync(join(pulumiHome(env), "credentials.json"), "utf8");
-    return (JSON.parse(text) as { readonly current?: string }).current;
+    const credentials = JSON.parse(text) as { readonly current?: string };
+    return { url: credentials.current, isEncrypted: "$pulumiSecureStore" in credentials };
   } catch {
-    return undefined;
+    return {};
   }
 }
 

@@ -1,7 +1,7 @@
 /** The files in which Pulumi finds this project and the configuration of its stacks. */
 import { isUtf8 } from "node:buffer";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { parse } from "yaml";
 import { UserError } from "./errors.ts";
 
@@ -11,9 +11,14 @@ interface ProjectFile {
   readonly config?: object | null;
 }
 
+/** A command needs the file dozens of times, and parsing it takes milliseconds. */
+const parsedByText = new Map<string, ProjectFile>();
+
 function readProjectFile(): ProjectFile {
   // A unit test or an inline program may run in any folder.
-  return existsSync("Pulumi.yaml") ? (parse(readYaml("Pulumi.yaml")) as ProjectFile) : {};
+  const text = existsSync("Pulumi.yaml") ? readYaml("Pulumi.yaml") : "{}";
+  if (!parsedByText.has(text)) parsedByText.set(text, parse(text) as ProjectFile);
+  return parsedByText.get(text)!;
 }
 
 /** The configuration keys that Pulumi.yaml declares, with or without a namespace. Throws like {@link readYaml}. */
@@ -51,6 +56,10 @@ export function projectName(): string {
 
 export function stackFileOf(stack: string): string {
   return join(projectLocations().stackFolder, `Pulumi.${stack}.yaml`);
+}
+
+export function stackOfFile(file: string): string {
+  return basename(file, ".yaml").replace("Pulumi.", "");
 }
 
 export function configFiles(): string[] {

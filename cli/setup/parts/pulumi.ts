@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join, basename } from "node:path";
-import { loginIn, pulumiHome } from "../../../lib/host/backend.ts";
+import { type Login, loginIn, pulumiHome } from "../../../lib/host/backend.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { configFiles, projectLocations, yamlText } from "../../../lib/host/projectFiles.ts";
 import { run } from "../../../lib/host/run.ts";
@@ -41,14 +41,16 @@ function usesInstalledPulumi(): boolean {
   return isOnPath("pulumi");
 }
 
-export function hasLogin(): boolean {
-  return usesInstalledPulumi() && Boolean(loginIn(process.env));
+export function currentLogin(): Login {
+  return usesInstalledPulumi() ? loginIn(process.env) : {};
 }
 
 const releaseEntry = `tools-${versions.pulumi}-${versions.plugins.docker}-${versions.plugins.command}-release`;
 
+let buildName: string | undefined;
+
 function buildEntry(isLean: boolean): string {
-  const buildName = `tools-${versions.pulumi}-${toolSourcesHash()}-built`;
+  buildName ??= `tools-${versions.pulumi}-${toolSourcesHash()}-built`;
   return isLean ? `${buildName}-${leanModulesHash()}` : buildName;
 }
 

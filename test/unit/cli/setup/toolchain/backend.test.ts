@@ -44,6 +44,22 @@ test("a login counts if Pulumi is installed", async () => {
   expect(await found()).not.toHaveProperty("PULUMI_BACKEND_URL");
 });
 
+test("a login in a credential store counts, but a clone with local stacks keeps them, with a warning", async () => {
+  const warn = vi.spyOn(console, "error").mockReturnValue();
+  mkdirSync(join(home, ".pulumi"));
+  writeFileSync(join(home, ".pulumi", "credentials.json"), '{"$pulumiSecureStore":1,"data":"AA"}');
+  writeFileSync(join(home, "pulumi"), "", { mode: 0o755 });
+  vi.stubEnv("PATH", home);
+  expect(await found()).not.toHaveProperty("PULUMI_BACKEND_URL");
+  const stacks = join(home, "own", "state", ".pulumi", "stacks", "serf");
+  mkdirSync(stacks, { recursive: true });
+  writeFileSync(join(stacks, "dev.json"), "{}");
+  await found();
+  expect(await found()).toHaveProperty("PULUMI_BACKEND_URL");
+  expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("login is not used"));
+  warn.mockRestore();
+});
+
 test("a token counts as a login to Pulumi's service, but a clone with local stacks keeps using them", async () => {
   vi.stubEnv("PULUMI_ACCESS_TOKEN", "pul-0");
   expect(await found()).not.toHaveProperty("PULUMI_BACKEND_URL");
