@@ -2,7 +2,7 @@
 import { keptVolumeNotes, describeOwner } from "../lib/cluster/observe/leftovers.ts";
 import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 import { stackTitle } from "../lib/host/advice.ts";
-import { print, printNote } from "../lib/host/printable.ts";
+import { print, printHighlighted, printNote } from "../lib/host/printable.ts";
 import { formatTable, wrapCells } from "../lib/host/table.ts";
 import { inspectCommands } from "./commandLines/cluster.ts";
 import { healthRows, staleKeyNote } from "./support/drift/health.ts";
@@ -21,7 +21,8 @@ await command(inspectCommands.drift, async ({ options: { json }, ...target }) =>
   const cells = rows.map(({ what, declared, found, side }) => [what, declared, found, side]);
   if (json) print(JSON.stringify(rows, null, 2));
   else if (rows.length === 0) print(`${stackTitle(target.stack)} is as declared, nothing differs.`);
-  else print(formatTable([["WHAT", "DECLARED", "FOUND", "SIDE"], ...wrapCells(cells, 40)]));
+  else
+    printHighlighted(formatTable([["WHAT", "DECLARED", "FOUND", "SIDE"], ...wrapCells(cells, 40)]));
   return rows.length === 0 ? 0 : 1;
 });
 

@@ -1,7 +1,6 @@
 /** `npm run logs`: prints what the members and their apps have logged, in one stream with their names. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync } from "node:fs";
 import { hasWorkload } from "../lib/cluster/containers/readiness.ts";
 import { environmentFor } from "../lib/docker/engine.ts";
 import { ownCommand } from "../lib/host/advice.ts";
@@ -9,15 +8,14 @@ import { UserError } from "../lib/host/errors.ts";
 import type { Mask } from "../lib/host/masking.ts";
 import { print } from "../lib/host/printable.ts";
 import { pause } from "../lib/host/run.ts";
-import { namesOf } from "../lib/naming/names.ts";
-import { agentFiles } from "../lib/serf/process.ts";
 import { inspectCommands } from "./commandLines/cluster.ts";
+import { hostProcessFiles, printHostLog } from "./support/hostProcess.ts";
 import { type LogLine, logLines } from "./support/logLines.ts";
 import { masksOf } from "./support/logMasks.ts";
 import { command } from "./support/stack/arguments.ts";
 import { type StackContainer, stackContainers } from "./support/stack/clusters.ts";
 import { warnIfForeignCluster } from "./support/stack/engineOfStack.ts";
-import { currentProject, type Stack } from "./support/stack/state.ts";
+import type { Stack } from "./support/stack/state.ts";
 
 /** Milliseconds between polls for new containers. */
 const pollInterval = 2000;
@@ -36,11 +34,15 @@ await command(inspectCommands.logs, async ({ positionals, options, ...target }) 
   };
   const containers = await listContainers();
   if (containers.length === 0) {
+    const host = apps ? undefined : hostProcessFiles(target.stack, positionals[0] ?? "");
+    if (host && since)
+      throw new UserError(
+        "The host agent logs into a file, for which --since does not work; use --tail.",
+      );
+    if (host) return await printHostLog(host, tail, follow);
     const filterText = positionals.length === 0 ? "" : ` at "${positionals.join(" ")}"`;
-    const { log } = agentFiles(namesOf(currentProject(), target.stack).hostAgentDir);
-    const hostLogHint = existsSync(log) ? `, and the host agent logs into ${log}` : "";
     throw new UserError(
-      `Stack ${target.stack} has nothing${filterText} that logs; ${ownCommand("members")} lists its members${hostLogHint}.`,
+      `Stack ${target.stack} has nothing${filterText} that logs; ${ownCommand("members")} lists its members.`,
     );
   }
   await warnIfForeignCluster(target);

@@ -6,7 +6,7 @@ import { inspectCommands, statuses } from "./commandLines/cluster.ts";
 import { explained, tagFilters, throughAgent } from "./support/agents.ts";
 import { command } from "./support/stack/arguments.ts";
 import { warnIfForeignCluster } from "./support/stack/engineOfStack.ts";
-import { print } from "../lib/host/printable.ts";
+import { print, printHighlighted } from "../lib/host/printable.ts";
 
 await command(inspectCommands.members, async ({ options: { tag, status, json }, ...target }) => {
   const invalidStatus = status.find((value) => !statuses.includes(value));
@@ -25,6 +25,7 @@ await command(inspectCommands.members, async ({ options: { tag, status, json }, 
     (member) => status.length === 0 || status.includes(member.status),
   );
   await warnIfForeignCluster(target);
-  print(json ? JSON.stringify(members, null, 2) : formatMembers(members));
+  if (json) print(JSON.stringify(members, null, 2));
+  else printHighlighted(formatMembers(members));
   return 0;
 });

@@ -3,7 +3,7 @@ import { serfCommands } from "./commandLines/cluster.ts";
 import { clusterEvents, eventJson, eventLine } from "./support/events.ts";
 import { command } from "./support/stack/arguments.ts";
 import { warnIfForeignCluster } from "./support/stack/engineOfStack.ts";
-import { print, printNote } from "../lib/host/printable.ts";
+import { print, printHighlighted, printNote } from "../lib/host/printable.ts";
 
 await command(serfCommands.monitor, async ({ options: { json }, ...target }) => {
   const stop = new AbortController();
@@ -11,10 +11,10 @@ await command(serfCommands.monitor, async ({ options: { json }, ...target }) => 
   // The reader closed the pipe, for example `head`.
   process.stdout.on("error", () => stop.abort());
   await warnIfForeignCluster(target);
-  const format = json ? eventJson : eventLine;
   try {
     for await (const event of clusterEvents(target.engine, target.stack, stop.signal, printNote)) {
-      print(format(event, new Date()));
+      if (json) print(eventJson(event, new Date()));
+      else printHighlighted(eventLine(event, new Date()));
     }
   } catch (error) {
     if (!stop.signal.aborted) throw error;

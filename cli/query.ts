@@ -1,17 +1,26 @@
 /** `npm run query -- NAME [PAYLOAD]`: sends a query and prints the members' answers. */
-import { memberNameOf } from "../lib/cluster/membership/own.ts";
+import { memberNameOf, withOwnership } from "../lib/cluster/membership/own.ts";
+import { ownCommand } from "../lib/host/advice.ts";
+import { withoutSuffix } from "../lib/naming/names.ts";
 import type { Member } from "../lib/serf/members.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { queryErrors } from "../lib/serf/eventLimits.ts";
 import type { Query, QueryRecord } from "../lib/serf/messages.ts";
 import type { SerfRpc } from "../lib/serf/rpc.ts";
 import { serfCommands } from "./commandLines/cluster.ts";
-import { membersWithoutHandlers, throughAgent, explained, tagFilters } from "./support/agents.ts";
+import {
+  type Agent,
+  membersWithoutHandlers,
+  throughAgent,
+  explained,
+  tagFilters,
+} from "./support/agents.ts";
+import { shortNameOf } from "./support/stack/clusters.ts";
 import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
 import { payloadFrom, readablePayload, shownPayload } from "./support/events.ts";
 import { expectationFrom, QueryTally, timeoutFrom } from "./support/queryTally.ts";
 import { command } from "./support/stack/arguments.ts";
-import { print, onOneLine } from "../lib/host/printable.ts";
+import { print, printNote, onOneLine } from "../lib/host/printable.ts";
 
 await command(
   serfCommands.query,
@@ -20,11 +29,13 @@ await command(
     const expected = options.expect === undefined ? 0 : expectationFrom(options.expect);
     const timeout = options.timeout === undefined ? undefined : timeoutFrom(options.timeout);
     const payload = await payloadFrom(argument);
-    const query = { name, payload, nodes: options.node, tags: tagFilters(options.tag), timeout };
+    const tags = tagFilters(options.tag);
     await requireOwnCluster(target);
     const silent = await membersWithoutHandlers(target.engine, stack);
     const { tally, seconds } = await throughAgent(target.engine, stack, async (agent) => {
       const { rpc } = agent;
+      const nodes = await fullNames(agent, stack, options.node);
+      const query = { name, payload, nodes, tags, timeout };
       const errors = queryErrors({ ...query, from: memberNameOf(agent) }, agent.options);
       if (errors.length > 0) throw new UserError(errors.join("\n"));
       const asked = await findRecipients(rpc, query, options.tag);
@@ -41,23 +52,40 @@ await command(
     });
     const done = { type: "done", ...tally.summary(seconds) };
     print(options.json ? JSON.stringify(done) : tally.sentence(seconds));
+    if (done.answered === 0 && !options.json) {
+      printNote(
+        `A member answers only if it has a handler for query:${name} that prints something; see the setting handlers. ` +
+          `${ownCommand("logs")} shows the errors of handlers.`,
+      );
+    }
     const shortfall = tally.shortfall(expected);
     if (shortfall !== undefined) throw new UserError(shortfall);
     return 0;
   },
 );
 
+function isAlive({ status }: Member): boolean {
+  return status === "alive";
+}
+
+/** A short name means the stack's own member, also if a stack on another machine has the same name. */
+async function fullNames(agent: Agent, stack: string, nodes: readonly string[]): Promise<string[]> {
+  const alive = withOwnership(await agent.rpc.members(), agent.all).filter(isAlive);
+  const own = alive.filter(({ isOwn = true }) => isOwn);
+  return nodes.map((node) => {
+    const member =
+      alive.find(({ name }) => name === node) ??
+      own.find(({ name }) => [shortNameOf(stack, name), withoutSuffix(name)].includes(node));
+    if (member !== undefined) return member.name;
+    throw new UserError(`--node must be the name of a member that is alive, but is "${node}".`);
+  });
+}
+
 async function findRecipients(
   rpc: SerfRpc,
   { nodes = [], tags }: Query,
   givenTags: readonly string[],
 ): Promise<string[]> {
-  const isAlive = ({ status }: Member) => status === "alive";
-  const alive = (await rpc.members()).filter(isAlive).map(({ name }) => name);
-  const unknown = nodes.find((node) => !alive.includes(node));
-  if (unknown !== undefined) {
-    throw new UserError(`--node must be the name of a member that is alive, but is "${unknown}".`);
-  }
   const matching = await rpc.members(tags).catch((error: unknown) => {
     throw new UserError(explained((error as Error).message, givenTags));
   });

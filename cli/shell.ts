@@ -15,6 +15,7 @@ import { getArchive, putArchive } from "../lib/docker/archive.ts";
 import { inspect } from "../lib/docker/inventory.ts";
 import { secretsFolder } from "../lib/docker/secrets.ts";
 import { inspectCommands } from "./commandLines/cluster.ts";
+import { hostProcessFiles } from "./support/hostProcess.ts";
 import { stackContainers } from "./support/stack/clusters.ts";
 import { command } from "./support/stack/arguments.ts";
 import { warnIfForeignCluster } from "./support/stack/engineOfStack.ts";
@@ -37,6 +38,12 @@ await command(
       throw new UserError(`${member} is not running; ${ownCommand("logs", member)} shows why.`);
     }
     if (chosen === undefined) {
+      const host = hostProcessFiles(target.stack, member);
+      if (host !== undefined) {
+        throw new UserError(
+          `The host agent is a process on this machine, so use your own shell: \`${host.client} members\`.`,
+        );
+      }
       const all = await stackContainers(target);
       const names = all.filter(({ isApp }) => !isApp).map(({ title }) => title);
       throw new UserError(

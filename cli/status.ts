@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { type Engine, environmentFor } from "../lib/docker/engine.ts";
 import { UserError } from "../lib/host/errors.ts";
-import { print, printable, printNote } from "../lib/host/printable.ts";
+import { print, printHighlighted, printNote } from "../lib/host/printable.ts";
 import { pause } from "../lib/host/run.ts";
 import { labelFilters, labelsOf } from "../lib/naming/labels.ts";
 import { namesOf } from "../lib/naming/names.ts";
@@ -36,7 +36,7 @@ await command(
     }
     const read = (current: CommandStack) => readStatus(current, countsOthers);
     const show = (status: Status, { stack, settings }: CommandStack) =>
-      printable(formatStatus(stack, status, settings.isUnderMaintenance));
+      formatStatus(stack, status, settings.isUnderMaintenance);
     if (watch) {
       return await showLive(async () => {
         const current = await target.readAgain();
@@ -56,7 +56,8 @@ await command(
       page.stop();
       return 0;
     }
-    print(json ? JSON.stringify(status, null, 2) : show(status, target));
+    if (json) print(JSON.stringify(status, null, 2));
+    else printHighlighted(show(status, target));
     return isHealthy(status) ? 0 : 1;
   },
 );
@@ -75,7 +76,8 @@ async function showLive(render: () => Promise<string>): Promise<never> {
   }
   let screen = await render();
   for (;;) {
-    process.stdout.write(`\u001b[H\u001b[2J${printable(screen)}\n`);
+    process.stdout.write("\u001b[H\u001b[2J");
+    printHighlighted(screen);
     await pause(pollInterval);
     screen = await render().catch((error: unknown) => (error as Error).message);
   }

@@ -9,7 +9,7 @@ import { engineEnvironment } from "../../lib/docker/host.ts";
 import { listContainers, listNetworks } from "../../lib/docker/inventory.ts";
 import { listSwarmObjects, requireLeader } from "../../lib/docker/swarm.ts";
 import { isMap, parseJson } from "../../lib/host/json.ts";
-import { print } from "../../lib/host/printable.ts";
+import { print, printHighlighted } from "../../lib/host/printable.ts";
 import { groupLabel, labelsOf } from "../../lib/naming/labels.ts";
 import { project } from "../../lib/naming/names.ts";
 import {
@@ -45,7 +45,7 @@ export async function bringUp(target: Stack, plan?: string): Promise<number> {
     return withOwnership(await rpc.members(), all);
   });
   print("");
-  print(formatMembers(members));
+  printHighlighted(formatMembers(members));
   await finishSite(target);
   return 0;
 }

@@ -68,6 +68,16 @@ export function print(text: string): void {
   console.log(printable(text));
 }
 
+/** A table cell that reports a failure, or the end of the headline of `status`. */
+const failures = /(?<= {2})(member-)?failed(?= {2}|, |$)|(?<= is )unhealthy(?=\.$)/gm;
+
+/** Like {@link print}, with failures in red if a terminal shows them. Source: https://no-color.org */
+export function printHighlighted(text: string): void {
+  const { NO_COLOR, TERM } = process.env;
+  if (!process.stdout.isTTY || NO_COLOR || TERM === "dumb") print(text);
+  else console.log(printable(text).replaceAll(failures, "\u001b[31m$&\u001b[39m"));
+}
+
 /** Prints a message that is not part of the result to standard error. */
 export function printNote(text: string): void {
   console.error(printable(text));

@@ -51,6 +51,12 @@ export function selectCluster(running: readonly string[], named: string | undefi
   throw new UserError(`${problem}; name one of ${all.join(", ")} with \`--cluster NAME\`.`);
 }
 
+/** The name that all commands accept for a member of the stack: `web-1` for `serf-dev-web-1`, with or without a suffix. */
+export function shortNameOf(stack: string, member: string): string {
+  const prefix = `${namesOf(currentProject(), stack).prefix}-`;
+  return withoutSuffix(member.startsWith(prefix) ? member.slice(prefix.length) : member);
+}
+
 /** A container of a member or of its app. */
 export interface StackContainer extends FoundContainer {
   /** The display name: `web-1` is a member, `web-1 app` its app instance, `web release` the `release` command. */
@@ -67,7 +73,6 @@ export async function stackContainers(
   { stack, engines }: Stack,
   wanted: readonly string[] = [],
 ): Promise<StackContainer[]> {
-  const { prefix } = namesOf(currentProject(), stack);
   const labels = labelsOf(currentProject(), stack);
   const found = await listOnEach(engines, (engine) => listContainers(engine, labels));
   const containers = found.flatMap((container): StackContainer[] => {
@@ -76,11 +81,8 @@ export async function stackContainers(
     if (group === undefined) return [];
     const isRelease = role === releaseRole;
     const isApp = isRelease || role === appRole || role === jobRole;
-    const memberName = member.startsWith(`${prefix}-`) ? member.slice(prefix.length + 1) : member;
-    const shortName = isRelease ? group : memberName;
-    const isWanted = [shortName, `${prefix}-${shortName}`, group].some((alias) =>
-      wanted.map(withoutSuffix).includes(alias),
-    );
+    const shortName = isRelease ? group : shortNameOf(stack, member);
+    const isWanted = wanted.some((typed) => [shortName, group].includes(shortNameOf(stack, typed)));
     if (wanted.length > 0 && !isWanted) return [];
     const title = isRelease ? `${shortName} release` : isApp ? `${shortName} app` : shortName;
     return [{ ...container, isApp, title }];

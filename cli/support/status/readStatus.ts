@@ -4,6 +4,7 @@ import { describeOwner } from "../../../lib/cluster/observe/leftovers.ts";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
 import { ownCommand, upCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
+import { formatTable } from "../../../lib/host/table.ts";
 import { roleLabel, schedulerRole } from "../../../lib/naming/labels.ts";
 import {
   readBalancers,
@@ -15,6 +16,7 @@ import {
 } from "../drift/health.ts";
 import { type DriftObservation, unrecorded } from "../drift/inspect.ts";
 import { type DeployedTopology, topologyOf } from "../drift/topology.ts";
+import { stackContainers } from "../stack/clusters.ts";
 import { notUpError, type Stack } from "../stack/state.ts";
 import { jobsOf } from "./jobs.ts";
 import { groupsOf, membersOf, measureReachability } from "./members.ts";
@@ -47,17 +49,23 @@ export async function readStatus(target: Stack, countsOthers = false): Promise<S
   if (otherState === undefined) {
     // A killed `up` may have created more than it has recorded.
     const hasBegun = readRecordedState(target.resources).hasResources || rows.length > 0;
-    throw hasBegun ? incompleteError(stack) : notUpError(stack);
+    throw hasBegun ? await incompleteError(target) : notUpError(stack);
   }
   throw new UserError(
     `The engine has ${describeOwner(stack, otherState)}, which is not the current state. ${ownCommand("drift")} lists what it has.`,
   );
 }
 
-function incompleteError(stack: string): UserError {
+/** The state does not yet say which members to expect, so this lists what the Docker engine has. */
+async function incompleteError(target: Stack): Promise<UserError> {
+  const { stack } = target;
+  const rows = (await stackContainers(target)).map(({ title, state = "" }) => [title, state]);
   return new UserError(
-    `The first \`up\` of stack ${stack} has not completed, but some of its containers may run. Fix the error that it reported, and ` +
-      `run ${upCommand(stack)} again; ${ownCommand("stop", `--stack ${stack}`)} removes them.`,
+    [
+      `The first \`up\` of stack ${stack} has not completed.`,
+      rows.length > 0 ? formatTable([["CONTAINER", "STATE"], ...rows]) : "It has no members yet.",
+      `Fix the error that it reported, and run ${upCommand(stack)} again; ${ownCommand("stop", `--stack ${stack}`)} removes the stack.`,
+    ].join("\n\n"),
   );
 }
 

@@ -1,5 +1,5 @@
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { writeFileSync } from "node:fs";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { invoke, stackWith } from "../../support/invoke.ts";
 import "../../../cli/logs.ts";
@@ -68,4 +68,15 @@ test("the secrets of a Swarm's task come from the state", async () => {
   vi.mocked(readState).mockResolvedValue({ exists: true, resources });
   const [mask] = await masksOf(stackWith({ engines: [engine] }), await listContainers(engine, {}));
   expect(mask!(`password ${password}`)).toBe("password [secret]");
+});
+
+test.each(["host", "serf-test-host"])("`%s` prints the masked log of the process", async (name) => {
+  const before = process.cwd();
+  process.chdir(temporaryFolder());
+  onTestFinished(() => process.chdir(before));
+  mkdirSync(".serf/host/test", { recursive: true });
+  writeFileSync(".serf/host/test/keyring", JSON.stringify([key]));
+  writeFileSync(".serf/host/test/agent.log", `old\nkey ${key}\n`);
+  expect(await invoke("logs", [name, "--tail=1"], { engines: [engine] })).toBe(0);
+  expect(printed).toEqual(["host  key [secret]"]);
 });

@@ -97,9 +97,11 @@ test("a workload that is not ready makes it unhealthy, and the table counts thos
   expect(printed.join()).toMatch(/MEMBERS +READY.*\nweb +0 of 3 +1 of 3\n/);
 });
 
-test("a stack whose first `up` has not completed has no status", async () => {
+test("a stack whose first `up` has not completed lists its containers", async () => {
   stack.isComplete = false;
   await expect(statusWith({})).rejects.toThrow("The first `up` of stack test has not completed");
+  engine.addContainer("serf-test-seed", { labels: { ...labels, "serf.group": "seed" } });
+  await expect(statusWith({})).rejects.toThrow(/^seed +running$/m);
 });
 
 test("a stack is not up only if a killed first `up` has left nothing on the engine", async () => {

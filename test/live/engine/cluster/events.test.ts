@@ -91,7 +91,7 @@ test("a query returns when all addressed members have responded", async () => {
   expect(records.at(-1)).toMatchObject({ type: "done", answered: 2, members: 2 });
   expect(records.at(-1)!.seconds).toBeLessThan(10);
 
-  const byName = await succeed("query", ...args, "--node", seed, "--node", joiner(2));
+  const byName = await succeed("query", ...args, "--node", seed, "--node", "joiner-2");
   expect(byName).toMatch(/"answered":2,"members":2/);
   expect(await refuse("query", ...args, "--tag", "role=(")).toMatch(
     /may not be able to parse a regular expression .*: --tag role=\(/,
