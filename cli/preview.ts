@@ -18,6 +18,7 @@ import {
 import { type Arguments, command, type CommandStack } from "./support/stack/arguments.ts";
 import { pulumiEnvironment } from "./support/stack/engineOfStack.ts";
 import { requirePassphrase } from "./support/stack/passphrase.ts";
+import { announceNewStack } from "./support/stack/selection.ts";
 import { refuseLargeConfig, scratchBackend } from "./support/stack/settings.ts";
 import { pulumi } from "./support/stack/stack.ts";
 
@@ -36,6 +37,7 @@ async function preview(
   const { offline = false, summary = false, markdown } = options;
   const review = markdown === undefined ? undefined : outputFile("markdown", markdown);
   const plan = await preparePlan(invocation, options["save-plan"]);
+  await announceNewStack(invocation);
   const tools = await (offline ? pulumiTools() : pulumiWithImages(invocation.engine));
   const env = pulumiEnvironment(tools.env, invocation);
   if (!exists) requirePassphrase(env);

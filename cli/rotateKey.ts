@@ -102,7 +102,8 @@ async function deployKey(target: Stack, key: string): Promise<number> {
     readRecordedState(state.resources).declared.keyRotation;
   let hasBegun: () => Promise<boolean>;
   if (settings.isSet("gossipKey")) {
-    await withoutSalts(() => runPulumi([...setArgs, "--secret", "gossipKey"], env, { input: key }));
+    const setKey = () => runPulumi([...setArgs, "--secret", "gossipKey"], env, { input: key });
+    await withoutSalts(setKey, env);
     print(`${file} has a new gossipKey.`);
     hasBegun = () => mayHaveKey(target, key);
   } else {

@@ -21,6 +21,9 @@ await main(async () => {
   // The base images are stored on the Docker engine, so --no-engine skips them too.
   const { tools, env } = await (options["no-engine"] ? pulumiTools() : toolchain(clientEngine()));
   if (options.env) {
+    // Imported lazily, because it loads all settings.
+    const { prepareForPlainPulumi } = await import("./support/configuring.ts");
+    await prepareForPlainPulumi(env);
     print(shellExports(env, process.env));
     return 0;
   }

@@ -64,6 +64,7 @@ export const inspectCommands = {
         help: "in a new container of the app, without its volumes, which is removed at the end",
       },
     },
+    changesStack: true,
   },
   drift: {
     name: "drift",
@@ -90,6 +91,8 @@ export const serfCommands = {
       },
     },
     state: "any",
+    changesStack: true,
+    skipsSecrets: true,
   },
   query: {
     name: "query",
@@ -111,6 +114,8 @@ export const serfCommands = {
       json: { help: "prints JSON, one object per line" },
     },
     state: "any",
+    changesStack: true,
+    skipsSecrets: true,
   },
   monitor: {
     name: "monitor",
@@ -124,6 +129,7 @@ export const serfCommands = {
     details: "Continues a rotation that was interrupted.",
     example: "--stack staging",
     state: "usable",
+    changesStack: true,
   },
   forget: {
     name: "forget",
@@ -134,5 +140,7 @@ export const serfCommands = {
     example: "192.0.2.7",
     positionals: ["MACHINE", "[MACHINE...]"],
     state: "any",
+    changesStack: true,
+    skipsSecrets: true,
   },
 } as const satisfies Record<string, CommandLine>;

@@ -10,6 +10,10 @@ export const deployCommands = {
     options: { plan: { value: "FILE", help: "applies a saved plan unchanged, or not at all" } },
     state: "usable",
     bringsUp: true,
+    changesStack: true,
+    takesNewStack: true,
+    // A plan's origin has a hash of the decrypted state.
+    skipsSecrets: ({ plan }) => plan === undefined,
   },
   preview: {
     name: "preview",
@@ -24,6 +28,8 @@ export const deployCommands = {
     },
     state: "usable",
     offlineSwitch: "offline",
+    takesNewStack: true,
+    skipsSecrets: (options) => options["save-plan"] === undefined,
   },
   stop: {
     name: "stop",
@@ -43,6 +49,7 @@ export const deployCommands = {
       },
     },
     state: "any",
+    changesStack: true,
   },
   stacks: {
     name: "stacks",
@@ -54,6 +61,7 @@ export const deployCommands = {
       yes: { help: "with --prune: does not ask" },
       json: { help: "prints the list as JSON" },
     },
+    changesStack: ({ prune, yes }) => Boolean(prune && yes),
   },
 } as const satisfies Record<string, CommandLine>;
 
@@ -71,6 +79,8 @@ export const appCommands = {
       "allow-home": { help: "also reads files in your home folder that are outside the project" },
     },
     state: "usable",
+    changesStack: true,
+    takesNewStack: true,
   },
   rollback: {
     name: "rollback",
@@ -93,6 +103,7 @@ export const appCommands = {
     },
     state: "usable",
     bringsUp: true,
+    changesStack: ({ list }) => !list,
   },
   backup: {
     name: "backup",
@@ -109,5 +120,6 @@ export const appCommands = {
     example: "db db.tar.gz --stack shop",
     positionals: ["GROUP", "FILE"],
     state: "usable",
+    changesStack: true,
   },
 } as const satisfies Record<string, CommandLine>;

@@ -8,7 +8,10 @@ export interface Option {
 
 export type Options = Readonly<Record<string, Option>>;
 
-/** A command's help, and what it accepts besides `--stack` and `--help`. Plain data, so importing it runs nothing. */
+/** Always, or depending on the options that the user has given. */
+export type Condition = true | ((options: Readonly<Record<string, unknown>>) => boolean);
+
+/** A command's help, and what it accepts besides `--stack` and `--help`. Importing it runs no command. */
 export interface CommandLine<Own extends Options = Options> {
   readonly name: string;
   /** What the command does, as one short sentence for the list of commands. */
@@ -28,6 +31,12 @@ export interface CommandLine<Own extends Options = Options> {
   readonly failure?: number;
   /** The state that the command needs: any, or only one that is `usable`; see `refuseUnusable`. Default: none. */
   readonly state?: "any" | "usable";
+  /** Whether the state's secrets can stay encrypted, which saves a second. Default: no. */
+  readonly skipsSecrets?: Condition;
+  /** Whether the command may change the stack or its data. Default: no. */
+  readonly changesStack?: Condition;
+  /** Whether the command is also meant for a stack that does not exist yet. Default: no. */
+  readonly takesNewStack?: true;
   /** Whether the command brings the stack up, which needs the stack's engine with all base images. Default: no. */
   readonly bringsUp?: true;
   /** The name of the switch with which the command contacts no engine. Default: it has none. */

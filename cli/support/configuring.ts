@@ -1,11 +1,29 @@
 import { existsSync } from "node:fs";
+import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { scriptLine } from "../../lib/host/advice.ts";
+import { ownFolder } from "../../lib/host/ownFolder.ts";
+import { printNote } from "../../lib/host/printable.ts";
 import { stackFileOf, configFiles, yamlText } from "../../lib/host/projectFiles.ts";
 import { SettingsError } from "../../lib/settings/settings.ts";
-import { stackFileErrors } from "../../lib/settings/stackFile.ts";
+import { respellingsIn, stackFileErrors } from "../../lib/settings/stackFile.ts";
+import { passphraseSource } from "./stack/passphrase.ts";
+import { hasForeignSalt, removeSalt } from "./stack/salt.ts";
 import { mayBeTooLarge, refuseLargeConfig } from "./stack/settings.ts";
 import { createStack, isNoStack, runPulumi } from "./stack/stack.ts";
+
+/** Plain Pulumi reads and rewrites a stack's file when it creates the stack, before the program can check anything. */
+export async function prepareForPlainPulumi(env: NodeJS.ProcessEnv): Promise<void> {
+  // A passphrase of the user's may be shared, and then another clone's salt works.
+  const isGenerated = passphraseSource(env) === resolve(ownFolder, "passphrase");
+  for (const file of configFiles()) {
+    for (const { message } of respellingsIn(yamlText(file) ?? ""))
+      printNote(`warning: In ${file}, ${message} before Pulumi rewrites the file.`);
+    if (!isGenerated || !hasForeignSalt(file, env)) continue;
+    await removeSalt(file);
+    printNote(`Removed another state's encryptionsalt from ${file}, which has no secrets.`);
+  }
+}
 
 /** Creates a stack that has a file but is not up: Pulumi configures only stacks that exist in its backend. */
 export async function createToConfigure(

@@ -74,8 +74,9 @@ async function encrypt(
   try {
     for (const [name, input] of secrets) {
       const set = ["config", "set", "--secret", "--raw", "--path", `secrets["${name}"]`];
-      await withoutSalts(() =>
-        runPulumi([...set, "--config-file", file, "--stack", stack], env, { input }),
+      await withoutSalts(
+        () => runPulumi([...set, "--config-file", file, "--stack", stack], env, { input }),
+        env,
       );
     }
     return parse(readYaml(file)) as EncryptedPart;

@@ -23,6 +23,7 @@ import { unlabelledData } from "./data.ts";
 import { refuseGuests } from "./destroyChecks.ts";
 import { keepAppData, printKeptVolumes } from "./keptData.ts";
 import { confirmAtTerminal } from "./stack/question.ts";
+import { knownStacksHint } from "./stack/selection.ts";
 import { keptVolumes, type Stack } from "./stack/state.ts";
 
 /** What the user has confirmed on the command line. */
@@ -76,7 +77,7 @@ export async function removeLost(
     print(
       target.exists
         ? `Stack ${stack} has no resources; there is nothing to remove from the Docker engine.`
-        : `Stack ${stack} does not exist here; there is nothing to remove.`,
+        : `Stack ${stack} does not exist here; there is nothing to remove.${await knownStacksHint(stack, target.env)}`,
     );
     printKeptVolumes(all, isKept, unlabelled);
     return [];

@@ -88,5 +88,5 @@ export function previewJson(
   // The preview inspects a Docker engine and a cluster, which may be slow.
   const limit = { timeout: 600_000 };
   if (isInOtherProgram()) return runPulumi(args, env, limit);
-  return withoutSalts(() => runPulumi([...args, "--stack", stack], env, limit));
+  return withoutSalts(() => runPulumi([...args, "--stack", stack], env, limit), env);
 }

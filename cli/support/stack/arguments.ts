@@ -11,17 +11,26 @@ import { print } from "../../../lib/host/printable.ts";
 import { isInOtherProgram } from "../../../lib/host/usage.ts";
 import { allowedStackNames, isStackName, project } from "../../../lib/naming/names.ts";
 import { formatFlag, help } from "../../commandLines/help.ts";
-import type { CommandLine, Option, Options } from "../../commandLines/types.ts";
+import type { CommandLine, Condition, Option, Options } from "../../commandLines/types.ts";
 import { main } from "../../setup/main.ts";
 import { rejectOptionsConsumedByNpm } from "../../setup/npmOptions.ts";
 import { findCluster } from "./clusters.ts";
 import { enginesOf, imageNeeds, namesEngineOrImages, pulumiEnvironment } from "./engineOfStack.ts";
+import { followSelection, knownStacksHint } from "./selection.ts";
 import { refuseLargeConfig, StackSettings } from "./settings.ts";
-import { noState, readProgramState, readStack, refuseUnusable, type Stack } from "./state.ts";
+import {
+  noState,
+  readProgramState,
+  readStack,
+  refuseUnusable,
+  refuseWrongPassphrase,
+  type Stack,
+} from "./state.ts";
+import { defaultStack } from "./workspace.ts";
 
 export interface Arguments<Own = Options> {
   readonly stack: string;
-  /** Whether the user named the stack, by the option or by `PULUMI_STACK`; if not, it is `dev`. */
+  /** Whether the user chose the stack, by the option, by `PULUMI_STACK` or by selecting it; if not, it is `dev`. */
   readonly isNamed: boolean;
   readonly positionals: readonly string[];
   readonly options: {
@@ -33,10 +42,12 @@ export interface Arguments<Own = Options> {
   };
 }
 
+const stackHelp = "default: PULUMI_STACK, else in a terminal the stack that you selected, else dev";
+
 const commonOptions: Options = {
   ...(isInOtherProgram()
     ? { cluster: { value: "NAME", help: "the cluster, for example app; default: the only one" } }
-    : { stack: { value: "NAME", help: "the stack; default: PULUMI_STACK, or else dev" } }),
+    : { stack: { value: "NAME", help: stackHelp } }),
   help: { help: "prints this help" },
 };
 
@@ -63,12 +74,13 @@ export function command<const Own extends Options>(
     const options = optionsOf(line);
     const takeValues = options.map(([name, { value }]) => [name, value !== undefined] as const);
     await rejectOptionsConsumedByNpm(scriptLine(line.name), Object.fromEntries(takeValues));
-    const parsed = parseCommandLine(line, process.argv.slice(2));
+    let parsed = parseCommandLine(line, process.argv.slice(2));
     if (parsed === "help") {
       print(help(line, commonOptions));
       return 0;
     }
     try {
+      if (!parsed.isNamed && !isInOtherProgram()) parsed = await withSelectedStack(parsed, line);
       const target = isInOtherProgram()
         ? await loadProgramCluster(
             await findCluster(clientEngine(), parsed.isNamed ? parsed.stack : undefined),
@@ -80,12 +92,35 @@ export function command<const Own extends Options>(
       if (isSocket && !isOffline(line, parsed)) await refusePodman(target.engine);
       if (line.state === "usable") refuseUnusable(target);
       if (line.bringsUp) await refuseLargeConfig(target.stack, target.env);
-      return await work({ ...parsed, ...target });
+      const invocation = { ...parsed, ...target };
+      return await explainingFailure(line, parsed, target, () => work(invocation));
     } catch (error) {
       await onError?.(parsed, error as Error);
       throw error;
     }
   }, line.failure);
+}
+
+/** Runs the command. Causes that take a run of Pulumi to find are looked for only if it fails. */
+async function explainingFailure(
+  line: CommandLine,
+  parsed: Arguments,
+  target: Stack,
+  work: () => Promise<number>,
+): Promise<number> {
+  let code = 1;
+  try {
+    return (code = await work());
+  } catch (error) {
+    if (error instanceof UserError && !line.takesNewStack && !isInOtherProgram())
+      error.message += await knownStacksHint(target.stack, target.env);
+    throw error;
+  } finally {
+    // Pulumi checks the passphrase before it changes anything, but does not say what to do.
+    const isUnchecked =
+      target.exists && line.state === "usable" && holds(line.skipsSecrets, parsed);
+    if (code !== 0 && isUnchecked) await refuseWrongPassphrase(target);
+  }
 }
 
 /** Another program has no stack settings, so only commands that read the state learn of multiple engines. */
@@ -102,25 +137,48 @@ async function loadProgramCluster(stack: string, line: CommandLine): Promise<Com
   return { ...target, withTools: () => Promise.resolve(target), readAgain };
 }
 
+async function withSelectedStack<Own extends Options>(
+  parsed: Arguments<Own>,
+  line: CommandLine,
+): Promise<Arguments<Own>> {
+  const env = await providePulumi(parsed.stack, line);
+  const stack = await followSelection(
+    env,
+    holds(line.changesStack, parsed) ? line.name : undefined,
+  );
+  return stack === undefined ? parsed : { ...parsed, stack, isNamed: true };
+}
+
+// Imported lazily, because the commands of another program do not need the setup.
+const importSetup = () => import("../../setup/toolchain.ts");
+
+async function providePulumi(stack: string, { bringsUp }: CommandLine): Promise<NodeJS.ProcessEnv> {
+  const setup = await importSetup();
+  const isLocal = bringsUp && !namesEngineOrImages(stack);
+  return (await (isLocal ? setup.pulumiToolsFirst() : setup.pulumiTools())).env;
+}
+
 async function loadProjectStack(parsed: Arguments, line: CommandLine): Promise<CommandStack> {
   const { stack } = parsed;
   process.env[commandStackVariable] = stack;
-  // Imported lazily, because the commands of another program do not need the setup.
-  const setup = await import("../../setup/toolchain.ts");
-  const isLocal = line.bringsUp && !namesEngineOrImages(stack);
-  const { env } = await (isLocal ? setup.pulumiToolsFirst() : setup.pulumiTools());
-  const configured = await readStack(stack, env, line.state !== undefined);
+  const env = await providePulumi(stack, line);
+  const decrypts = !holds(line.skipsSecrets, parsed);
+  const configured = await readStack(stack, env, line.state !== undefined, decrypts);
   const engines = await enginesOf(stack, configured.settings, isOffline(line, parsed));
   const target = { ...configured, ...engines, env: pulumiEnvironment(env, engines) };
   const needs = imageNeeds(target.settings, line.bringsUp === true);
   return {
     ...target,
     withTools: async () => {
-      const tools = await setup.toolchain(target.engine, needs);
+      const tools = await (await importSetup()).toolchain(target.engine, needs);
       return { ...target, env: pulumiEnvironment(tools.env, target) };
     },
     readAgain: () => loadProjectStack(parsed, line),
   };
+}
+
+function holds(condition: Condition | undefined, { options }: Arguments): boolean {
+  return condition === true || condition?.(options) === true;
 }
 
 function isOffline({ offlineSwitch }: CommandLine, { options }: Arguments): boolean {
@@ -150,7 +208,7 @@ export function parseCommandLine<const Own extends Options>(
 function stackOf(stackOption: string | undefined): Pick<Arguments, "stack" | "isNamed"> {
   if (isInOtherProgram()) return { stack: stackOption ?? "", isNamed: stackOption !== undefined };
   const named = stackOption ?? (process.env["PULUMI_STACK"] || undefined);
-  const stack = named ?? "dev";
+  const stack = named ?? defaultStack;
   if (!isStackName(stack)) {
     const source = stackOption === undefined ? "PULUMI_STACK" : "The stack's name";
     throw new UserError(`${source} must consist of ${allowedStackNames}, but is "${stack}".`);

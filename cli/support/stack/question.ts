@@ -1,4 +1,5 @@
 import { createInterface } from "node:readline/promises";
+import type { Writable } from "node:stream";
 import { ownCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { print } from "../../../lib/host/printable.ts";
@@ -46,11 +47,16 @@ export async function confirmAtTerminal(
   print(summary);
   if (isSure) return true;
   if (!process.stdin.isTTY || !process.stdout.isTTY) throw new UserError(nonInteractiveError);
-  const terminal = createInterface({ input: process.stdin, output: process.stdout });
+  if (await ask(question, process.stdout, word)) return true;
+  print(unchanged);
+  return false;
+}
+
+/** @param word what the user has to type for yes. Default: `y`. */
+export async function ask(question: string, output: Writable, word?: string): Promise<boolean> {
+  const terminal = createInterface({ input: process.stdin, output });
   const hint = word === undefined ? "[y/N]" : `Type ${word} for yes:`;
   const answer = (await terminal.question(`${question} ${hint} `)).trim();
   terminal.close();
-  if (word === undefined ? /^y(es)?$/i.test(answer) : answer === word) return true;
-  print(unchanged);
-  return false;
+  return word === undefined ? /^y(es)?$/i.test(answer) : answer === word;
 }

@@ -11,6 +11,7 @@ import { startTimeOf } from "../../../lib/host/startTime.mjs";
 import { runPulumi } from "./stack.ts";
 import { editDeployment, type Stack } from "./state.ts";
 import { hasEmbeddedBackend, removeCopies } from "./stateFiles.ts";
+import { keepingSelection } from "./workspace.ts";
 
 /** A file that exists while an `up` is running. If the `up` fails or is killed, the file stays. */
 export function unfinishedMark(stack: string): string {
@@ -48,7 +49,8 @@ export async function forget({ stack, env }: Stack): Promise<boolean> {
   if (!hasEmbeddedBackend(env)) return false;
   // --force is needed because a rejected `up` leaves Pulumi's own resources, such as the provider.
   const flags = ["--yes", "--preserve-config", "--force"];
-  await runPulumi(["stack", "rm", ...flags, "--stack", stack], env);
+  const remove = () => runPulumi(["stack", "rm", ...flags, "--stack", stack], env);
+  await keepingSelection(stack, env, remove);
   await removeCopies(stack);
   return true;
 }

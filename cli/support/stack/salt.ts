@@ -3,20 +3,35 @@
  *
  * Pulumi writes the salt into the stack's configuration file. When each clone has a passphrase of its own, one
  * clone's salt would lock out all others. Only a file with encrypted values needs it: for the state, Pulumi uses
- * the salt in the state (`PULUMI_FALLBACK_TO_STATE_SECRETS_MANAGER`).
+ * the salt in the state (`PULUMI_FALLBACK_TO_STATE_SECRETS_MANAGER`). Plain Pulumi leaves its salt in the file, and
+ * people commit it, so such a salt of another clone is hidden while Pulumi runs.
  */
-import { existsSync, readFileSync, statSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { mkdir, readdir, realpath, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { parse, type ScalarTag, type Tags } from "yaml";
+import { commandStackVariable } from "../../../lib/host/advice.ts";
 import { project } from "../../../lib/naming/names.ts";
 import { ownFolder } from "../../../lib/host/ownFolder.ts";
-import { configFiles, yamlText } from "../../../lib/host/projectFiles.ts";
+import {
+  configFiles,
+  readYaml,
+  stackFileOf,
+  stackOfFile,
+  yamlText,
+} from "../../../lib/host/projectFiles.ts";
 import { startTimeOf } from "../../../lib/host/startTime.mjs";
+import { localStateText } from "./stateFiles.ts";
 
 /** The contents of configuration files, by path. */
 type ConfigFiles = Readonly<Record<string, string>>;
+
+interface Snapshot {
+  readonly before: ConfigFiles;
+  /** The files whose salt is hidden. Version 0.4.0 does not write this. */
+  readonly hidden?: readonly string[];
+}
 
 /** Each run saves a snapshot of the files here, so that the next run can restore them if this run is killed. */
 const snapshotFolder = join(ownFolder, "runs");
@@ -25,16 +40,20 @@ const snapshotFolder = join(ownFolder, "runs");
  * Runs work that calls Pulumi, then removes the salts that Pulumi wrote. Also removes those left by a run that
  * was killed. Several runs may work at the same time.
  */
-export async function withoutSalts<T>(work: () => Promise<T>): Promise<T> {
+export async function withoutSalts<T>(work: () => Promise<T>, env: NodeJS.ProcessEnv): Promise<T> {
   await mkdir(snapshotFolder, { recursive: true });
   await cleanUpKilledRuns();
-  const before = readConfigFiles();
+  const stack = env[commandStackVariable];
+  const files = stack === undefined ? configFiles() : [stackFileOf(stack)];
+  const hidden = files.filter((file) => hasForeignSalt(file, env));
+  const snapshot: Snapshot = { before: readConfigFiles(), hidden };
   const snapshotFile = join(snapshotFolder, `${process.pid}.json`);
-  await replaceFile(snapshotFile, JSON.stringify({ born: startTimeOf(process.pid), before }));
+  await replaceFile(snapshotFile, JSON.stringify({ born: startTimeOf(process.pid), ...snapshot }));
   try {
+    for (const file of hidden) await removeSalt(file);
     return await work();
   } finally {
-    await restore(before);
+    await restore(snapshot);
     await rm(snapshotFile, { force: true });
   }
 }
@@ -45,10 +64,9 @@ async function cleanUpKilledRuns(): Promise<void> {
     if (Number.isNaN(pid)) continue;
     const file = join(snapshotFolder, name);
     try {
-      const snapshot = readFileSync(file, "utf8");
-      const { born, before } = JSON.parse(snapshot) as { born: string; before: ConfigFiles };
-      if (startTimeOf(pid) === born) continue;
-      await restore(before);
+      const snapshot = JSON.parse(readFileSync(file, "utf8")) as Snapshot & { born: string };
+      if (startTimeOf(pid) === snapshot.born) continue;
+      await restore(snapshot);
       await rm(file, { force: true });
     } catch (error) {
       // Another run has cleaned up meanwhile.
@@ -68,7 +86,7 @@ function readConfigFiles(): ConfigFiles {
 }
 
 /** Another run may remove a file that contains only a salt at any time. */
-function readIfExists(file: string): string | undefined {
+export function readIfExists(file: string): string | undefined {
   try {
     return yamlText(file);
   } catch (error) {
@@ -77,9 +95,11 @@ function readIfExists(file: string): string | undefined {
   }
 }
 
-async function restore(before: ConfigFiles): Promise<void> {
+async function restore({ before, hidden = [] }: Snapshot): Promise<void> {
   for (const [name, salted] of Object.entries(readConfigFiles())) {
-    const text = unsalted(before[name], salted);
+    const given = hidden.includes(name) ? before[name]?.replace(saltLine, "") : before[name];
+    const result = unsalted(given, salted);
+    const text = result === given ? before[name] : result;
     if (text === salted) continue;
     if (text === undefined) await rm(name, { force: true });
     else await replaceFile(name, text);
@@ -98,16 +118,34 @@ export async function replaceFile(file: string, text: string | Buffer): Promise<
 /** A file's text without a salt that it does not need; undefined if Pulumi created the file only for the salt. */
 export function unsalted(previous: string | undefined, text: string): string | undefined {
   if (!saltLine.test(text) || (previous !== undefined && saltLine.test(previous))) return text;
-  const content = parseYaml(text);
-  if (content === undefined || hasSecret(content)) return text;
+  if (mayHaveSecret(text)) return text;
   const rest = text.replace(saltLine, "");
   if (previous === undefined) return rest.trim() === "" ? undefined : rest;
   return isDeepStrictEqual(normalizeConfig(previous), normalizeConfig(rest)) ? previous : rest;
 }
 
+/** Whether a configuration file has a salt that its stack's local state lacks, and no encrypted value that would need it. */
+export function hasForeignSalt(file: string, env: NodeJS.ProcessEnv): boolean {
+  const text = readIfExists(file) ?? "";
+  const [salt] = /v1:[\w+/=:]+/.exec(saltLine.exec(text)?.[0] ?? "") ?? [];
+  if (salt === undefined || mayHaveSecret(text)) return false;
+  // Those who share another backend also share its passphrase.
+  return localStateText(stackOfFile(file), env)?.includes(salt) === false;
+}
+
+export async function removeSalt(file: string): Promise<void> {
+  await replaceFile(file, readYaml(file).replace(saltLine, ""));
+}
+
 /** Whether a configuration file has a salt, and with it encrypted values. */
-export function hasSalt(file: string): boolean {
-  return existsSync(file) && saltLine.test(yamlText(file) ?? "");
+export function needsSalt(file: string): boolean {
+  const text = readIfExists(file) ?? "";
+  return saltLine.test(text) && mayHaveSecret(text);
+}
+
+function mayHaveSecret(text: string): boolean {
+  const content = parseYaml(text);
+  return content === undefined || hasSecret(content);
 }
 
 const saltLine = /^encryptionsalt:.*\n?/m;

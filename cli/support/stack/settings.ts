@@ -16,7 +16,8 @@ import { readGroups } from "../../../lib/settings/readGroups.ts";
 import { configuredEngines, SettingsError } from "../../../lib/settings/settings.ts";
 import { stackFileErrors } from "../../../lib/settings/stackFile.ts";
 import { SettingsReader } from "../../../lib/settings/values/reader.ts";
-import { hasSalt, replaceFile } from "./salt.ts";
+import { cachedConfig } from "./configCache.ts";
+import { needsSalt, replaceFile } from "./salt.ts";
 import { failedWith, isNoStack, reasonIn, runPulumi } from "./stack.ts";
 
 export class StackSettings {
@@ -87,7 +88,7 @@ const requiredKeys = ["dockerHost", "dockerCertPath", "protect", "retainData", "
 export async function readSettings(stack: string, env: NodeJS.ProcessEnv): Promise<StackSettings> {
   const errors = stackFileErrors(stackFileOf(stack));
   if (errors.length > 0) throw new SettingsError(errors);
-  const values = await readConfig(stack, env);
+  const values = await cachedConfig(stack, env, () => readConfig(stack, env));
   const hasRequiredSecret = requiredKeys.some((key) => values[key]?.secret);
   return new StackSettings(
     hasRequiredSecret ? await readConfig(stack, env, "--show-secrets") : values,
@@ -153,6 +154,6 @@ export async function scratchBackend(
   await runPulumi(init, ownPassphrase).catch((error: unknown) => {
     if (!failedWith(error, /already exists/)) throw error;
   });
-  // Pulumi uses the salt in the stack's file, which matches the user's passphrase, or else the scratch state's salt.
-  return hasSalt(stackFileOf(stack)) ? backend : ownPassphrase;
+  // Encrypted values need the user's passphrase. Without them, Pulumi uses the scratch state's salt.
+  return needsSalt(stackFileOf(stack)) ? backend : ownPassphrase;
 }

@@ -6,6 +6,7 @@ import { CommandError, run, type RunOptions } from "../../../lib/host/run.ts";
 import { requirePassphrase } from "./passphrase.ts";
 import { withoutSalts } from "./salt.ts";
 import { removeEmptyAttributes } from "./stateFiles.ts";
+import { keepingSelection } from "./workspace.ts";
 
 type ProgramOutput = Pick<NonNullable<Parameters<typeof foreground>[2]>, "stdio" | "started">;
 
@@ -17,7 +18,7 @@ export async function pulumi(
 ): Promise<number> {
   const interruption = new AbortController();
   const options = { ...output, env, isApart: true, signalled: () => interruption.abort() };
-  const code = await withoutSalts(() => foreground("pulumi", args, options));
+  const code = await withoutSalts(() => foreground("pulumi", args, options), env);
   // If Pulumi is interrupted while it deletes resources, it skips the remaining ones and reports success.
   const deletes = args[0] === "up" || args[0] === "destroy";
   if (code !== 0 || !deletes || !interruption.signal.aborted) return code;
@@ -82,7 +83,8 @@ export async function createStack(
 ): Promise<void> {
   requirePassphrase(env);
   const flags = select ? [] : ["--no-select"];
-  await withoutSalts(() => runPulumi(["stack", "init", stack, ...flags], env));
+  const create = () => withoutSalts(() => runPulumi(["stack", "init", stack, ...flags], env), env);
+  await (select ? keepingSelection(stack, env, create) : create());
 }
 
 export function isNoStack(error: unknown): boolean {

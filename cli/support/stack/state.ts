@@ -18,7 +18,7 @@ import { type RecordedResource, volumeType } from "../../../lib/naming/resourceT
 import { passphraseError, passphraseSource } from "./passphrase.ts";
 import { readSettings, type StackSettings } from "./settings.ts";
 import { isNoStack, reasonIn, runPulumi } from "./stack.ts";
-import { hasEmbeddedBackend, newestBackup, stateFile } from "./stateFiles.ts";
+import { hasEmbeddedBackend, intactDeployment, newestBackup, stateFile } from "./stateFiles.ts";
 
 /** The project whose clusters the commands work on, as the label `serf.project` has it. */
 export function currentProject(): string {
@@ -27,7 +27,7 @@ export function currentProject(): string {
 
 /** A stack's state in the backend. */
 export interface StackState {
-  /** The resources, with secrets in plain text. Empty if the stack is missing or its state is unreadable. */
+  /** The resources, with secrets in plain text unless the command skips them. Empty if the stack is missing or its state is unreadable. */
   readonly resources: readonly RecordedResource[];
   /** Whether the backend has the stack, and its state can be read. */
   readonly exists: boolean;
@@ -54,9 +54,15 @@ export interface Stack extends ConfiguredStack {
   readonly engine: Engine;
 }
 
-export async function readState(stack: string, env: NodeJS.ProcessEnv): Promise<StackState> {
+export async function readState(
+  stack: string,
+  env: NodeJS.ProcessEnv,
+  decrypts = true,
+): Promise<StackState> {
+  const deployment = decrypts ? undefined : intactDeployment(stack, env);
+  if (deployment !== undefined) return stateOf(deployment);
   try {
-    return await exportState(env, "--stack", stack);
+    return await exportState(env, "--stack", stack, ...(decrypts ? ["--show-secrets"] : []));
   } catch (error) {
     if (isNoStack(error)) return noState;
     // That says nothing about the state, so no command may offer to start over.
@@ -73,13 +79,14 @@ export async function readStack(
   stack: string,
   env: NodeJS.ProcessEnv,
   needsState = true,
+  decrypts = true,
 ): Promise<ConfiguredStack> {
   const [settings, state] = await Promise.all([
     readSettings(stack, env),
-    needsState ? readState(stack, env) : noState,
+    needsState ? readState(stack, env, decrypts) : noState,
   ]);
   const readDeployed = async () =>
-    deployedEngine((needsState ? state : await readState(stack, env)).resources);
+    deployedEngine((needsState ? state : await readState(stack, env, false)).resources);
   return { ...state, stack, env, settings: await settings.withProviderEngine(readDeployed) };
 }
 
@@ -90,15 +97,26 @@ interface Deployment {
   readonly pending_operations?: readonly unknown[];
 }
 
-/** Exports the state with its secrets, so that a missing or wrong passphrase is detected early. */
-async function exportState(env: NodeJS.ProcessEnv, ...selection: readonly string[]) {
-  const args = ["stack", "export", "--show-secrets", ...selection];
+async function exportState(env: NodeJS.ProcessEnv, ...flags: readonly string[]) {
+  const args = ["stack", "export", ...flags];
   // Null when the disk was full before the first resource was recorded.
   const { deployment } = JSON.parse(await runPulumi(args, env)) as {
     readonly deployment: Deployment | null;
   };
-  const { resources = [], pending_operations: pending = [] } = deployment ?? {};
+  return stateOf(deployment ?? {});
+}
+
+function stateOf({ resources = [], pending_operations: pending = [] }: Deployment): StackState {
   return { resources, exists: true, isInterrupted: pending.length > 0 };
+}
+
+export async function refuseWrongPassphrase({ stack, env }: ConfiguredStack): Promise<void> {
+  const reason = await exportState(env, "--stack", stack, "--show-secrets").then(
+    () => "",
+    reasonIn,
+  );
+  if (passphraseError(reason, passphraseSource(env)) === undefined) return;
+  throw new UserError(await explainStateError(stack, reason, env));
 }
 
 async function explainStateError(
@@ -140,22 +158,27 @@ async function describeDamage(stack: string, reason: string) {
   };
 }
 
+interface ListedStack {
+  readonly name: string;
+  /** Whether it is selected. */
+  readonly current: boolean;
+  readonly resourceCount?: number;
+}
+
+export async function listStacks(env: NodeJS.ProcessEnv): Promise<ListedStack[]> {
+  return JSON.parse(await runPulumi(["stack", "ls", "--json"], env)) as ListedStack[];
+}
+
 /** The stacks of the project in this backend that have resources. */
 export async function stacksThatAreUp(env: NodeJS.ProcessEnv): Promise<string[]> {
-  const list = JSON.parse(await runPulumi(["stack", "ls", "--json"], env)) as {
-    readonly name: string;
-    readonly resourceCount?: number;
-  }[];
-  return list
+  return (await listStacks(env))
     .filter(({ resourceCount }) => resourceCount !== 0)
     .map(({ name }) => name.split("/").at(-1)!);
 }
 
 /** Reads the state again, without the time that its secrets take. */
 export async function stillHasResources({ stack, env }: ConfiguredStack): Promise<boolean> {
-  const printed = await runPulumi(["stack", "export", "--stack", stack], env);
-  const { deployment } = JSON.parse(printed) as { readonly deployment: Deployment | null };
-  return readRecordedState(deployment?.resources ?? []).hasResources;
+  return readRecordedState((await exportState(env, "--stack", stack)).resources).hasResources;
 }
 
 /** Edits a stack's state. Pulumi locks the backend for the import. */
@@ -235,7 +258,7 @@ export function keptVolumes(
  * @param cluster the cluster's `serf.stack` label.
  */
 export async function readProgramState(cluster: string): Promise<StackState> {
-  const state = await exportState(process.env).catch((error: unknown) => {
+  const state = await exportState(process.env, "--show-secrets").catch((error: unknown) => {
     throw new UserError(`The state of this program cannot be read: ${reasonIn(error)}`);
   });
   const clusterResources = labelledResources(state.resources, cluster);

@@ -1,11 +1,19 @@
 /** Works on the files of the embedded backend where Pulumi offers no command for it. */
+import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { mkdir, readdir, rename, rm } from "node:fs/promises";
+import { homedir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { gunzipSync, zstdDecompressSync } from "node:zlib";
+import { backendUrl } from "../../../lib/host/backend.ts";
 import { project } from "../../../lib/naming/names.ts";
 import { ownFolder } from "../../../lib/host/ownFolder.ts";
+
+interface StateFile {
+  readonly version?: number;
+  readonly checkpoint?: { readonly latest?: { readonly resources?: readonly unknown[] } };
+}
 
 const stateFolder = join(ownFolder, "state", ".pulumi");
 
@@ -15,9 +23,39 @@ export function hasEmbeddedBackend(env: NodeJS.ProcessEnv): boolean {
 }
 
 /** The file with a stack's state, which is compressed if the user has configured that. */
-export function stateFile(stack: string): string {
-  const plain = join(stateFolder, "stacks", project, `${stack}.json`);
+export function stateFile(stack: string, folder = stateFolder): string {
+  const plain = join(folder, "stacks", project, `${stack}.json`);
   return ["", ".gz", ".zst"].map((extension) => plain + extension).find(existsSync) ?? plain;
+}
+
+/** A stack's state in a file backend, empty if it has none. Undefined for other backends, and if it cannot be read. */
+export function localStateText(stack: string, env: NodeJS.ProcessEnv): string | undefined {
+  const [, path] = /^file:\/\/([^?]*)/.exec(backendUrl(env)) ?? [];
+  if (path === undefined) return undefined;
+  try {
+    const folder = decodeURIComponent(path).replace(/^~/, homedir());
+    const file = stateFile(stack, join(folder, ".pulumi"));
+    return existsSync(file) ? decompress(readFileSync(file)) : "";
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * The deployment that `pulumi stack export` would print, without the time that Pulumi takes to start. Undefined unless the
+ * file has a known version and the checksum that Pulumi recorded; Pulumi then has to read it, or say what is wrong.
+ */
+export function intactDeployment(stack: string, env: NodeJS.ProcessEnv): object | undefined {
+  if (!hasEmbeddedBackend(env)) return undefined;
+  try {
+    const data = readFileSync(stateFile(stack));
+    const checksum = createHash("md5").update(data).digest("base64");
+    if (!readFileSync(`${stateFile(stack)}.attrs`, "utf8").includes(checksum)) return undefined;
+    const { version, checkpoint } = JSON.parse(decompress(data)) as StateFile;
+    return version === 3 || version === 4 ? checkpoint?.latest : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 /** The newest of Pulumi's backups of the state that can be read and has resources. */
@@ -31,9 +69,7 @@ export async function newestBackup(stack: string): Promise<string | undefined> {
 
 function hasResources(file: string): boolean {
   try {
-    const { checkpoint } = JSON.parse(decompress(readFileSync(file))) as {
-      readonly checkpoint?: { readonly latest?: { readonly resources?: readonly unknown[] } };
-    };
+    const { checkpoint } = JSON.parse(decompress(readFileSync(file))) as StateFile;
     return (checkpoint?.latest?.resources ?? []).length > 0;
   } catch {
     return false;

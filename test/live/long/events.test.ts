@@ -154,7 +154,9 @@ test("declared events are sent only when an up has changed the members", async (
 test("without a stack the commands say so", async () => {
   for (const args of [["event", "x"], ["query", "x"], ["monitor"], ["members"]]) {
     const output = await project.exit(1, args[0]!, ...args.slice(1), "--stack", "nothing");
-    expect(output).toBe(
+    const [error, known] = output.split("The known stacks are ");
+    expect(known).toContain(stack);
+    expect(error).toBe(
       "error: No container of stack nothing is running here. " +
         "Start the cluster with `npm start -- --stack nothing`.\n",
     );

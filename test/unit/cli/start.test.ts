@@ -6,6 +6,7 @@ import { deploy, runPulumi } from "../../../cli/support/stack/stack.ts";
 import { resources } from "../support/deployed.ts";
 import { FakeEngine } from "../support/fakeEngine.ts";
 
+vi.mock(import("../../../cli/support/stack/selection.ts"));
 vi.mock(import("../../../cli/support/stack/recovery.ts"));
 vi.mock(import("../../../cli/support/stack/stack.ts"));
 

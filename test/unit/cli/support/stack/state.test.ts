@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -92,5 +93,25 @@ test("a renamed stack is recognized by the labels of its resources", () => {
   refuseUnusable({ stack: "demo", resources: [] } as unknown as Stack);
   expect(() => refuseUnusable({ stack: "demo", resources } as unknown as Stack)).toThrow(
     /^Stack demo was called dev .*`npm run pulumi -- stack rename dev --stack demo`.*`npm stop -- --stack demo`/,
+  );
+});
+
+test.each([
+  ["an intact state", 3, true, false, false],
+  ["a state with its secrets", 3, true, true, true],
+  ["a state without its checksum", 3, false, false, true],
+  ["a state of a future version", 5, true, false, true],
+])("whether Pulumi has to read %s", async (_, version, hasChecksum, decrypts, needsPulumi) => {
+  const states = ".serf/state/.pulumi/stacks/serf";
+  mkdirSync(states, { recursive: true });
+  const latest = { resources: [{ urn: "a" }], pending_operations: [{}] };
+  const text = JSON.stringify({ version, checkpoint: { latest } });
+  const md5 = createHash("md5").update(text).digest("base64");
+  writeFileSync(`${states}/dev.json`, text);
+  writeFileSync(`${states}/dev.json.attrs`, hasChecksum ? JSON.stringify({ md5 }) : "");
+  output.text = "no stack named 'dev' found";
+  const env = { PULUMI_BACKEND_URL: pathToFileURL(".serf/state").href };
+  expect(await readState("dev", env, decrypts)).toMatchObject(
+    needsPulumi ? { exists: false } : { resources: latest.resources, isInterrupted: true },
   );
 });

@@ -1,0 +1,38 @@
+/** Pulumi's selected stack and its salts, with the real CLI. Nothing is deployed. */
+import { expect, test } from "vitest";
+import { run } from "../../../../lib/host/run.ts";
+import { projectWith } from "../../support/stack.ts";
+
+const stack = "e2e-selection";
+const file = `Pulumi.${stack}.yaml`;
+const project = projectWith({ [stack]: { joiners: 1 } }, { isUp: false });
+
+/** Runs a command in a terminal, and returns its output whatever its exit code. */
+function inTerminal(command: string): Promise<string> {
+  const line = `cd ${project.dir} && ${process.execPath} cli/setup/run.mjs cli/${command}; true`;
+  const env = Object.fromEntries(
+    Object.entries(process.env).filter(([key]) => !key.startsWith("PULUMI_")),
+  );
+  return run("script", ["-qec", line, "/dev/null"], { env, timeout: 120_000 });
+}
+
+test("another clone's salt keeps no script from creating a stack, and stays in the file", async () => {
+  const text = `${project.read(file)}encryptionsalt: v1:AAAAAAAAAAA=:v1:AAAAAAAAAAAAAAAA:${"A".repeat(30)}==\n`;
+  project.write(file, text);
+  expect(await project.succeed("pulumi", "config", "get", "joiners", "-s", stack)).toBe("1\n");
+  expect(project.read(file)).toBe(text);
+});
+
+test("only the user's own selection is followed, and only in a terminal", async () => {
+  expect(await inTerminal("members.ts")).not.toContain("selected");
+  await project.succeed("pulumi", "stack", "select", stack);
+  expect(await inTerminal("members.ts")).toContain(`No container of stack ${stack}`);
+  expect((await project.run("members")).output).toContain(`stack ${stack} selected, but`);
+});
+
+test("the selection outlasts another stack's creation and removal", async () => {
+  project.configure(`${stack}-2`, { joiners: 1 });
+  await inTerminal(`pulumi.ts config -s ${stack}-2`);
+  expect(await inTerminal(`stop.ts -s ${stack}-2`)).toContain("is removed");
+  expect(await project.succeed("pulumi", "stack", "--show-name")).toBe(`${stack}\n`);
+});

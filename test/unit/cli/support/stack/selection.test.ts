@@ -1,0 +1,159 @@
+import { createHash } from "node:crypto";
+import { mkdirSync, realpathSync, utimesSync, writeFileSync } from "node:fs";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { commandsByTopic } from "../../../../../cli/commandLines/help.ts";
+import { command } from "../../../../../cli/support/stack/arguments.ts";
+import { ask } from "../../../../../cli/support/stack/question.ts";
+import { runPulumi } from "../../../../../cli/support/stack/stack.ts";
+import { keepingSelection, userSelections } from "../../../../../cli/support/stack/workspace.ts";
+import { UserError } from "../../../../../lib/host/errors.ts";
+import { CommandError } from "../../../../../lib/host/run.ts";
+import { temporaryFolder } from "../../../support/temporaryFolder.ts";
+
+const env = vi.hoisted(() => ({ PULUMI_HOME: "home" }));
+
+vi.mock(import("../../../../../cli/support/stack/question.ts"));
+vi.mock(import("../../../../../cli/support/stack/stack.ts"), async (original) => ({
+  ...(await original()),
+  runPulumi: vi.fn(),
+}));
+vi.mock("../../../../../cli/setup/toolchain.ts", () => ({
+  pulumiTools: () => ({ env }),
+  pulumiToolsFirst: () => ({ env }),
+}));
+vi.mock(import("../../../../../cli/setup/main.ts"), () => ({
+  main: (work: () => Promise<number>) => work().then(() => undefined),
+}));
+
+const { argv, stdin, stderr } = process;
+const [folder, terminals] = [process.cwd(), [stdin.isTTY, stderr.isTTY]] as const;
+let notes: string[];
+let pulumi: { selected?: string; selections: number; isPassphraseWrong?: true };
+
+beforeEach(() => {
+  process.chdir(temporaryFolder());
+  for (const path of [".serf", "home/workspaces"]) mkdirSync(path, { recursive: true });
+  for (const file of ["Pulumi.yaml", "Pulumi.dev.yaml"]) writeFileSync(file, "{}");
+  [notes, pulumi, stdin.isTTY, stderr.isTTY] = [[], { selections: 0 }, true, true];
+  vi.resetAllMocks();
+  vi.stubEnv("PULUMI_STACK", undefined);
+  vi.spyOn(console, "error").mockImplementation((line: string) => notes.push(line));
+  vi.mocked(runPulumi).mockImplementation((args) => {
+    if (pulumi.isPassphraseWrong && args.includes("--show-secrets"))
+      return Promise.reject(new CommandError("pulumi", "", "incorrect passphrase", new Error()));
+    const stacks = ["staging", "demo"].map((name) => ({ name, current: name === pulumi.selected }));
+    return Promise.resolve(JSON.stringify(args[1] === "ls" ? stacks : {}));
+  });
+});
+
+afterEach(() => {
+  process.chdir(folder);
+  process.argv = argv;
+  [stdin.isTTY, stderr.isTTY] = terminals;
+  vi.restoreAllMocks();
+  vi.unstubAllEnvs();
+});
+
+function select(stack: string): void {
+  const hash = createHash("sha1").update(realpathSync("Pulumi.yaml")).digest("hex");
+  const file = `home/workspaces/serf-${hash}-workspace.json`;
+  writeFileSync(file, JSON.stringify({ stacks: { "file:///a": `organization/serf/${stack}` } }));
+  utimesSync(file, 0, ++pulumi.selections);
+  pulumi.selected = stack;
+}
+
+const createByScript = (stack: string) =>
+  keepingSelection(stack, env, () => Promise.resolve(stack).then(select));
+
+/** The stack on which a command line works. */
+async function stackOf(typed: string, work = () => Promise.resolve(0)): Promise<string> {
+  const [name = "", ...args] = typed.split(" ");
+  process.argv = ["node", name, ...args];
+  const lines = Object.values(commandsByTopic).flat();
+  let used = "";
+  await command(
+    lines.find((line) => line.name === name)!,
+    ({ stack }) => {
+      used = stack;
+      return work();
+    },
+  );
+  return used;
+}
+
+test.each(["status", "preview", "logs", "stacks", "rollback --list"])(
+  "`%s` follows the selection, and says so",
+  async (typed) => {
+    select("staging");
+    expect(await stackOf(typed)).toBe("staging");
+    expect(notes).toEqual(["Using the selected stack, staging."]);
+  },
+);
+
+test.each([
+  ...["start", "stop --yes", "rollback", "import", "restore db file", "stacks --prune --yes"],
+  ...["event a", "query a", "rotate-key", "forget a", "shell seed"],
+])("`%s` runs on the selected stack only after a yes", async (typed) => {
+  select("staging");
+  const work = vi.fn();
+  await expect(stackOf(typed, work)).rejects.toThrow("Nothing was changed.");
+  expect(work).not.toHaveBeenCalled();
+  vi.mocked(ask).mockResolvedValue(true);
+  expect(await stackOf(typed)).toBe("staging");
+});
+
+test("the selection also counts if Pulumi cannot list the stacks", async () => {
+  select("staging");
+  vi.mocked(runPulumi).mockRejectedValueOnce(new Error("another state is damaged"));
+  expect(await stackOf("status")).toBe("staging");
+});
+
+test("without a terminal the stack is dev, and both are named", async () => {
+  select("staging");
+  stdin.isTTY = false;
+  expect(await stackOf("event a")).toBe("dev");
+  expect(notes.join()).toMatch(/stack staging selected, .* uses dev/);
+});
+
+test.each([
+  ["staging", "start --stack dev"],
+  ["dev", "start"],
+  ["of-another-backend", "start"],
+])("with %s selected, `%s` uses dev without a word", async (selected, typed) => {
+  select(selected);
+  expect([await stackOf(typed), notes]).toEqual(["dev", []]);
+});
+
+test("a stack that a script has created counts only once the user selects it", async () => {
+  await createByScript("demo");
+  expect([await stackOf("status"), notes]).toEqual(["dev", []]);
+  select("demo");
+  expect(await stackOf("status")).toBe("demo");
+});
+
+test("in a terminal, the user's selection outlasts the creation of another stack", async () => {
+  select("staging");
+  await createByScript("demo");
+  expect(await userSelections(env)).toEqual(["staging"]);
+});
+
+test("an error lists the known stacks only if the stack is unknown", async () => {
+  const fail = () => Promise.reject(new UserError("Not up."));
+  await expect(stackOf("members -s stagign", fail)).rejects.toThrow(
+    "Not up.\nThe known stacks are demo, dev, staging.",
+  );
+  for (const typed of ["members -s dev", "members -s demo", "import -s shop"])
+    await expect(stackOf(typed, fail)).rejects.toThrow(/^Not up\.$/);
+});
+
+test.each([
+  ["start", "--plan"],
+  ["preview", "--save-plan"],
+])("`%s` decrypts the state only for a plan, or to explain a failure", async (name, plan) => {
+  const fail = () => Promise.resolve(255);
+  await stackOf(name, fail);
+  pulumi.isPassphraseWrong = true;
+  await stackOf(name);
+  await expect(stackOf(name, fail)).rejects.toThrow("a different passphrase");
+  await expect(stackOf(`${name} ${plan} file`)).rejects.toThrow("a different passphrase");
+});
