@@ -13,7 +13,7 @@ function runPreloaded(script: string): unknown {
   // Without the variables that the npm scripts set.
   const env = { ...process.env };
   delete env["NODE_COMPILE_CACHE"];
-  return JSON.parse(execFileSync(process.execPath, args, { encoding: "utf8", env }));
+  return JSON.parse(execFileSync(process.execPath, args, { encoding: "utf8", env, stdio: "pipe" }));
 }
 
 const has = (file: string) =>
