@@ -19,6 +19,9 @@ export const releasedWithBackups = "bf418d41";
 /** Version 0.3.0. */
 export const releasedWithWorkloads = "9ef7bd76";
 
+/** Version 0.4.0. */
+export const releasedWithTemplates = "4d5701c6";
+
 const root = resolve(import.meta.dirname, "../../..");
 
 /** Milliseconds for {@link installReleasedTools}. */

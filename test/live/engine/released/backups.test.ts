@@ -13,6 +13,8 @@ import { busyboxImage } from "../../support/baseImages.ts";
 const backups = [
   { stack: "released-site-020", hasAcl: false },
   { stack: "released-site-030", hasAcl: true },
+  { stack: "released-site-040", hasAcl: true },
+  { stack: "released-templates", hasAcl: true },
 ];
 
 const prefixOf = (stack: string) => `serf-e2e-restored-${stack}`;

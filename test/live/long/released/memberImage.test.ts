@@ -18,6 +18,7 @@ import {
   installReleasedTools,
   installTimeout,
   releasedWithBackups,
+  releasedWithTemplates,
   releasedWithWorkloads,
   updateWithImage,
 } from "../../support/released.ts";
@@ -225,6 +226,61 @@ describe("a cluster of 0.3.0 with a workload and an app", () => {
     expect(changed.toSorted()).toEqual(
       ["own-1", "own-2", "seed", "web-1"].map((name) => `serf-${stack}-${name}`),
     );
+    await project.expectNoChange(stack);
+  });
+
+  test("then rotates its key, and leaves nothing when it is stopped", async () => {
+    expect(await command("rotateKey")).toContain("every member uses the new one");
+    await command("stop", "--yes", "--volumes");
+    expect(await remainsOf(stack)).toEqual([]);
+  });
+});
+
+describe("a cluster of 0.4.0 with an app, and a workload with data and a template", () => {
+  beforeAll(() => installReleasedTools(releasedWithTemplates), installTimeout);
+
+  const stack = "e2e-released-template";
+  const workload = {
+    build: "./examples/web",
+    port: 8000,
+    joinFirst: true,
+    volumes: { data: "/data" },
+    templates: { "/var/lib/serf/own": { source: "./own.tmpl" } },
+  };
+  const project = projectWith(
+    { [stack]: { maxUnavailable: 1, groups: { web, own: { count: 2, workload } } } },
+    { isUp: false, timeout: 850_000 },
+  );
+  const command = (name: string, ...args: string[]) =>
+    project.succeed(name, "--stack", stack, ...args);
+  const inWorkload = (script: string) =>
+    docker(["exec", "--user", "0", `serf-${stack}-own-1`, "sh", "-c", script]);
+
+  beforeAll(async () => {
+    const template = '{{ (members "own").Endpoints | join " " }}';
+    await checkOutReleased(project, releasedWithTemplates);
+    project.write("own.tmpl", template);
+    await command("start");
+    await inApp(stack, "echo rows > /data/table");
+    await inWorkload("echo entries > /data/log");
+    updateWithImage(project);
+    project.write("own.tmpl", template);
+  }, 900_000);
+
+  test("can be inspected before the upgrade", async () => {
+    expect(await command("status")).toContain("is healthy");
+    await command("query", "load", "--expect", "all");
+  });
+
+  test("gets new members one at a time, and keeps its app, data, rendered file, key and addresses", async () => {
+    const kept = await keptOf(stack);
+    expectRollingUpgrade(await command("start"), 5);
+    expect(await keptOf(stack)).toEqual(kept);
+    expect(await inWorkload("cat /data/log")).toBe("entries\n");
+    const own = kept.members.filter(({ name }) => name.includes("-own-"));
+    await expect
+      .poll(() => inWorkload("cat /var/lib/serf/own"), { timeout: 10_000 })
+      .toBe(own.map(({ address }) => `${address}:8000`).join(" "));
     await project.expectNoChange(stack);
   });
 

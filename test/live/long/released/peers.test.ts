@@ -7,6 +7,7 @@ import {
   checkOutReleased,
   installReleasedTools,
   installTimeout,
+  releasedWithTemplates,
   releasedWithWorkloads,
   updateWithImage,
 } from "../../support/released.ts";
@@ -14,15 +15,23 @@ import { census, type Machine, machines, stack } from "../peers/machines.ts";
 
 // The tests run in order.
 
-describeUnless(whyHostsUnavailable(), "two machines of 0.3.0, upgraded one at a time", () => {
-  beforeAll(() => installReleasedTools(releasedWithWorkloads), installTimeout);
+const releases = { "0.3.0": releasedWithWorkloads, "0.4.0": releasedWithTemplates };
+
+for (const [version, commit] of Object.entries(releases)) {
+  describeUnless(whyHostsUnavailable(), `two machines of ${version}, upgraded one at a time`, () =>
+    testUpgrade(commit),
+  );
+}
+
+function testUpgrade(commit: string): void {
+  beforeAll(() => installReleasedTools(commit), installTimeout);
 
   const { a, b } = machines(13);
   const key = newKey();
   const soon = { timeout: 60_000, interval: 500 };
   const onBoth = <T>(work: (machine: Machine) => Promise<T>) => Promise.all([a, b].map(work));
 
-  // The host agent of `a` is a process, as by default in 0.3.0. A new stack would get a container.
+  // `a` has the release's default host agent: a process in 0.3.0, and a container since.
   const configOf = (machine: Machine) => ({
     joiners: 1,
     maxUnavailable: 1,
@@ -108,9 +117,9 @@ describeUnless(whyHostsUnavailable(), "two machines of 0.3.0, upgraded one at a 
     await sendEvents(`${phase}-synced`);
   }
 
-  test("0.3.0 forms the cluster, and its handlers run events", async () => {
+  test("the release forms the cluster, and its handlers run events", async () => {
     await onBoth(async (machine) => {
-      await checkOutReleased(machine.project, releasedWithWorkloads);
+      await checkOutReleased(machine.project, commit);
       writeHandler(machine);
       machine.configure(configOf(machine));
       await machine.setKey(key);
@@ -123,7 +132,7 @@ describeUnless(whyHostsUnavailable(), "two machines of 0.3.0, upgraded one at a 
     await sendEvents("released");
   });
 
-  test("the first machine keeps its members, key and host agent process, and stays in one cluster with 0.3.0", async () => {
+  test("the first machine keeps its members, key and kind of host agent, and stays in one cluster with the release", async () => {
     await upgrade(a, "mixed");
     await expectOneCluster("mixed");
   });
@@ -132,4 +141,4 @@ describeUnless(whyHostsUnavailable(), "two machines of 0.3.0, upgraded one at a 
     await upgrade(b, "upgraded");
     await expectOneCluster("upgraded");
   });
-});
+}

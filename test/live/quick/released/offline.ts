@@ -7,6 +7,7 @@ import { parsePreview, type Preview } from "../../../../lib/review/preview.ts";
 import { pulumiTools } from "../../../../cli/setup/toolchain.ts";
 import { Project } from "../../support/project.ts";
 import { passphrase, readRecorded } from "./recorded.ts";
+import { userFiles } from "./stacks.ts";
 
 const stacksFolder = ".serf/state/.pulumi/stacks/serf";
 
@@ -22,6 +23,7 @@ export class Offline {
       rmSync(folder, { recursive: true });
       cpSync(join(import.meta.dirname, "docker"), folder, { recursive: true });
     }
+    for (const [name, text] of Object.entries(userFiles)) this.project.write(name, text);
     mkdirSync(this.project.path(stacksFolder), { recursive: true });
     const backend = pathToFileURL(this.project.path(".serf", "state")).href;
     this.#env = pulumiTools().then(({ env }) => ({

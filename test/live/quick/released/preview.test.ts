@@ -8,7 +8,7 @@ import { recordedStacks } from "./recorded.ts";
 // them changes.
 
 /**
- * The stacks of 0.3.0, with the `maxUnavailable` of each and what its review begins with. They get the current image.
+ * The stacks since 0.3.0, with the `maxUnavailable` of each and what its review begins with. They get the current image.
  * Those of earlier versions keep the first one's, so that only the program can change their members.
  */
 const upgrades: Readonly<Record<string, { maxUnavailable?: number; verdict: string }>> = {
@@ -17,6 +17,14 @@ const upgrades: Readonly<Record<string, { maxUnavailable?: number; verdict: stri
     verdict: "5 members are replaced; at most 1 of 5 is down at a time",
   },
   "released-site-030": { verdict: "7 members are replaced; at most 7 of 7 are down at a time" },
+  "released-templates": {
+    maxUnavailable: 1,
+    verdict: "5 members are replaced; at most 1 of 5 is down at a time",
+  },
+  "released-site-040": {
+    maxUnavailable: 1,
+    verdict: "8 members are replaced; at most 1 of 8 is down at a time",
+  },
 };
 
 const [before030, since030] = [new Offline(), new Offline("current")];
@@ -47,6 +55,12 @@ const newImage = [
   "update process-limits (stdin)",
   "update seed ()",
   "update storage (environment.SERF_CONFIGURATIONS)",
+];
+
+const newWorkloadImage = (group: string) => [
+  `replace ${group}-workload (name)`,
+  `replace ${group}-workload-removal (stdin, triggers[0])`,
+  `update ${group}-workload-build (stdin)`,
 ];
 
 /** The changes that a stack's preview shows. No app, job, volume, key or address is among them. */
@@ -99,11 +113,7 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     ...["seed", "joiner-1"].map((member) => `replace ${member} (image, labels[5], labels[6])`),
     "replace api-1 (envs[4], image, labels[5], labels[7], networksAdvanced)",
     "replace web-1 (envs[3], image, labels[5], labels[7], networksAdvanced)",
-    ...["api", "web"].flatMap((group) => [
-      `replace ${group}-workload (name)`,
-      `replace ${group}-workload-removal (stdin, triggers[0])`,
-      `update ${group}-workload-build (stdin)`,
-    ]),
+    ...["api", "web"].flatMap(newWorkloadImage),
     "update host (stdin)",
     "update image-trial (stdin)",
   ],
@@ -115,6 +125,32 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "replace balancer-image (build.buildArgs.SERF_IMAGE, name)",
     "replace balancer-image-removal (stdin, triggers[0])",
     "update host-config (environment.SERF_CONFIGURATIONS)",
+    "update release (stdin)",
+  ],
+  "released-templates": [
+    ...newImage,
+    ...["seed", "host", "joiner-1"].map(
+      (member) => `replace ${member} (image, labels[5], labels[6])`,
+    ),
+    "replace api-1 (image, labels[5], labels[8])",
+    "replace db-1 (image, labels[5], labels[7])",
+    ...["api", "db"].flatMap(newWorkloadImage),
+    "update agents-convergence (stdin)",
+    "update api-templates (stdin)",
+    "update api-workload-templates (stdin)",
+    "update db-1-preparation (stdin)",
+    "update host-config (environment.SERF_CONFIGURATIONS)",
+    "update image-trial (stdin)",
+  ],
+  "released-site-040": [
+    ...newImage,
+    ...["seed", "api-1", "balancer-1", "balancer-2", "db-1", "report-1", "web-1"].map(
+      (member) => `replace ${member} (image, labels[4], labels[5])`,
+    ),
+    "replace balancer-image (build.buildArgs.SERF_IMAGE, name)",
+    "replace balancer-image-removal (stdin, triggers[0])",
+    "update host (stdin)",
+    "update image-trial (stdin)",
     "update release (stdin)",
   ],
 };

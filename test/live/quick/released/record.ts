@@ -17,6 +17,7 @@ import {
   releasedWithApps,
   releasedWithBackups,
   releasedWithReleases,
+  releasedWithTemplates,
   releasedWithWorkloads,
 } from "../../support/released.ts";
 import { SwarmBed } from "../../swarm/bed/swarmBed.ts";
@@ -42,6 +43,11 @@ const recordings: Readonly<Record<string, () => Promise<void>>> = {
   [releasedWithWorkloads]: async () => {
     await recordAll(stacks.withWorkloads(await bridgeAddress()));
     await recordAll(stacks.besideWorkloads, recordBackup);
+  },
+  [releasedWithTemplates]: async () => {
+    for (const [name, text] of Object.entries(stacks.userFiles)) project.write(name, text);
+    await recordAll(stacks.withTemplates(await bridgeAddress()), recordBackup);
+    await recordAll(stacks.besideTemplates, recordBackup);
   },
 };
 
@@ -113,8 +119,11 @@ async function deploymentOf(stack: string): Promise<RecordedStack["deployment"]>
 }
 
 async function recordBackup(stack: string): Promise<void> {
-  const [db = ""] = await containersWith(stack, { role: "app", member: `serf-${stack}-db-1` });
+  const member = `serf-${stack}-db-1`;
+  // A workload runs in the member's own container.
+  const [db = member] = await containersWith(stack, { role: "app", member });
   await putArchive(clientEngine(), db, "/data", await dataToBackUp());
-  await project.succeed("backup", "db", project.path("db.tar.gz"), "--stack", stack);
-  cpSync(project.path("db.tar.gz"), backupOf(stack));
+  const archive = project.path(`${stack}.tar.gz`);
+  await project.succeed("backup", "db", archive, "--stack", stack);
+  cpSync(archive, backupOf(stack));
 }

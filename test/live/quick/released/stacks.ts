@@ -134,6 +134,40 @@ export function withWorkloads(advertise: string) {
   } as const;
 }
 
+/** That site with 0.4.0, and with two balancers that change one at a time. */
+export const besideTemplates = {
+  "released-site-040": { ...site, maxUnavailable: 1, balancer: { ...site.balancer, count: 2 } },
+} as const;
+
+/** The user's files that the stacks name, with their contents. */
+export const userFiles = {
+  "db.tmpl": '{{ (members "db" | atLeast 1).Endpoints | join " " }}\n',
+  "api.env": "REGION=north\n",
+} as const;
+
+/** What is new in the workloads of 0.4.0: data, readiness, order, files and templates. Its peer is its own seed. */
+export function withTemplates(advertise: string) {
+  const db = { build: web.build, port: 8000, check: "/", volumes: { data: "/data" } };
+  const api = {
+    ...program,
+    ports: ["127.0.0.1:18146:8000"],
+    after: ["db"],
+    joinFirst: true,
+    checkCommand: "test -s /var/lib/serf/db",
+    stopTimeout: 1,
+    envFile: "./api.env",
+    files: { "/etc/motd": "./examples/web/serve" },
+    secrets: ["token"],
+    templates: { "/var/lib/serf/db": { source: "./db.tmpl", check: "test -s", reload: "sync" } },
+  };
+  return {
+    "released-templates": {
+      ...withWorkloads(advertise)["released-workloads"],
+      groups: { db: { count: 1, workload: db }, api: { count: 1, workload: api } },
+    },
+  } as const;
+}
+
 /** Those on a bed of two engines, by name: containers, and services. */
 export function onSwarm({ engines, manager, registry }: SwarmBed) {
   const image = { registry: `${registry}/serf`, registryInsecure: true };
