@@ -60,8 +60,9 @@ describe.each(containers)("%s", (container) => {
       expect(await shell(container, `touch ${folder}/x && rm ${folder}/x`), folder).toBe(0);
     }
     for (const folder of ["/run", "/tmp"]) {
-      const copy = `cp /bin/busybox ${folder}/x && chmod +x ${folder}/x`;
-      expect(await shell(container, `${copy} && ${folder}/x true`), folder).not.toBe(0);
+      const write = `echo '#!/bin/sh' > ${folder}/x && chmod +x ${folder}/x`;
+      expect(await shell(container, write), folder).toBe(0);
+      expect(await shell(container, `${folder}/x`), folder).not.toBe(0);
       await shell(container, `rm -f ${folder}/x`);
     }
   });
