@@ -21,6 +21,14 @@ const home = join(siteFolder(network), "home");
 const socket = join(home, "docker.sock");
 const nobody = 65_534;
 
+/** Docker's script for this, dockerd-rootless.sh, is in a package that GitHub's runners lack. */
+const rootlessEngine = [
+  ...["rootlesskit", "--net=slirp4netns", "--port-driver=builtin", "--disable-host-loopback"],
+  ...["--copy-up=/etc", "--copy-up=/run", "--propagation=rslave"],
+  // The copy of /run has links to root's files, where the engine wants its own.
+  ...["sh", "-c", "rm -f /run/containerd /run/docker /run/xtables.lock && exec dockerd"],
+];
+
 /** Starts the engine on a simulated host with this machine's name, so that it counts as local. */
 async function startRootlessEngine(site: Site): Promise<void> {
   if (!["rootlesskit", "slirp4netns", "newuidmap"].every(isOnPath)) {
@@ -38,14 +46,14 @@ async function startRootlessEngine(site: Site): Promise<void> {
   // The host gets its own device node, with the mode that udev gives it on ordinary machines.
   await host.run("mount", ["-t", "tmpfs", "devices", "/dev/net"]);
   await host.run("mknod", ["--mode=666", "/dev/net/tun", "c", "10", "200"]);
-  const path = "/usr/share/docker.io/contrib:/usr/sbin:/usr/bin:/sbin:/bin";
+  const path = "/usr/sbin:/usr/bin:/sbin:/bin";
   await startService(host, {
     command: [
       "setpriv",
       `--reuid=${nobody}`,
       `--regid=${nobody}`,
       "--clear-groups",
-      "dockerd-rootless.sh",
+      ...rootlessEngine,
     ],
     env: { HOME: home, XDG_RUNTIME_DIR: home, PATH: path },
     log: join(siteFolder(network), "dockerd.log"),
