@@ -14,3 +14,15 @@ export async function haproxyImage(): Promise<string> {
     env["SERF_HAPROXY_IMAGE"] ?? pinnedImage("components/apps/images/balancer", "HAPROXY_IMAGE")
   );
 }
+
+/** The official busybox is linked dynamically, and needs these folders. The fallback is static, and lacks them. */
+export const busyboxLibraries = ["/lib", "/lib64"];
+
+/** After a first stage with busybox, the steps of an image without a shell, whose entrypoint is `/busybox`. */
+export const bareImageSteps = [
+  "RUN mkdir /bare && cp /bin/busybox /bare",
+  ...busyboxLibraries.map((folder) => `RUN [ ! -e ${folder} ] || cp -a ${folder} /bare`),
+  "FROM scratch",
+  "COPY --from=0 /bare /",
+  'ENTRYPOINT ["/busybox"]',
+];

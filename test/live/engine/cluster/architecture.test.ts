@@ -13,7 +13,7 @@ import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { engineArchitecture } from "../../../../lib/docker/images/architecture.ts";
 import { listContainers } from "../../../../lib/docker/inventory.ts";
 import { docker } from "../../../support/docker.ts";
-import { busyboxImage } from "../../support/baseImages.ts";
+import { busyboxImage, busyboxLibraries } from "../../support/baseImages.ts";
 import { fieldOf } from "../../support/inspect.ts";
 import { ClusterBed } from "./bed.ts";
 
@@ -34,21 +34,32 @@ function tarOf(files: Readonly<Record<string, Buffer | string>>): Promise<Buffer
  * processor that no emulator knows.
  */
 beforeAll(async () => {
-  const archive = await withUnstartedContainer(engine, await busyboxImage(), labels, (id) =>
-    getArchive(engine, id, "/bin/busybox"),
+  const [archive, ...libraries] = await withUnstartedContainer(
+    engine,
+    await busyboxImage(),
+    labels,
+    (id) =>
+      Promise.all(
+        ["/bin/busybox", ...busyboxLibraries].map((path) => getArchive(engine, id, path)),
+      ),
   );
   const native = (await filesOfArchive(archive))[0]!.content;
   const foreign = Buffer.from(native);
   // The field e_machine of the ELF header.
   foreign.writeUInt16LE(0xfffe, 18);
-  const layer = await tarOf({ "bin/sleep": native, "bin/ash": foreign });
-  const digest = `sha256:${createHash("sha256").update(layer).digest("hex")}`;
-  const rootfs = { type: "layers", diff_ids: [digest] };
+  const programs = await tarOf({ "bin/sleep": native, "bin/ash": foreign });
+  const layers = Object.fromEntries(
+    [programs, ...libraries]
+      .filter((layer) => layer !== undefined)
+      .map((layer) => [createHash("sha256").update(layer).digest("hex"), layer]),
+  );
+  const digests = Object.keys(layers);
+  const rootfs = { type: "layers", diff_ids: digests.map((digest) => `sha256:${digest}`) };
   const body = await tarOf({
-    "layer.tar": layer,
+    ...layers,
     "config.json": JSON.stringify({ architecture: "s390x", os: "linux", config: {}, rootfs }),
     "manifest.json": JSON.stringify([
-      { Config: "config.json", RepoTags: [image], Layers: ["layer.tar"] },
+      { Config: "config.json", RepoTags: [image], Layers: digests },
     ]),
   });
   await engine.client.request({

@@ -1,6 +1,7 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { docker } from "../../../support/docker.ts";
+import { bareImageSteps } from "../../support/baseImages.ts";
 import { containersWith, fieldOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
@@ -118,8 +119,7 @@ beforeAll(async () => {
   ];
   project.writeImage("site", [...steps, 'CMD ["serve"]'], { program: entry });
   project.writeImage("db", [...steps, "VOLUME /data"], { program: database });
-  const busybox = "COPY --from=0 /bin/busybox /busybox";
-  project.writeImage("bare", ["FROM scratch", busybox, 'ENTRYPOINT ["/busybox"]']);
+  project.writeImage("bare", bareImageSteps);
   project.configure(stack, { hostAgent: false, joiners: 0, balancer: { port } });
   const set = ["config", "set", "--stack", stack, "--secret", "--path", "secrets.database"];
   await project.succeed("pulumi", ...set, "--", secret);

@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { answers, logsOf } from "../../support/agents.ts";
-import { busyboxImage } from "../../support/baseImages.ts";
+import { bareImageSteps, busyboxImage } from "../../support/baseImages.ts";
 import { containersOf, remainsOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { debian, provideDebian } from "./debian.ts";
@@ -72,12 +72,8 @@ beforeAll(async () => {
     chmodSync(project.path("handlers", name), 0o700);
   }
   mkdirSync(project.path("bare"));
-  const steps = [
-    `FROM ${await busyboxImage()} AS busybox`,
-    "FROM scratch",
-    "COPY --from=busybox /bin/busybox /busybox",
-  ];
-  project.write("bare/Dockerfile", [...steps, "USER 1000", 'ENTRYPOINT ["/busybox"]'].join("\n"));
+  const steps = [`FROM ${await busyboxImage()}`, ...bareImageSteps, "USER 1000"];
+  project.write("bare/Dockerfile", steps.join("\n"));
   await docker(["build", "--tag", bare, project.path("bare")], 120_000);
   await project.succeed("start", "--stack", stack);
   return () => docker(["image", "rm", "--force", bare]);
