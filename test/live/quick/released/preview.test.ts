@@ -63,7 +63,7 @@ const newWorkloadImage = (group: string) => [
   `update ${group}-workload-build (stdin)`,
 ];
 
-/** The changes that a stack's preview shows. No app, job, volume, key or address is among them. */
+/** The changes that a stack's preview shows. No existing app, job, volume, key or address is among them. */
 const expectedChanges: Readonly<Record<string, readonly string[]>> = {
   // The released program shows these offline as well. Each engine's provider would connect if its address were named.
   "released-engines": ["update engine-a (host)", "update engine-b (host)"],
@@ -107,12 +107,15 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "update process-limits (stdin)",
     "update release (stdin)",
   ],
-  // Every member is replaced, for its image alone.
+  // Every member is replaced, for its image. With `advertise` it also gets the new volume for its position in the events.
   "released-workloads": [
     ...newImage,
-    ...["seed", "joiner-1"].map((member) => `replace ${member} (image, labels[5], labels[6])`),
-    "replace api-1 (envs[4], image, labels[5], labels[7], networksAdvanced)",
-    "replace web-1 (envs[3], image, labels[5], labels[7], networksAdvanced)",
+    "create storage-events ()",
+    ...["seed", "joiner-1"].map(
+      (member) => `replace ${member} (image, labels[5], labels[6], volumes)`,
+    ),
+    "replace api-1 (envs[4], image, labels[5], labels[7], networksAdvanced, volumes)",
+    "replace web-1 (envs[3], image, labels[5], labels[7], networksAdvanced, volumes)",
     ...["api", "web"].flatMap(newWorkloadImage),
     "update host (stdin)",
     "update image-trial (stdin)",
@@ -129,11 +132,12 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
   ],
   "released-templates": [
     ...newImage,
+    "create storage-events ()",
     ...["seed", "host", "joiner-1"].map(
-      (member) => `replace ${member} (image, labels[5], labels[6])`,
+      (member) => `replace ${member} (image, labels[5], labels[6], volumes)`,
     ),
-    "replace api-1 (image, labels[5], labels[8])",
-    "replace db-1 (image, labels[5], labels[7])",
+    "replace api-1 (image, labels[5], labels[8], volumes)",
+    "replace db-1 (image, labels[5], labels[7], volumes)",
     ...["api", "db"].flatMap(newWorkloadImage),
     "update agents-convergence (stdin)",
     "update api-templates (stdin)",
