@@ -1,11 +1,12 @@
 // The whole program never starts an app or a workload without its data, unless the user asks for that.
 import * as pulumi from "@pulumi/pulumi";
 import { afterEach, describe, expect, test, vi } from "vitest";
+import { checkImageFolders } from "../../components/stack/dataChecks.ts";
 import { isRefreshOrDestroy } from "../../components/stack/runMode.ts";
 import { appType } from "../../lib/naming/resourceTypes.ts";
 import { labels } from "./support/cluster.ts";
 import { FakeEngine, startable } from "./support/fakeEngine.ts";
-import { ofType, stateOf, told, types } from "./support/mocks.ts";
+import { imageId, ofType, stateOf, told, types } from "./support/mocks.ts";
 import { deploy, deployWatched } from "./support/program.ts";
 import {
   accepted,
@@ -347,12 +348,24 @@ describe("an app starts empty with a warning", () => {
   });
 });
 
-test("a workload's volume may not leave the folder that its image declares, and one without a volume is warned", async () => {
-  const kind = "workload";
-  const site = await running({ db: { ...db, kind } });
-  await expect(
-    accepted(site, { db: { kind, volumes: { db: "/other", x: "/x" } } }),
-  ).rejects.toThrow("groups.db.workload would start without its data in /data");
-  const { warnings } = await accepted({ engines: [keepingEngine()] }, { db: { kind } });
+test("a workload without a volume for its image's VOLUME gets a warning", async () => {
+  const { warnings } = await accepted({ engines: [keepingEngine()] }, { db: { kind: "workload" } });
   expect(warnings).toContain("The image of groups.db.workload keeps data in /data");
+});
+
+// In the whole program this refusal rejects the inputs of resources, which Pulumi's mocks leave unhandled.
+test("a workload's volume may not move away from its image's VOLUME", async () => {
+  const name = "serf-test-db-1-db";
+  const previous = [{ name, path: "/data", isDeclared: true }];
+  const member = {
+    kind: "workload",
+    group: "db",
+    detached: {},
+    stored: [],
+    previous,
+    declared: [{ name, path: "/other" }],
+  } as const;
+  await expect(checkImageFolders(keepingEngine(), imageId, [member])).rejects.toThrow(
+    "groups.db.workload would start without its data in /data",
+  );
 });
