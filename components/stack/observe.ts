@@ -2,6 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { containerArgs } from "../../lib/cluster/containers/args.ts";
 import { describeContainer } from "../../lib/cluster/containers/description.ts";
+import { asRecorded } from "../../lib/cluster/containers/edits.ts";
 import { findUnexpectedMembers } from "../../lib/cluster/membership/compare.ts";
 import { hostView } from "../../lib/cluster/membership/views.ts";
 import { recreationReasons } from "../../lib/cluster/observe/generations.ts";
@@ -48,7 +49,7 @@ export async function isEngineReachable(engine: Engine, advice?: string): Promis
 
 /** Asks the running members how they see each other, and logs which of them have drifted. */
 export async function observeContainers(
-  { settings, names, agents }: DesiredStack,
+  { settings, names, agents, recorded }: DesiredStack,
   inventory: Inventory,
 ): Promise<ObservedCluster> {
   const wanted = containersOf(agents);
@@ -57,16 +58,17 @@ export async function observeContainers(
     const place = { id: name, name, address, group: defaultGroup, engine: engine.name };
     return plainContainer({ ...settings, names }, place, agents.seed.container.image);
   };
+  const outputsById = new Map(recorded.resources.map(({ outputs }) => [outputs["id"], outputs]));
   const observed = await observeCluster(inventory, {
     host: hostView(names, settings.rpcPort),
     guests: settings.guests,
     declared: agents.expected,
     // A container with another spec is replaced anyway.
     expectedFor: (found) => {
-      const { name, labels } = found;
+      const { id, name, labels } = found;
       const container = wanted.get(name) ?? unplanned(found);
-      const isAsWanted = specOf(container) === labels[specLabel];
-      return isAsWanted ? containerArgs(name, describeContainer(container), {}) : undefined;
+      if (specOf(container) !== labels[specLabel]) return undefined;
+      return asRecorded(containerArgs(name, describeContainer(container), {}), outputsById.get(id));
     },
   });
   const { drifted = [], host } = observed;

@@ -12,9 +12,40 @@ export interface Edit {
   readonly found: string;
 }
 
+export interface ExpectedContainer extends ContainerInputs {
+  /** The ID of the container that Pulumi has created. Default: unknown. */
+  readonly id?: string | undefined;
+}
+
+/** Docker cannot change these in an existing container. In one that Pulumi has created, a difference is a transform's. */
+const fixedAtCreation = ["image", "command", "environment", "privileges", "ports", "volumes"];
+
+/**
+ * Adds what a transform may have changed, for the program, which sees only the outputs in its state. A refresh also records
+ * an edit by hand there. Pulumi then undoes that itself, but only if a value is declared, so no other is taken over.
+ */
+export function asRecorded(
+  planned: ContainerInputs,
+  outputs: Partial<ExpectedContainer> = {},
+): ExpectedContainer {
+  const values = (["memory", "memorySwap", "cpuPeriod", "cpuQuota", "restart"] as const)
+    .filter((input) => input in planned && input in outputs)
+    .map((input) => [input, outputs[input]] as const);
+  const networks = planned.networksAdvanced;
+  const added = (outputs.networksAdvanced ?? []).filter(
+    ({ name }) => !networks?.some((own) => own.name === name),
+  );
+  return {
+    ...planned,
+    ...Object.fromEntries(values),
+    ...(networks && { networksAdvanced: [...networks, ...added] }),
+    id: outputs.id,
+  };
+}
+
 export function findContainerDrift(
-  inputs: ContainerInputs,
-  { Config, HostConfig, Mounts, NetworkSettings }: InspectedContainer,
+  inputs: ExpectedContainer,
+  { Id, Config, HostConfig, Mounts, NetworkSettings }: InspectedContainer,
 ): Edit[] {
   const networks: readonly { readonly name: string; readonly ipv4Address?: string }[] =
     inputs.networksAdvanced ?? [{ name: inputs.networkMode }];
@@ -110,6 +141,7 @@ export function findContainerDrift(
     ],
   ];
   return comparisons
+    .filter(([what]) => Id !== inputs.id || !fixedAtCreation.includes(what))
     .filter(([, expected, actual]) => expected !== actual)
     .map(([what, expected, actual]) => ({ what, expected, found: actual }));
 }
@@ -158,7 +190,7 @@ const maxParallelInspections = 16;
 /** @param expectedFor returns a container's expected inputs, or undefined to skip the container. */
 export async function findDriftedContainers(
   containers: readonly FoundContainer[],
-  expectedFor: (container: FoundContainer) => ContainerInputs | undefined,
+  expectedFor: (container: FoundContainer) => ExpectedContainer | undefined,
 ): Promise<Map<string, Edit[]>> {
   const managed = containers.flatMap((container) => {
     const inputs = expectedFor(container);
@@ -173,7 +205,7 @@ export async function findDriftedContainers(
 
 async function findEditsOnEngine(
   engine: Engine,
-  containers: readonly { id: string; name: string; inputs: ContainerInputs }[],
+  containers: readonly { id: string; name: string; inputs: ExpectedContainer }[],
 ): Promise<(readonly [name: string, edits: Edit[]])[]> {
   const inspected = new Map<string, InspectedContainer>();
   await forEachParallel(containers, maxParallelInspections, async ({ id }) => {

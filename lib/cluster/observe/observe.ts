@@ -5,9 +5,8 @@ import { keyringPath } from "../../serf/config.ts";
 import { parseKeyring, sealedGeneration } from "../../serf/keyring.ts";
 import { agentFiles, runsInAnotherFolder, readRunningAgent } from "../../serf/process.ts";
 import type { Member } from "../../serf/members.ts";
-import type { ContainerInputs } from "../containers/args.ts";
 import { readConfigVolume } from "../containers/configVolume.ts";
-import { findDriftedContainers, type Edit } from "../containers/edits.ts";
+import { findDriftedContainers, type Edit, type ExpectedContainer } from "../containers/edits.ts";
 import {
   agentsAmong,
   runningAgentContainers,
@@ -33,7 +32,7 @@ interface KnownCluster {
   /** The host agent, if it runs as a process. */
   readonly host: HostView;
   /** Returns a container's inputs; undefined if it is unknown, or the container will be replaced anyway. */
-  readonly expectedFor: (container: FoundContainer) => ContainerInputs | undefined;
+  readonly expectedFor: (container: FoundContainer) => ExpectedContainer | undefined;
   /** The names of external agents that may join. Default: none. */
   readonly guests?: readonly string[] | undefined;
   /** The declared members, whose names count where no agent exists. Default: none. */

@@ -4,7 +4,7 @@ import {
   type AgentContainer,
   describeContainer,
 } from "../../../../../lib/cluster/containers/description.ts";
-import { findContainerDrift } from "../../../../../lib/cluster/containers/edits.ts";
+import { asRecorded, findContainerDrift } from "../../../../../lib/cluster/containers/edits.ts";
 import type { InspectedContainer } from "../../../../../lib/docker/found.ts";
 
 const unpublished: AgentContainer = {
@@ -150,4 +150,42 @@ test.each<[string, InspectedContainer, string, string]>([
   ["command", withConfig({ Cmd: null }), found.Config.Cmd!.join(" "), ""],
 ])("a changed %s is an edit", (what, inspected, before, now) => {
   expect(findContainerDrift(created, inspected)).toEqual([{ what, expected: before, found: now }]);
+});
+
+test("what a transform has declared is no drift, unlike a later edit", () => {
+  const recorded: ContainerInputs = {
+    ...created,
+    envs: [...created.envs!, "TZ=UTC"],
+    memory: 64,
+    restart: "unless-stopped",
+    networksAdvanced: [...created.networksAdvanced!, { name: "monitoring" }],
+  };
+  const { Config, HostConfig, NetworkSettings, Mounts } = found;
+  const transformed: InspectedContainer = {
+    ...found,
+    Config: { ...Config, Env: [...Config.Env!, "TZ=UTC"] },
+    HostConfig: {
+      ...HostConfig,
+      Memory: 64 * 2 ** 20,
+      RestartPolicy: { Name: "unless-stopped" },
+      CapAdd: ["NET_RAW"],
+    },
+    Mounts: [...Mounts, { ...Mounts[0]!, Destination: "/more" }],
+    NetworkSettings: {
+      ...NetworkSettings,
+      Networks: {
+        ...NetworkSettings.Networks,
+        monitoring: NetworkSettings.Networks!["serf-test"]!,
+      },
+    },
+  };
+  const state = { ...recorded, id: found.Id };
+  // As `drift` and as the program expect it.
+  for (const expected of [state, asRecorded(created, state)]) {
+    const driftOf = (container: InspectedContainer) =>
+      findContainerDrift(expected, container).map(({ what }) => what);
+    expect(driftOf(transformed)).toEqual([]);
+    expect(driftOf(found)).toEqual(["memory", "restart policy", "networks"]);
+    expect(driftOf({ ...transformed, Id: "another" })).toContain("privileges");
+  }
 });
