@@ -1,7 +1,7 @@
 /**
  * Writes the configuration files of groups of agents in containers into their volume, and prints their number:
  *
- *     SERF_CONFIGURATIONS='{…}' node programs/configurations.ts < secrets.json
+ *     SERF_CONFIGURATIONS='{…}' SERF_GROUPS='{…}' node programs/configurations.ts < secrets.json
  *
  * With the argument `dissolve` it removes all agents that read them, and the host agent.
  */
@@ -13,7 +13,7 @@ import { inputFrom, printResult } from "../lib/cluster/helperScript.ts";
 
 // Each branch loads only its own modules, because every joiner waits for this script.
 await printResult(async () => {
-  const input = inputFrom("SERF_CONFIGURATIONS") as ConfigurationsInput;
+  const input = inputFrom("SERF_CONFIGURATIONS") as Omit<ConfigurationsInput, "fleets">;
   const stdin = await text(process.stdin);
   if (process.argv[2] === "dissolve") {
     const { prepareDestroy } = await import("../lib/apps/teardown.ts");
@@ -25,6 +25,7 @@ await printResult(async () => {
     return;
   }
   const { updateConfigurations } = await import("../lib/cluster/membership/configurations.ts");
+  const groups = inputFrom("SERF_GROUPS") as Pick<ConfigurationsInput, "fleets">;
   const secrets = JSON.parse(stdin) as Secrets;
-  return { written: await updateConfigurations(clientEngine(), input, secrets) };
+  return { written: await updateConfigurations(clientEngine(), { ...input, ...groups }, secrets) };
 });

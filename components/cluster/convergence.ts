@@ -37,6 +37,7 @@ export class Convergence extends ScriptComponent {
       inputs: { timeout },
       create: "converge form",
       input,
+      foldsInput: true,
       first: [...args.members],
       outputs,
     };

@@ -30,7 +30,8 @@ export class HostAgent extends pulumi.ComponentResource implements Members {
     const { isFirst, rpcPort, labels, timeout, generation, ...agent } = args.agent;
     // The JSON of existing stacks has the keys in this order; another order would run the command again.
     const settings = { ...agent, join, isFirst, rpcPort, labels, timeout, generation };
-    super(hostAgentType, name, settings, opts);
+    // A diff shows the same tags for the other members.
+    super(hostAgentType, name, settings, { ...opts, hideDiffs: ["tags"] });
 
     // Pulumi does not record a command that was killed, although its agent may run. So this cleanup command is recorded
     // first.

@@ -19,7 +19,13 @@ export class MemberEvents extends ScriptComponent {
     const { events, sender, members, incarnations } = args;
     const input: ScriptInput<MemberEventsInput> = { events, sender, members, incarnations };
     // The previous output tells the script which members it last ran for.
-    const run = { inputs: { events }, create: "memberEvents", input, remembers: true };
+    const run = {
+      inputs: { events },
+      create: "memberEvents",
+      input,
+      foldsInput: true,
+      remembers: true,
+    };
     super("serf:cluster:MemberEvents", name, run, opts);
   }
 }

@@ -23,7 +23,7 @@ export class ProcessLimits extends ScriptComponent {
     super(
       processLimitsType,
       name,
-      { create: "processLimits", input, outputs: () => ({ generation }) },
+      { create: "processLimits", input, foldsInput: true, outputs: () => ({ generation }) },
       opts,
     );
   }

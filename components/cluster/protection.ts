@@ -2,7 +2,7 @@ import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import type { StoredTeardownInput } from "../../lib/cluster/teardown/teardown.ts";
 import { packagesCommand } from "../../lib/host/packageFolder.ts";
-import { protectionType } from "../../lib/naming/resourceTypes.ts";
+import { noticeType, protectionType } from "../../lib/naming/resourceTypes.ts";
 import type { SettingsRecord } from "../../lib/review/settings.ts";
 import { toJson } from "../stack/runScript.ts";
 
@@ -11,6 +11,8 @@ export interface ProtectionArgs {
   readonly teardown: StoredTeardownInput;
   /** The name of that step's resource. */
   readonly commandName: string;
+  /** The name of the resource at which a refused destroy stops. Default: there is none. */
+  readonly noticeName?: string | undefined;
   /** The settings with which the next review compares. Default: none are recorded. */
   readonly settings?: SettingsRecord | undefined;
 }
@@ -33,7 +35,16 @@ export class Protection extends pulumi.ComponentResource {
     const { line, environment } = packagesCommand();
     const stdin = toJson(args.teardown);
     const command = { delete: line, environment, stdin, logging: "stderr" } as const;
-    new local.Command(args.commandName, command, { parent: this });
+    const firstStep = new local.Command(args.commandName, command, { parent: this });
+    if (args.noticeName !== undefined) {
+      // A destroy runs none of our code before Pulumi refuses it, so only a resource's name can say what to do.
+      new pulumi.ComponentResource(
+        noticeType,
+        args.noticeName,
+        {},
+        { parent: this, dependsOn: firstStep },
+      );
+    }
     this.registerOutputs(args.settings && { settings: pulumi.secret(args.settings) });
   }
 }

@@ -83,9 +83,12 @@ export class Storage extends pulumi.ComponentResource {
     const generation = pulumi.unsecret(input.apply(args.filesGeneration));
     this.files = { image, volumes, generation };
     this.write = (name, { part, fleets, environment: engine }, parent) => {
-      const configurations = toJson({ part, image, labels, fleets, volumes, generation });
-      // Separate from the secrets, so that a preview shows what changes.
-      const environment = { ...engine, SERF_CONFIGURATIONS: configurations };
+      // Separate from the secrets, so that a preview shows what changes. It prints the whole of a variable that does.
+      const environment = {
+        ...engine,
+        SERF_CONFIGURATIONS: toJson({ part, image, labels, volumes, generation }),
+        SERF_GROUPS: toJson({ fleets }),
+      };
       const run = { create: "configurations", environment, input };
       return runScript(name, run, { parent, dependsOn: [...needed] });
     };

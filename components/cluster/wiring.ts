@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { StoredTeardownInput } from "../../lib/cluster/teardown/teardown.ts";
 import { storedEngines } from "../../lib/docker/storedEngines.ts";
 import { noKey } from "../../lib/serf/keyring.ts";
+import { noticeType } from "../../lib/naming/resourceTypes.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { qualifiedStackName } from "../stack/identity.ts";
 import { settingsToRecord } from "../stack/review.ts";
@@ -50,13 +51,16 @@ export function declareProtection(
   plan: StackPlan,
   parts: readonly (pulumi.Resource | undefined)[],
 ): Protection {
-  const { cluster, nameOf, settings } = plan;
+  const { cluster, nameOf, settings, recorded } = plan;
+  const protect = settings.protect || cluster.isProtected;
+  // The `up` that lifts the protection could not delete it.
+  const hasNotice = protect || recorded.resources.some(({ type }) => type === noticeType);
   const args = {
     teardown: teardownInput(plan),
     commandName: nameOf("packages"),
+    noticeName: hasNotice ? nameOf("to-destroy-set-protect-false-and-run-up") : undefined,
     settings: settingsToRecord(plan),
   };
-  const protect = settings.protect || cluster.isProtected;
   return new Protection(nameOf("protection"), args, { ...optionsAfter(plan, ...parts), protect });
 }
 

@@ -12,6 +12,11 @@ export interface ProgramArgs {
   readonly delete?: string;
   /** Passed to the script as JSON on standard input. */
   readonly input?: pulumi.Input<unknown>;
+  /**
+   * Whether a diff has one line for the input, which only repeats what other resources show. Pulumi would print all of it,
+   * as if removed when it has a new container's ID. `hideDiffs` does not prevent that, but a secret does. Default: false.
+   */
+  readonly foldsInput?: boolean;
   /** Additional environment variables for the script. */
   readonly environment?: Readonly<Record<string, pulumi.Input<string>>> | undefined;
   /** Changing any of these values replaces the resource. */
@@ -31,7 +36,15 @@ export function runScript(
   args: ProgramArgs,
   opts: pulumi.CustomResourceOptions,
 ): local.Command {
-  const { create, delete: remove, input, environment, remembers = false, ...more } = args;
+  const {
+    create,
+    delete: remove,
+    input,
+    foldsInput,
+    environment,
+    remembers = false,
+    ...more
+  } = args;
   const command = new local.Command(
     name,
     {
@@ -40,7 +53,9 @@ export function runScript(
       ...(environment && { environment }),
       ...(create !== undefined && { create: pulumi.output(create).apply(commandLine) }),
       ...(remove !== undefined && { delete: scriptCommand(remove) }),
-      ...(input !== undefined && { stdin: toJson(input) }),
+      ...(input !== undefined && {
+        stdin: foldsInput ? secretOnceKnown(toJson(input)) : toJson(input),
+      }),
       addPreviousOutputInEnv: remembers,
     },
     // Pulumi deletes the old command last by default, and its script would then remove what the new one stands for.
@@ -51,6 +66,11 @@ export function runScript(
   );
   if (create !== undefined && args.logging === undefined) showNotes(name, command);
   return command;
+}
+
+/** The official plugin turns an unknown secret into an empty string, which a saved plan would then expect. */
+function secretOnceKnown(text: pulumi.Output<string>): pulumi.Output<string> {
+  return text.apply((known) => pulumi.secret(known));
 }
 
 /** The provider skips a command that resolves to undefined, although its types do not allow that value. */

@@ -1,7 +1,7 @@
 /** What a preview does to the members of the cluster. */
+import { configurationsIn } from "../cluster/membership/configurationVariables.ts";
 import { inLeavingOrder } from "../cluster/membership/rollout.ts";
 import { agentDrift, describeEdits } from "../cluster/observe/observedCluster.ts";
-import { parseJson } from "../host/json.ts";
 import {
   generationLabel,
   groupLabel,
@@ -216,12 +216,7 @@ function reloadedGroups(steps: readonly PreviewStep[]): ReloadedGroups {
 
 /** The configurations that a command writes, by group; empty for any other resource. */
 function groupConfigsIn(inputs: Values = {}): ReadonlyMap<string, Values> {
-  const environment = inputs["environment"] as Values | undefined;
-  // In a preview it may be a secret, or unknown.
-  const configurations = parseJson(String(environment?.["SERF_CONFIGURATIONS"]));
-  const { fleets: groupConfigs = [] } = (configurations ?? {}) as {
-    readonly fleets?: { group: string }[];
-  };
+  const groupConfigs = configurationsIn(inputs["environment"])?.fleets ?? [];
   // These take no reload.
   const unread = { count: undefined, roster: undefined };
   return new Map(groupConfigs.map((config) => [config.group, { ...config, ...unread }]));

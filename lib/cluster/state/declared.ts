@@ -19,9 +19,10 @@ import {
 } from "../../naming/resourceTypes.ts";
 import type { ExpectedMember } from "../../serf/members.ts";
 import { endpointTag, roleTag } from "../../serf/tags.ts";
-import type { ContainerInputs } from "../containers/args.ts";
+import type { ExpectedContainer } from "../containers/edits.ts";
 import type { HostAgentInput } from "../hostAgent/hostAgent.ts";
 import type { ConfigurationsInput, Secrets } from "../membership/configurations.ts";
+import { configurationsIn } from "../membership/configurationVariables.ts";
 import type { ConvergenceInput, StoredConvergenceInput } from "../membership/convergence.ts";
 import { decodeSecret } from "./secrets.ts";
 
@@ -38,7 +39,7 @@ export interface DeclaredState {
   readonly volumes: string[];
   readonly images: string[];
   /** The inputs of the agents' containers, by container name. */
-  readonly agents: Map<string, ContainerInputs>;
+  readonly agents: Map<string, ExpectedContainer>;
   /** The host agent, if it runs as a process. */
   readonly host: Pick<HostAgentInput, "name" | "generation" | "rpcPort"> | undefined;
   /** The number of the last requested gossip key rotation. */
@@ -62,10 +63,8 @@ export function declaredIn(resources: readonly RecordedResource[]): DeclaredStat
   const commandInputs = (name: string) =>
     resources.find(({ urn }) => urn.endsWith(`${commandType}::${name}`))?.inputs ?? {};
   const stdinOf = (name: string) => parseIfString(decodeSecret(commandInputs(name)["stdin"]));
-  const configurations = (name: string) => {
-    const environment = commandInputs(name)["environment"] as Outputs | undefined;
-    return parseIfString(environment?.["SERF_CONFIGURATIONS"]) as ConfigurationsInput | undefined;
-  };
+  const configurations = (name: string) =>
+    configurationsIn(commandInputs(name)["environment"]) as ConfigurationsInput | undefined;
   const containers = resourcesOfType(containerType).map((container) => ({
     ...container,
     role: labelIn(container.inputs, roleLabel),
@@ -95,7 +94,7 @@ export function declaredIn(resources: readonly RecordedResource[]): DeclaredStat
     agents: new Map(
       containers
         .filter(({ role }) => isAgentRole(role))
-        .map(({ name, inputs }) => [name, inputs as unknown as ContainerInputs]),
+        .map(({ id, name, inputs }) => [name, { ...inputs, id } as ExpectedContainer]),
     ),
     host: componentInputs(hostAgentType) as
       Pick<HostAgentInput, "name" | "generation" | "rpcPort"> | undefined,

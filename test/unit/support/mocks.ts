@@ -4,6 +4,7 @@ import { afterAll } from "vitest";
 import { skipPromiseStacks } from "../../../lib/host/sdkPatches.mjs";
 import type { RecordedResource } from "../../../lib/naming/resourceTypes.ts";
 import type { ConfigurationsInput } from "../../../lib/cluster/membership/configurations.ts";
+import { configurationsIn as readVariables } from "../../../lib/cluster/membership/configurationVariables.ts";
 
 // Vitest translates each stack with source maps, which would be half of the time of the tests that declare a whole stack.
 skipPromiseStacks();
@@ -233,8 +234,7 @@ export function told(declared: readonly Declared[], name: string): Record<string
 /** The input of a command that writes configurations; see components/cluster/storage.ts. */
 export function configurationsIn(declared: readonly Declared[], name: string): ConfigurationsInput {
   const { inputs } = ofType(declared, types.command)[name]!;
-  const { SERF_CONFIGURATIONS: text } = inputs["environment"] as Record<string, string>;
-  return JSON.parse(text!) as ConfigurationsInput;
+  return readVariables(inputs["environment"]) as ConfigurationsInput;
 }
 
 /** The labels of a container, network or volume. */
