@@ -62,7 +62,8 @@ export class Joiners extends pulumi.ComponentResource implements Members {
       name: container.name,
       ip: container.address,
     }));
-    const options = componentOptions(base.joinersOptions, opts);
+    // A diff shows the containers themselves.
+    const options = { ...componentOptions(base.joinersOptions, opts), hideDiffs: ["joiners"] };
     super("serf:cluster:Joiners", fullName, { joiners: addresses, joinAddress }, options);
 
     const settings = groups.map((group) => settingsOfGroup(base, group.name));

@@ -1,5 +1,6 @@
 import { afterAll, test } from "vitest";
 import { textReview } from "../../../../lib/review/markdown.ts";
+import { memberChanges } from "../../../../lib/review/members.ts";
 import { changedPaths, partsOf, type Preview } from "../../../../lib/review/preview.ts";
 import { Offline } from "./offline.ts";
 import { recordedStacks } from "./recorded.ts";
@@ -49,12 +50,8 @@ const buildDefaults =
 const newImage = [
   `replace image (${buildDefaults}, name)`,
   "replace image-removal (stdin, triggers[0])",
-  "update convergence (stdin)",
   "update host ()",
-  "update joiners (environment.SERF_CONFIGURATIONS)",
-  "update process-limits (stdin)",
   "update seed ()",
-  "update storage (environment.SERF_CONFIGURATIONS)",
 ];
 
 const newWorkloadImage = (group: string) => [
@@ -72,8 +69,6 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "replace balancer-1 (image, labels[4], labels[5])",
     "replace balancer-image (build.context, build.labels, name)",
     "replace balancer-image-removal (stdin, triggers[0])",
-    "update convergence (delete, stdin)",
-    "update process-limits (stdin)",
   ],
   "released-site": [
     "replace balancer-1 (destroyGraceSeconds, image, labels[4], labels[5], stopTimeout)",
@@ -86,8 +81,6 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "replace clock-image (name)",
     "replace clock-image-removal (stdin, triggers[0])",
     "update clock-image-build (stdin)",
-    "update convergence (stdin)",
-    "update process-limits (stdin)",
     "update release (stdin)",
   ],
   // So do the group proxies. Each alias gets a proxy of its own.
@@ -102,9 +95,7 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "replace group.proxy-image (name)",
     "replace group.proxy-image-removal (stdin, triggers[0])",
     "replace web-proxy (destroyGraceSeconds, image, mustRun, networksAdvanced, start)",
-    "update convergence (stdin)",
     "update group.proxy-image-build (stdin)",
-    "update process-limits (stdin)",
     "update release (stdin)",
   ],
   // Every member is replaced, for its image. With `advertise` it also gets the new volume for its position in the events.
@@ -127,7 +118,6 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     ),
     "replace balancer-image (build.buildArgs.SERF_IMAGE, name)",
     "replace balancer-image-removal (stdin, triggers[0])",
-    "update host-config (environment.SERF_CONFIGURATIONS)",
     "update release (stdin)",
   ],
   "released-templates": [
@@ -164,8 +154,7 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
  * command, for example, would generate a new key.
  */
 const again = [
-  /^update convergence \(delete\)$/,
-  /^update events \(stdin\)$/,
+  /^update convergence \(delete, stdin\)$/,
   /^create ([\w-]+-departure|departure(-[ab])?|packages) \(\)$/,
   // Steps of a destroy, which run nothing now.
   /^create (host-)?cleanup \(\)$/,
@@ -178,16 +167,24 @@ const again = [
   /^delete ([\w-]+-app-(handover|start-\d+)|balancer-config) \(\)$/,
 ];
 
+/** These commands get their input in another form than up to 0.4.0, and run once more. */
+const reformatted = [
+  /^update ((agents-)?convergence|events|process-limits(-[ab])?) \(stdin\)$/,
+  /^update (storage|joiners|hosts?-config)(-[ab])? \(environment.SERF_CONFIGURATIONS, environment.SERF_GROUPS\)$/,
+];
+
 test.concurrent.for(recordedStacks)("%s changes only as listed", async (stack, { expect }) => {
   const upgrade = upgrades[stack];
   const preview = await (upgrade ? since030 : before030).preview(stack);
   const steps = changesOf(preview);
   expect(steps.length).toBeGreaterThan(10);
-  const allowed = upgrade ? [] : again;
+  const allowed = [...reformatted, ...(upgrade ? [] : again)];
   const changes = steps
     .filter((step) => step !== "same" && !allowed.some((known) => known.test(step)))
     .toSorted();
   expect(changes).toEqual((expectedChanges[stack] ?? []).toSorted());
+  const members = memberChanges(preview.steps!, new Map(), []);
+  expect(members.filter(({ outcome }) => outcome === "reloads")).toEqual([]);
   if (upgrade === undefined) return;
   const review = textReview(preview, { stack, maxUnavailable: upgrade.maxUnavailable });
   expect(review).toContain(upgrade.verdict);

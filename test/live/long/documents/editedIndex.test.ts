@@ -1,0 +1,81 @@
+// One stack, used as docs/pulumi.md describes.
+import { readFileSync } from "node:fs";
+import { beforeAll, expect, test } from "vitest";
+import { docker } from "../../../support/docker.ts";
+import { codeBlocksIn } from "../../../unit/support/documents.ts";
+import { containersOf, fieldOf } from "../../support/inspect.ts";
+import { atOnce, PlainPulumi } from "../../support/plainPulumi.ts";
+import { projectWith } from "../../support/stack.ts";
+
+const stack = "e2e-edited-index";
+const project = projectWith(
+  { [stack]: { joiners: 3, helloPort: 18391, protect: true } },
+  { isUp: false },
+);
+const pulumi = new PlainPulumi(project, stack);
+
+beforeAll(async () => {
+  const [, section] = readFileSync("docs/pulumi.md", "utf8").split("## Editing index.ts");
+  const [key, imports, body] = codeBlocksIn(section!).map(({ text }) => text);
+  project.write("Pulumi.yaml", project.read("Pulumi.yaml").replace("\nconfig:\n", `$&  ${key!}\n`));
+  project.write(
+    "index.ts",
+    `${imports!}\n${project.read("index.ts").replace(/return .*/, () => body!)}`,
+  );
+  await pulumi.select();
+});
+
+test("the manual's own container, output and key pass the policies, and work", async () => {
+  await project.succeed("preview", "--stack", stack);
+  await pulumi.succeed("up", ...atOnce);
+  const url = await pulumi.succeed("stack", "output", "helloUrl");
+  expect(url).toBe("http://127.0.0.1:18391\n");
+  await expect.poll(async () => (await fetch(url)).text()).toBe("Hello\n");
+  await pulumi.succeed("preview", "--expect-no-changes");
+});
+
+test.each([
+  ["joiners=4", "joiner-4", 45],
+  ["tags.zone=north", '+ zone: "north"', 70],
+])("the diff of %s is short, and removes nothing", async (setting, shown, maxLines) => {
+  const before = project.read(`Pulumi.${stack}.yaml`);
+  const diff = await pulumi.succeed("preview", "--diff", "--config-path", "--config", setting);
+  project.write(`Pulumi.${stack}.yaml`, before);
+  expect(diff).toContain(shown);
+  expect(diff).not.toMatch(/^ *- /m);
+  // Pulumi always prints every input of a new resource.
+  const rest = diff.replace(/^( +)\+ docker:.*\n(\1 .*\n)+/m, "");
+  expect(rest.split("\n").length, diff).toBeLessThan(maxLines);
+});
+
+test("what a transform changes is no drift, and an edit by hand is undone even after a refresh", async () => {
+  const transform = `pulumi.runtime.registerResourceTransform(({ type, name, props, opts }) => {
+    if (!type.endsWith(":Container") || name === "hello") return undefined;
+    const more = { envs: [...props.envs, "TZ=UTC"], memory: 96, memorySwap: 96, restart: "unless-stopped" };
+    return { props: { ...props, ...more }, opts };
+  });\n`;
+  project.write("index.ts", project.read("index.ts").replace("export default", `${transform}$&`));
+  await pulumi.succeed("up", ...atOnce);
+  await project.succeed("drift", "--stack", stack);
+
+  const edits = [
+    ["--memory=64m", "Memory", String(96 * 2 ** 20)],
+    ["--cpu-quota=20000", "CpuQuota", "100000"],
+    ["--restart=no", "RestartPolicy.Name", "unless-stopped"],
+  ] as const;
+  const joiner = (index: number) => `serf-${stack}-joiner-${index + 1}`;
+  for (const [index, [option]] of edits.entries()) await docker(["update", option, joiner(index)]);
+  await pulumi.succeed("refresh", ...atOnce);
+  await pulumi.succeed("up", ...atOnce);
+  for (const [index, [, field, value]] of edits.entries()) {
+    expect.soft(await fieldOf(joiner(index), `HostConfig.${field}`)).toBe(value);
+  }
+  await pulumi.succeed("preview", "--expect-no-changes");
+});
+
+test("a refused destroy says what to do, and that works", async () => {
+  expect(await pulumi.fail("destroy", "--yes")).toContain("set-protect-false-and-run-up");
+  await pulumi.succeed("up", ...atOnce, "--config", "protect=false");
+  await pulumi.succeed("destroy", ...atOnce);
+  expect(await containersOf(stack)).toEqual({});
+});

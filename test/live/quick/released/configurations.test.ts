@@ -1,0 +1,44 @@
+// What a release accepted stays accepted: a later guard may only warn. Add an input here when a guard has broken that.
+import { expect, test } from "vitest";
+import { projectWith } from "../../support/stack.ts";
+
+const stack = "e2e-released-config";
+const project = projectWith({ [stack]: {} }, { isUp: false });
+
+const stackFile = `config:
+  serf:groups:
+    exporter:
+      count: 1
+      app:
+        build: examples/web
+        environment: { DEBUG: False, RATE: 1.0 }
+        hostFolders: { /host: "/:ro", /project: ${project.dir} }
+`;
+
+const ownCommand = `new local.Command("own", {
+  create: "echo $CONTAINER",
+  environment: { CONTAINER: seed.containers[0].resource.id },
+});`;
+
+test("what 0.3.0 accepted passes a preview with the policies, with a warning for each risk", async () => {
+  project.write(`Pulumi.${stack}.yaml`, stackFile);
+  // As 0.3.0 required too.
+  project.write(
+    `policy/config/${stack}.json`,
+    JSON.stringify({ protected: "disabled", "no-host-folders": "disabled" }),
+  );
+  const program = project.read("index.ts").replace("return ", () => `${ownCommand}\nreturn `);
+  project.write("index.ts", `import { local } from "@pulumi/command";\n${program}`);
+
+  const { code, output } = await project.run("preview", "--stack", stack, "--offline");
+  expect(code, output).toBe(0);
+  for (const warning of [
+    "environment.DEBUG has False, which YAML turns into false",
+    "environment.RATE has 1.0, which YAML turns into 1",
+    "hostFolders reads /, in which",
+    `hostFolders reads ${project.dir}, in which`,
+    "environment.CONTAINER is not known before the change and may hold a secret",
+  ]) {
+    expect.soft(output.replaceAll(/\s+/g, " ")).toContain(warning);
+  }
+});
