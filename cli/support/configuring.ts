@@ -6,7 +6,7 @@ import { ownFolder } from "../../lib/host/ownFolder.ts";
 import { printNote } from "../../lib/host/printable.ts";
 import { stackFileOf, configFiles, yamlText } from "../../lib/host/projectFiles.ts";
 import { SettingsError } from "../../lib/settings/settings.ts";
-import { respellingsIn, stackFileErrors } from "../../lib/settings/stackFile.ts";
+import { respellingsIn, stackFileErrors, stackFileWarnings } from "../../lib/settings/stackFile.ts";
 import { passphraseSource } from "./stack/passphrase.ts";
 import { hasForeignSalt, removeSalt } from "./stack/salt.ts";
 import { mayBeTooLarge, refuseLargeConfig } from "./stack/settings.ts";
@@ -50,12 +50,14 @@ export async function refuseMisplaced(
   env: NodeJS.ProcessEnv,
 ): Promise<void> {
   // Asking for the selected stack takes as long as many of Pulumi's commands.
-  const hasErrors = (file: string) =>
-    yamlText(file) === undefined || stackFileErrors(file).length > 0;
-  if (!configFiles().some(hasErrors)) return;
+  const hasFindings = (file: string) =>
+    yamlText(file) === undefined ||
+    [...stackFileErrors(file), ...stackFileWarnings(file)].length > 0;
+  if (!configFiles().some(hasFindings)) return;
   const file = stackFileOf(await stackOf(args, env));
   const errors = stackFileErrors(file).filter((error) => !isOverwritten(error, args));
   if (errors.length > 0) throw new SettingsError(errors);
+  for (const warning of stackFileWarnings(file)) printNote(`warning: ${warning}`);
 }
 
 /** Refuses to run the program with a configuration that is too large. All other commands work, and can shrink it. */
