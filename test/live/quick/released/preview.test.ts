@@ -129,11 +129,9 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "replace api-1 (image, labels[5], labels[8], volumes)",
     "replace db-1 (image, labels[5], labels[7], volumes)",
     ...["api", "db"].flatMap(newWorkloadImage),
-    "update agents-convergence (stdin)",
     "update api-templates (stdin)",
     "update api-workload-templates (stdin)",
     "update db-1-preparation (stdin)",
-    "update host-config (environment.SERF_CONFIGURATIONS)",
     "update image-trial (stdin)",
   ],
   "released-site-040": [
