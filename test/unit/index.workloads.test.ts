@@ -193,6 +193,11 @@ test.for([
     const specIn = (resources: Declared[]) =>
       labelsIn(containerOf(resources, "web-1"))["serf.spec"];
     expect(specIn(declared) !== specIn(before)).toBe(isReplaced);
-    expect(warn.mock.calls.join().match(/(?<=\/a is edited, but )[\w ]+/g) ?? []).toEqual(warnings);
+    expect(
+      warn.mock.calls
+        .map(([text]) => text)
+        .join()
+        .match(/(?<=\/a is edited, but )[\w ]+/g) ?? [],
+    ).toEqual(warnings);
   },
 );
