@@ -86,7 +86,7 @@ export function imagesOfJobs(groups: readonly AppGroup[], restored: Version): Ve
 }
 
 /** The jobs that have the same `image` or `build` as an app. */
-export function jobsOf(groups: readonly AppGroup[], group: string): string[] {
+function jobsOf(groups: readonly AppGroup[], group: string): string[] {
   const sourceOf = (app: App | undefined) => [app?.image, app?.build];
   const source = sourceOf(groups.find(({ name }) => name === group)?.app);
   return groups
