@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { writeBackup } from "../lib/cluster/data/backup/backup.ts";
 import { rejoinMembers } from "../lib/cluster/data/backup/rejoin.ts";
 import { volumesToBackUp } from "../lib/cluster/data/backup/selection.ts";
-import { withReleaseLock } from "../lib/apps/releaseLock.ts";
+import { betweenChanges } from "../lib/apps/releaseLock.ts";
 import type { Engine } from "../lib/docker/engine.ts";
 import { dataAmong } from "../lib/docker/mounts.ts";
 import { ownCommand } from "../lib/host/advice.ts";
@@ -31,8 +31,8 @@ await command(appCommands.backup, async ({ positionals: [group = "", typed = ""]
   const { labels } = ownerOf(target);
   // First, since they also explain why a group has nothing to back up.
   for (const note of omissionsOf(target, group)) printNote(note);
-  // A release would start containers that are not paused.
-  return await withReleaseLock(labels, async () => {
+  // An `up` would start containers that are not paused.
+  return await betweenChanges(labels, async () => {
     const { taken: volumes, leftOut } = volumesToBackUp(
       target.stack,
       group,

@@ -2,7 +2,7 @@
 import { isNamedAfter, verifyArchive } from "../lib/cluster/data/backup/archive.ts";
 import { restoreBackup } from "../lib/cluster/data/backup/restore.ts";
 import { volumesToRestore } from "../lib/cluster/data/backup/selection.ts";
-import { withReleaseLock } from "../lib/apps/releaseLock.ts";
+import { betweenChanges } from "../lib/apps/releaseLock.ts";
 import type { Engine } from "../lib/docker/engine.ts";
 import { listContainers } from "../lib/docker/inventory.ts";
 import { ownCommand, upCommand } from "../lib/host/advice.ts";
@@ -78,7 +78,7 @@ await command(
     if (parts.length === 0)
       throw new UserError(`${typed} has no volume of ${group}, so nothing was restored.`);
     const provideImage = (engine: Engine) => attributesImage(engine, invocation);
-    const restored = await withReleaseLock(ownerOf(target).labels, () =>
+    const restored = await betweenChanges(ownerOf(target).labels, () =>
       interruptible((signal) =>
         restoreBackup(file, parts, { prefix, labels, provideImage }, signal),
       ),

@@ -66,7 +66,11 @@ async function runStack(
   declare: DeclareCluster<unknown>,
   chooseTopology: (settings: Settings) => Topology,
 ): Promise<Partial<StackOutputs>> {
-  patchLoadedSdk(pulumi);
+  if (!patchLoadedSdk(pulumi)) {
+    void pulumi.log.warn(
+      "With this version of @pulumi/pulumi, `--debug` and `--verbose` may print secrets. Do not share such output.",
+    );
+  }
   try {
     const cluster = await withProviderEngine(stackCluster());
     if (process.env[destroyVariable]) {

@@ -1,13 +1,13 @@
 /**
  * Waits until the cluster has formed, and prints the members as the seed sees them. `leave` lets one member leave in
- * its rollout slot. `dissolve`, which only older states use, lets all members leave at once.
+ * its queue. `dissolve`, which only older states use, lets all members leave at once.
  */
 import {
   convergenceInputFrom,
   type StoredConvergenceInput,
   waitForCluster,
 } from "../lib/cluster/membership/convergence.ts";
-import { leaveInOrder } from "../lib/cluster/membership/leave.ts";
+import { leaveInOrder } from "../lib/cluster/rollout/leave.ts";
 import type { StoredTeardownInput } from "../lib/cluster/teardown/teardown.ts";
 import { clientEngine, withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";

@@ -14,7 +14,7 @@ import { encryptedUploads } from "../cluster/userContainer.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import { isUnitTest } from "../stack/runMode.ts";
 import { runScript } from "../stack/runScript.ts";
-import type { GroupContainer, StartOrder } from "../stack/startOrder.ts";
+import type { GroupContainer, GroupContainers } from "../stack/groupContainers.ts";
 import { declareAppImage, type DeclaredImage } from "./appImages.ts";
 import type { AppVolume, MountedVolume, SharedVolumes } from "./appVolumes.ts";
 import { checkedImage } from "./checkedImage.ts";
@@ -35,7 +35,7 @@ export interface AppArgs {
   /** The shared volumes of all groups. */
   readonly sharedVolumes: SharedVolumes;
   /** Knows the containers of the groups in the setting `after`, and gets those of this app. */
-  readonly order: StartOrder;
+  readonly groupContainers: GroupContainers;
   /** How many instances a release may replace at once; undefined for all. */
   readonly maxUnavailable: number | undefined;
   /** The container from which health checks are sent. Default: each instance's member. */
@@ -91,8 +91,8 @@ export class App extends pulumi.ComponentResource {
       const checked = checkedImage(plan, engine, id);
       checkedImages.push(checked);
       const context = { plan, network, image: checked, engine, hasProxy: proxies !== undefined };
-      const stoppedLater = args.order
-        .containersOf(app.after, engine)
+      const stoppedLater = args.groupContainers
+        .on(engine, app.after)
         .then((upstream) => [...upstream, ...(args.proxies ? [args.proxies] : [])]);
       const declared = this.#declareContainers(name, context, {
         engine,
@@ -105,7 +105,7 @@ export class App extends pulumi.ComponentResource {
         resources.push({ resource, engine });
       }
     }
-    args.order.setContainers(group, resources);
+    args.groupContainers.set(group, resources);
 
     this.containers = instances.map((instance) => containers.get(instance)!);
     this.imageChecked = Promise.all(checkedImages.map((id) => knownValue(id)));

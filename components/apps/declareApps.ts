@@ -29,7 +29,7 @@ export function declareApps(
   engines: StackEngines,
   formed: FormedCluster,
 ): DeclaredLayer {
-  const { nameOf, settings, agents, order } = plan;
+  const { nameOf, settings, agents, change, groupContainers } = plan;
   const beforeProxies = Promise.withResolvers<pulumi.Resource[]>();
   const proxies = declareGroupProxies(plan, engines, beforeProxies.promise);
   const portProxies = declarePortProxies(plan, images, engines, formed.agents);
@@ -44,7 +44,7 @@ export function declareApps(
       engines,
       proxies,
       sharedVolumes,
-      order,
+      groupContainers,
       maxUnavailable: settings.maxUnavailable,
       // The balancer is the only member that is attached to app networks.
       checkedFrom: app.network === undefined ? undefined : balancer?.name,
@@ -64,11 +64,11 @@ export function declareApps(
   const beforeJobs = needsRelease ? releases.map(({ release }) => release) : [formed.agents];
   const declaredJobs = jobs.map((job) => declare(job, ...beforeJobs));
   const scheduler = declareScheduler(plan, jobs, engines, declaredJobs);
-  // A workload's failure ends the program only when these exist as well.
-  void order.run({ mayAbort: true }, () => whenCreated([portProxies]));
-  void order.run({ after: [...appsByGroup.keys()], mayAbort: true }, () =>
-    whenCreated([...declaredJobs, scheduler]),
-  );
+  // Pulumi starts these through their dependencies. As tasks, they keep members from changing meanwhile.
+  change.addTask({ name: "port proxies", after: [] }).report(whenCreated([portProxies]));
+  change
+    .addTask({ name: "scheduled jobs", after: [...appsByGroup.keys()] })
+    .report(whenCreated([...declaredJobs, scheduler]));
   const verify = async () => {
     const results = await Promise.all(releases.map(({ hasSucceeded }) => hasSucceeded));
     // An app may be unhealthy until a workload is ready.

@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { imageRefOf } from "../../lib/apps/plan/images.ts";
 import { planReleases } from "../../lib/apps/plan/releases.ts";
 import type { ReleaseInput } from "../../lib/apps/releaseInput.ts";
+import { hasStartOrder } from "../../lib/cluster/rollout/plan.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import { type Stored, storedEngine, storedEngines } from "../../lib/docker/storedEngines.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
@@ -27,9 +28,12 @@ export function declareReleases(
   apps: ReadonlyMap<string, App>,
   agents: pulumi.Resource,
 ): DeclaredRelease[] {
-  const { labels, link, nameOf, order } = plan;
+  const { labels, link, nameOf, change } = plan;
   const planned = plan.apps.filter(({ group }) => apps.has(group));
-  const workloads = [...new Set(order.workloads.map(({ group }) => group))];
+  const members = hasStartOrder(plan)
+    ? plan.agents.joiners.filter(({ container }) => container.workload)
+    : [];
+  const workloads = [...new Set(members.map(({ group }) => group))];
   return planReleases(planned).map(({ name, apps: own, after }) => {
     const starts = own.map(({ group }) => group);
     const declared = starts.map((group) => apps.get(group)!);
@@ -45,11 +49,19 @@ export function declareReleases(
       others: others.length > 0 ? others : undefined,
       workloads: workloads.length > 0 ? workloads : undefined,
     });
-    const dependsOn = order.turnAfter(after).then(() => [agents, ...declared]);
+    const slot = change.addTask({ name: `${name} of apps`, starts, after });
+    const dependsOn = slot.ready.then(() => [agents, ...declared]);
     const release = new Release(nameOf(name), { input }, { ...link, dependsOn });
     const containers = declared.flatMap((app) => app.containers);
-    const verify = () => verifyRelease(release.command, containers);
-    return { release, hasSucceeded: order.run({ starts, after, mayAbort: true }, verify) };
+    const verified = verifyRelease(release.command, containers);
+    slot.report(verified);
+    return {
+      release,
+      hasSucceeded: verified.then(
+        () => true,
+        () => false,
+      ),
+    };
   });
 }
 

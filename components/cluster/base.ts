@@ -2,6 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { containersOf, specOf } from "../../lib/cluster/plan/agents.ts";
 import { checkExtraJoiners, extraGroupSettings } from "../../lib/cluster/plan/extraJoiners.ts";
+import { leaveQueueOf } from "../../lib/cluster/rollout/plan.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { unlessRolling, type StackPlan } from "../stack/stackPlan.ts";
 import { ClusterNetwork } from "./clusterNetwork.ts";
@@ -108,5 +109,6 @@ function memberBaseOf(plan: StackPlan, engines: StackEngines): MemberBase {
     groups: agents.groups,
     planned: new Map(members.map((member) => [member.name, member])),
     lifecycleOf: (member) => memberLifecycle(plan, member, volumes),
+    leaveQueueOf: (joiner, index) => leaveQueueOf(plan, joiner, index),
   };
 }

@@ -13,7 +13,7 @@ export interface ConvergenceArgs {
   /** Which agents are queried, and how. */
   readonly check: ScriptInput<Omit<StoredConvergenceInput, "expected" | "timeout">>;
   /** The components with the members. Only the command waits for them, so that Pulumi starts it sooner. */
-  readonly members: readonly pulumi.Resource[];
+  readonly members: pulumi.Input<pulumi.Resource[]>;
 }
 
 /** Waits until the expected members, and no others, see each other alive. */
@@ -38,7 +38,7 @@ export class Convergence extends ScriptComponent {
       create: "converge form",
       input,
       foldsInput: true,
-      first: [...args.members],
+      first: args.members,
       outputs,
     };
     super(convergenceType, name, run, opts);

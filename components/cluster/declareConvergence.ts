@@ -3,9 +3,11 @@ import { readyTimeouts } from "../../lib/cluster/containers/readiness.ts";
 import { guestPatternsOf } from "../../lib/cluster/membership/own.ts";
 import { storedView } from "../../lib/cluster/membership/views.ts";
 import { type Agents, withJoiners } from "../../lib/cluster/plan/agents.ts";
+import { agentsCheck, finalCheck, hasStartOrder } from "../../lib/cluster/rollout/plan.ts";
 import { storedEngines } from "../../lib/docker/storedEngines.ts";
 import { perEngineName } from "../../lib/naming/names.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
+import { knownValue } from "../stack/outputValues.ts";
 import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
 import { Convergence, type ConvergenceArgs } from "./convergence.ts";
 import { EngineRoster } from "./engineRoster.ts";
@@ -42,14 +44,14 @@ export function declareConvergence(
   joiners: Members,
   host: Members | undefined,
 ): FormedCluster {
-  const { nameOf, settings, names, labels, agents, generations, link, order } = plan;
+  const { nameOf, settings, names, labels, agents, generations, link, change } = plan;
   const hasSeveralEngines = hasEngineList(settings);
   // Both orders occur in existing states; any other order would show as a change.
   const inOrder = hasSeveralEngines ? [seed, host, joiners] : [seed, joiners, host];
   const resources = inOrder.filter((members) => members !== undefined);
   const containers = resources.flatMap((members) => members.containers);
   const all: Checked = { agents, containers, resources, guests: settings.guests };
-  const first = order.workloads.length > 0 ? withoutWorkloads(plan, all, joiners) : all;
+  const first = hasStartOrder(plan) ? withoutWorkloads(plan, all, joiners) : all;
 
   const limits = engines.map((engine) => {
     const ids = containers
@@ -74,7 +76,7 @@ export function declareConvergence(
     ]);
   // A host agent process from a previous configuration may still be a member.
   const mayHaveOldProcess = host === undefined && plan.cluster.mayHaveProcess;
-  const argsOf = (checked: Checked): ConvergenceArgs => ({
+  const argsOf = (checked: Checked, turn: Promise<void>): ConvergenceArgs => ({
     expected: checked.agents.expected,
     timeout: settings.convergenceTimeout,
     // The key order and the omitted empty values also match existing states.
@@ -92,13 +94,16 @@ export function declareConvergence(
       incarnations: incarnationsOf(checked),
       leaving: roster?.leaving,
     },
-    members: [...checked.resources, ...(roster ? [roster] : [])],
+    members: turn.then(() => [...checked.resources, ...(roster ? [roster] : [])]),
   });
-  const early =
-    first === all ? undefined : new Convergence(nameOf("agents-convergence"), argsOf(first), link);
-  // A workload that is not ready fails this check, after which Pulumi would start nothing else.
-  const last = early && { ...link, dependsOn: order.finished.then(() => []) };
-  const whole = new Convergence(nameOf("convergence"), argsOf(all), last ?? link);
+  const declareCheck = (name: string, checked: Checked, task: string) => {
+    const slot = change.slotOf(task);
+    const check = new Convergence(nameOf(name), argsOf(checked, slot.ready), link);
+    slot.report(knownValue(check.members));
+    return check;
+  };
+  const early = first === all ? undefined : declareCheck("agents-convergence", first, agentsCheck);
+  const whole = declareCheck("convergence", all, early ? finalCheck : agentsCheck);
   const eventArgs = {
     sender: storedView(agents.views[0]),
     members: whole.members,
@@ -109,7 +114,8 @@ export function declareConvergence(
 }
 
 /** The workloads count as guests, which may be members or not. */
-function withoutWorkloads({ engines, order }: StackPlan, all: Checked, joiners: Members): Checked {
+function withoutWorkloads({ engines }: StackPlan, all: Checked, joiners: Members): Checked {
+  const workloads = all.agents.joiners.filter(({ container }) => container.workload);
   const plain = all.agents.joiners.filter(({ container }) => !container.workload);
   const containers = all.containers.filter(({ hasWorkload }) => !hasWorkload);
   return {
@@ -119,7 +125,7 @@ function withoutWorkloads({ engines, order }: StackPlan, all: Checked, joiners: 
       ...all.resources.filter((members) => members !== joiners),
       ...containers.map(({ resource }) => resource),
     ],
-    guests: [...all.guests, ...order.workloads.flatMap(({ name }) => guestPatternsOf(name))],
+    guests: [...all.guests, ...workloads.flatMap(({ name }) => guestPatternsOf(name))],
   };
 }
 

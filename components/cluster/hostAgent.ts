@@ -1,8 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import { hostAgentType } from "../../lib/naming/resourceTypes.ts";
 import type { HostAgentIdentity, HostAgentInput } from "../../lib/cluster/hostAgent/hostAgent.ts";
-import type { RolloutSlot } from "../stack/rolloutSlots.ts";
-import { hasRunWith, runScript } from "../stack/runScript.ts";
+import { readRunningAgent } from "../../lib/serf/process.ts";
+import type { Slot } from "../stack/change.ts";
+import { knownValue } from "../stack/outputValues.ts";
+import { runScript } from "../stack/runScript.ts";
 import type { Members } from "./member.ts";
 
 export interface HostAgentArgs {
@@ -16,8 +18,8 @@ export interface HostAgentArgs {
   readonly rpcToken: pulumi.Input<string>;
   /** The command that stops the agent in a destroy, together with the other members. Default: it is stopped by itself. */
   readonly stoppedWith?: pulumi.Resource;
-  /** The agent's slot in a rolling change. Default: it is started or restarted at once. */
-  readonly slot?: RolloutSlot | undefined;
+  /** The agent's place in the change. Default: it is started or restarted at once. */
+  readonly slot?: Slot | undefined;
 }
 
 /** The host-side join: a command starts an agent as a process on the host, and waits until it has joined. */
@@ -53,7 +55,9 @@ export class HostAgent extends pulumi.ComponentResource implements Members {
       { create: start, delete: "hostAgent stop", input },
       { parent: this, dependsOn: cleanup, deletedWith: cleanup },
     );
-    slot?.report(hasRunWith(command, input));
+    // The command may only make the agent reload.
+    const pid = readRunningAgent(agent.dir)?.pid;
+    slot?.report(knownValue(command.id).then(() => readRunningAgent(agent.dir)?.pid !== pid));
     this.incarnation = generation;
     this.registerOutputs({ memberName: agent.name, address: agent.address, rpcPort, generation });
   }

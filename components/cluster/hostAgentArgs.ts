@@ -1,4 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
+import { hasStartOrder } from "../../lib/cluster/rollout/plan.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { agentOptionsOf } from "../../lib/settings/groups.ts";
 import { unlessRolling, type StackPlan } from "../stack/stackPlan.ts";
@@ -34,7 +35,7 @@ export function declareHostAgent(
     const after = unlessRolling(plan, joiners)
       .flatMap(({ containers }) => containers)
       // In a stack with an order, the workloads follow the hosts.
-      .filter(({ hasWorkload }) => !hasWorkload || plan.order.workloads.length === 0);
+      .filter(({ hasWorkload }) => !hasWorkload || !hasStartOrder(plan));
     const args = { joinAddress, members, group, after };
     return new EngineHosts(plan.nameOf("hosts"), args, cluster.options);
   }

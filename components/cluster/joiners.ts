@@ -1,7 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { GracefulLeaveInput } from "../../lib/cluster/membership/leave.ts";
+import type { GracefulLeaveInput } from "../../lib/cluster/rollout/leave.ts";
 import type { PlannedMember, SizedGroup } from "../../lib/cluster/plan/agents.ts";
-import { assignAddresses, changesSingly } from "../../lib/cluster/plan/members.ts";
+import { assignAddresses } from "../../lib/cluster/plan/members.ts";
+import { hasData } from "../../lib/cluster/rollout/plan.ts";
 import { storedEngines, storedVariables } from "../../lib/docker/storedEngines.ts";
 import { setAdvice } from "../../lib/host/advice.ts";
 import { UserError } from "../../lib/host/errors.ts";
@@ -72,11 +73,15 @@ export class Joiners extends pulumi.ComponentResource implements Members {
       base.engines.map((engine) => [engine, writeJoinConfig(fullName, engine, config, this)]),
     );
     this.members = members;
-    this.containers = members.map((member) => {
+    this.containers = members.map((member, index) => {
       const joiner = memberArgs(base, member);
       const writtenConfig = writtenConfigs.get(joiner.engine)!;
       const needed = [writtenConfig, ...this.#declarePreparation(joiner, writtenConfig)];
-      const gracefulLeave = this.#declareGracefulLeave(joiner, member.leaveQueue, base);
+      const gracefulLeave = this.#declareGracefulLeave(
+        joiner,
+        base.leaveQueueOf?.(member, index),
+        base,
+      );
       return declareMember(joiner, {
         parent: this,
         ...removalOf(joiner, [...needed, sourcesOf(joinAddress)], gracefulLeave),
@@ -88,11 +93,10 @@ export class Joiners extends pulumi.ComponentResource implements Members {
   #declarePreparation(joiner: MemberArgs, writtenConfig: pulumi.Resource): pulumi.Resource[] {
     const { id, engine, preparation, slot, volumes = [] } = joiner;
     if (preparation === undefined) return [];
-    // An app instance that has the member's volumes keeps running until the member's turn.
-    const input =
-      preparation.data && slot?.ready ? slot.ready.then(() => preparation) : preparation;
+    // It may stop the member, or the container that has its volumes or ports.
+    const input = slot?.ready.then(() => preparation) ?? preparation;
     const run = { create: "memberPreparation", input, environment: storedVariables(engine) };
-    const dependsOn = inTurn(joiner, [writtenConfig, ...volumes]);
+    const dependsOn = withUpstream(joiner, [writtenConfig, ...volumes]);
     return [runScript(preparationName(id), run, { parent: this, dependsOn })];
   }
 
@@ -108,7 +112,7 @@ export class Joiners extends pulumi.ComponentResource implements Members {
       name: container.name,
       turn: leaveQueue,
       labels,
-      ...(changesSingly(container.workload) && { highestFirstOn: storedEngines(engines) }),
+      ...(hasData(container.workload) && { highestFirstOn: storedEngines(engines) }),
     };
     const run = { delete: "converge leave", input, environment: storedVariables(engine) };
     return runScript(leaveResourceName(id), run, { parent: this, ...removalOf(joiner, []) });
@@ -130,8 +134,8 @@ function refuseSecondJoiners(name: string, { base, count }: JoinersArgs): void {
 
 type Dependencies = pulumi.Input<pulumi.Resource>[];
 
-function inTurn({ turn }: MemberArgs, dependencies: Dependencies) {
-  return turn?.then((upstream) => [...dependencies, ...upstream]) ?? dependencies;
+function withUpstream({ upstream }: MemberArgs, dependencies: Dependencies) {
+  return upstream?.then((containers) => [...dependencies, ...containers]) ?? dependencies;
 }
 
 /**
@@ -147,8 +151,8 @@ function removalOf(
   const { container, engine } = joiner;
   const deletedWith = gracefulLeave ?? engine.gracefulLeave;
   if (!container.workload?.after.length)
-    return { deletedWith, dependsOn: inTurn(joiner, dependencies) };
-  const dependsOn = inTurn(joiner, [...dependencies, deletedWith]);
+    return { deletedWith, dependsOn: withUpstream(joiner, dependencies) };
+  const dependsOn = withUpstream(joiner, [...dependencies, deletedWith]);
   return { dependsOn, ...(gracefulLeave && { deletedWith }) };
 }
 

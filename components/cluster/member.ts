@@ -9,7 +9,7 @@ import {
 } from "../../lib/cluster/containers/description.ts";
 import { type PortArgs, settledPorts } from "../../lib/cluster/containers/ports.ts";
 import { firstGeneration } from "../../lib/cluster/observe/generations.ts";
-import type { RolloutSlot } from "../stack/rolloutSlots.ts";
+import type { Slot } from "../stack/change.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import type { StackEngine } from "./engines.ts";
 import { encryptedUploads, uploadArgs } from "./userContainer.ts";
@@ -36,10 +36,10 @@ export interface MemberLifecycle {
   readonly recordedPorts?: readonly PortArgs[];
   /** The values of a workload's secrets, by their paths in the container. Default: none. */
   readonly secretFiles?: ReadonlyMap<string, string> | undefined;
-  /** The member's slot in a rolling change. Default: it is created or replaced at once. */
-  readonly slot?: RolloutSlot | undefined;
-  /** For a joiner: resolves when it may start, to the containers that a destroy stops after it. Default: at once. */
-  readonly turn?: Promise<pulumi.Resource[]> | undefined;
+  /** The member's place in the change. Default: it is created or replaced at once. */
+  readonly slot?: Slot | undefined;
+  /** For a joiner: the containers that a destroy stops after it. Default: none. */
+  readonly upstream?: Promise<pulumi.Resource[]> | undefined;
   /** For the seed: whether a rolling change replaces it after the joiners. Default: false. */
   readonly isReplacedLast?: boolean;
   /** For a joiner: the input of a command that runs right before its container is created. Default: none runs. */
@@ -88,8 +88,7 @@ export function declareMember(
   };
   const resource = new docker.Container(
     id,
-    // A promise, unlike an output, records no dependency in the state, on which a destroy would have to wait.
-    slot?.ready === undefined ? args : { ...args, name: slot.ready.then(() => name) },
+    slot === undefined ? args : { ...args, name: slot.ready.then(() => name) },
     {
       provider: engine.link.providers.docker,
       ...(!container.workload?.after.length && { deletedWith: engine.gracefulLeave }),

@@ -42,6 +42,8 @@ export interface MemberBase extends ContainerDefaults {
   readonly planned?: ReadonlyMap<string, PlannedMember>;
   /** Returns how a member is created, replaced and removed. Default: at once. */
   readonly lifecycleOf?: (member: PlannedMember) => MemberLifecycle;
+  /** Returns the queue in which a joiner waits to be removed. Default: it does not wait. */
+  readonly leaveQueueOf?: (joiner: PlannedMember, index: number) => number | undefined;
 }
 
 /** Adds the prefix of a `SerfCluster`, unless the caller has. */

@@ -10,6 +10,7 @@ import { secretFilesOf } from "../../lib/cluster/containers/userContainer.ts";
 import type { PlannedVolume } from "../../lib/cluster/data/volumes.ts";
 import { digestsOf } from "../../lib/cluster/files/volumeFiles.ts";
 import { type PlannedMember, specOf } from "../../lib/cluster/plan/agents.ts";
+import { isSeedLast } from "../../lib/cluster/rollout/plan.ts";
 import { generationLabel, originLabels, pathLabel } from "../../lib/naming/labels.ts";
 import { preparationName } from "../../lib/naming/names.ts";
 import type { StackPlan } from "../stack/stackPlan.ts";
@@ -22,7 +23,7 @@ export function memberLifecycle(
   member: PlannedMember,
   volumes: ReadonlyMap<string, pulumi.Resource>,
 ): MemberLifecycle {
-  const { generations, change, settings } = plan;
+  const { generations, change, groupContainers, settings } = plan;
   const { name, container } = member;
   const { recorded } = generations;
   const generation = generations.ofContainer(name);
@@ -33,21 +34,13 @@ export function memberLifecycle(
     recordedId: recorded.containerIds.get(name),
     recordedPorts: isReplaced ? [] : recordedPortsOf(generations, name),
     secretFiles: container.workload && secretFilesOf(container.workload, settings.secrets),
-    slot: change?.slotOf(name),
-    turn: turnOf(plan, member),
-    // Not from `change`, which a preview lacks: a saved plan must have the same dependencies as its `up`.
-    isReplacedLast: settings.maxUnavailable !== undefined && isReplaced,
+    slot: change.addMember(member),
+    upstream:
+      container.workload && groupContainers.on({ name: member.engine }, container.workload.after),
+    isReplacedLast: member.group === "seed" && isSeedLast(plan, member),
     preparation: preparationOf(plan, member, dataVolumes),
     volumes: dataVolumes.map(({ name }) => volumes.get(name)!),
   };
-}
-
-function turnOf({ order }: StackPlan, { name, engine, container }: PlannedMember) {
-  if (!order.workloads.some((member) => member.name === name)) return undefined;
-  const { after } = container.workload!;
-  return Promise.all([order.agentsFormed.promise, order.turnAfter(after)]).then(() =>
-    order.containersOf(after, { name: engine }),
-  );
 }
 
 function preparationOf(

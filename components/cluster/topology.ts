@@ -26,8 +26,6 @@ import { knownValue } from "../stack/outputValues.ts";
 import { warnOfPeers } from "../stack/peerWarnings.ts";
 import { refuse, warn } from "../stack/preflight.ts";
 import { restartAfterPowerLoss } from "../stack/reconcile.ts";
-import { planRollingChange } from "../stack/rollingChange.ts";
-import { isReadOnlyRun } from "../stack/runMode.ts";
 import type { StackPlan } from "../stack/stackPlan.ts";
 import type { DeclaringTopology, Topology } from "../stack/topology.ts";
 import type { ClusterBase } from "./base.ts";
@@ -38,7 +36,6 @@ import type { Images } from "./images.ts";
 import { Joiners } from "./joiners.ts";
 import type { Members } from "./member.ts";
 import { Seed } from "./seed.ts";
-import { startMembers } from "./startMembers.ts";
 import { declareRenderedTemplates } from "./renderedTemplates.ts";
 import { declareProtection } from "./wiring.ts";
 
@@ -76,8 +73,6 @@ export function containerTopology<Plan extends StackPlan>(
       services: [],
     }),
     observe: observeContainers,
-    planChange: (wanted, generations) =>
-      isReadOnlyRun() ? undefined : planRollingChange(wanted, generations),
     declare: (plan) => completeCluster(plan, declareMembers(plan), declareLayer),
     ...(hasEngineList(settings) ? listedEngines : oneEngine),
   };
@@ -139,11 +134,8 @@ function completeCluster<Plan extends StackPlan>(
   const { engines } = base;
   const agents = withJoiners(planned.agents, joiners.members, planned.engines);
   const plan = { ...planned, agents };
-  // `Joiners` may have been given a lower count than was planned. A rolling change must not wait for the others.
-  const declared = new Set(joiners.members.map(({ name }) => name));
-  for (const { name } of planned.agents.joiners) {
-    if (!declared.has(name)) plan.change?.slotOf(name).report(Promise.resolve(false));
-  }
+  for (const [group, containers] of Map.groupBy(joiners.containers, ({ group }) => group))
+    if (containers[0]!.hasWorkload) plan.groupContainers.set(group, containers);
   const formed = declareConvergence(plan, engines, seed, joiners, host);
   const layer = declareLayer(plan, images, engines, formed);
   declareKeptVolumes(planned, engines, layer.volumes ?? []);
@@ -157,26 +149,23 @@ function completeCluster<Plan extends StackPlan>(
   ]);
 
   const [hostAgent] = agents.hosts;
-  const outputs: StackOutputs = {
-    image: images.main.id,
-    seed: { name: seed.memberName, ip: seed.ip, endpoint: seed.endpoint },
-    joiners: agents.joiners.map(joinerOutput),
-    host: hostAgent ? hostOutput(hostAgent) : null,
-    members: formed.whole.members,
-    network: base.network,
-  };
-  const deployed = [
-    startMembers(plan, joiners, formed.agents),
-    layer.isDone,
-    warnOfPeers(plan, outputs.members),
-  ];
-  const verify = async () => {
-    // A convergence check that has failed prints nothing, and has reported the workloads itself.
-    if (plan.change && (await knownValue(formed.whole.printed))) await plan.change.verify();
-  };
+  const outputs = withOwnOutputs<StackOutputs>(
+    {
+      image: images.main.id,
+      seed: { name: seed.memberName, ip: seed.ip, endpoint: seed.endpoint },
+      joiners: agents.joiners.map(joinerOutput),
+      host: hostAgent ? hostOutput(hostAgent) : null,
+      members: formed.whole.members,
+      network: base.network,
+    },
+    own,
+  );
+  // That command is the last resource of the base: it follows the images, the network and the volumes.
+  const baseResources = engines.map(({ gracefulLeave }) => knownValue(gracefulLeave.urn));
+  const changed = plan.change.run(Promise.all([...baseResources, layer.imagesChecked]));
   return {
-    outputs: withOwnOutputs(outputs, own),
+    outputs,
     stableSeed: seedOutput(agents.seed, agents.endpoint),
-    isDone: Promise.all(deployed).then(verify),
+    isDone: Promise.all([changed, layer.isDone, warnOfPeers(plan, outputs.members)]),
   };
 }

@@ -26,9 +26,11 @@ import { outsideSourceNotes } from "../../lib/settings/localSources.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import { withBaseDigests } from "./baseDigests.ts";
 import { chooseBaseImages } from "./baseImages.ts";
+import { Change } from "./change.ts";
 import type { Cluster } from "./cluster.ts";
 import { checkData } from "./dataChecks.ts";
 import { chooseEngine, type EngineChoice } from "./engineLink.ts";
+import { GroupContainers } from "./groupContainers.ts";
 import { backendToRecord, resolveOwner, readClusterState } from "./identity.ts";
 import type { Layer, LayerFactory, LayerInput } from "./layer.ts";
 import { loadSettings } from "./loadSettings.ts";
@@ -38,7 +40,6 @@ import { reconcile, reserveAddresses } from "./reconcile.ts";
 import { describeChange } from "./review.ts";
 import { isUnitTest, savedPlan } from "./runMode.ts";
 import type { StackPlan } from "./stackPlan.ts";
-import { StartOrder } from "./startOrder.ts";
 import type { Topology } from "./topology.ts";
 import { planWorkloadImages } from "./workloadImages.ts";
 
@@ -99,7 +100,7 @@ export async function planStack<Plan, Chosen extends Topology>(
     ? await reconcileAndObserve(cluster, wanted, choice, layer, topology)
     : undefined;
 
-  const plan = completePlan(cluster, wanted, choice, observed, topology);
+  const plan = completePlan(cluster, wanted, choice, observed);
   checkData(workloadData(plan, plan.agents.joiners));
   describeChange(plan);
   return { plan: await layer.plan(plan, observed), topology };
@@ -155,7 +156,6 @@ function completePlan(
   wanted: DesiredStack,
   choice: EngineChoice,
   observed: ObservedCluster | undefined,
-  topology: Topology,
 ): StackPlan {
   const { settings, nameOf, owner, recorded } = wanted;
   const generations = new Generations(recorded, observed);
@@ -173,8 +173,8 @@ function completePlan(
       ports: [settings.gossipPort, ...(settings.hostAgent ? [settings.rpcPort] : [])],
     },
     recordedCommands: new Set([...recorded.commands].map(nameOf)),
-    change: topology.planChange(wanted, generations),
-    order: new StartOrder(wanted),
+    change: new Change({ ...wanted, generations }),
+    groupContainers: new GroupContainers(),
     layerImages: Promise.withResolvers(),
   };
 }

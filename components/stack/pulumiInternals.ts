@@ -212,8 +212,14 @@ let command: PulumiCommand | undefined;
  */
 export function pulumiCommand(): PulumiCommand {
   if (command !== undefined) return command;
-  const { args = [], folder = "." } =
-    (isStartedByPulumi() && findAncestor("pulumi", maxAncestors)) || {};
+  const ancestor = isStartedByPulumi() && findAncestor("pulumi", maxAncestors);
+  if (ancestor === undefined) {
+    void pulumi.log.warn(
+      "Pulumi's command line cannot be read, so this run counts as a plain `up` or preview. For `--replace` and `--plan` " +
+        `to be checked, set ${replaceVariables[0]!} and ${planVariable} instead, and do not use \`--run-program\`.`,
+    );
+  }
+  const { args = [], folder = "." } = ancestor || {};
   const { planFile = process.env[planVariable], replaced, ...others } = parsePulumiArguments(args);
   const fromVariables = replaceVariables.flatMap((name) => process.env[name]?.split(",") ?? []);
   return (command = {

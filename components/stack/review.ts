@@ -1,6 +1,5 @@
 /** What the program contributes to a review, and to a preview without one. */
 import * as pulumi from "@pulumi/pulumi";
-import { rolloutStages } from "../../lib/cluster/changes/rolling.ts";
 import { containerArgs } from "../../lib/cluster/containers/args.ts";
 import { describeContainer } from "../../lib/cluster/containers/description.ts";
 import type { Secrets } from "../../lib/cluster/membership/configurations.ts";
@@ -51,13 +50,6 @@ function recordFacts(plan: StackPlan): void {
   const [before, after] = [recordedSettings(recorded.resources), settingsToRecord(plan)];
   const changes = before && after && settingChanges(before, after);
   if (recorded.hasResources) recordFact({ kind: "settings", changes });
-
-  if (settings.maxUnavailable !== undefined) {
-    const stages = rolloutStages(settings, plan.agents).map((stage) =>
-      stage.map(({ name }) => name),
-    );
-    recordFact({ kind: "rollout", stages });
-  }
 
   const [keys] = commandInputs(recorded.resources, /:Command::storage$/) as Secrets[];
   if (settings.encryptGossip !== (keys?.gossipKey !== noKey))

@@ -2,7 +2,6 @@ import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import { scriptCommand } from "../../lib/host/packageFolder.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
-import { knownValue } from "./outputValues.ts";
 import { showNotes } from "./scriptNotes.ts";
 
 export interface ProgramArgs {
@@ -78,14 +77,6 @@ function commandLine(program: string | undefined): string {
   return (program && scriptCommand(program))!;
 }
 
-/** Whether a command's last run had this input. False if Pulumi skipped the command, for example with `--target`. */
-export async function hasRunWith(
-  command: local.Command,
-  input: pulumi.Input<unknown>,
-): Promise<boolean> {
-  return (await knownValue(command.stdin)) === (await knownValue(toJson(input)));
-}
-
 /** The standard output of a helper script; undefined in a unit test of a user's program. */
 export type ScriptOutput = pulumi.Output<string | undefined>;
 
@@ -95,7 +86,7 @@ interface ProgramRunArgs extends ProgramArgs {
   /** Returns the component's outputs, which the next `up` reads from the state. */
   readonly outputs?: (printed: ScriptOutput) => pulumi.Inputs;
   /** Dependencies of the command only, not of the component, so that Pulumi starts the command sooner. */
-  readonly first?: pulumi.Resource[];
+  readonly first?: pulumi.Input<pulumi.Resource[]>;
   readonly ignoreChanges?: string[];
 }
 

@@ -3,10 +3,10 @@ import type { BuildContext } from "../../lib/cluster/changes/builds.ts";
 import type { StackData } from "../../lib/cluster/data/stackData.ts";
 import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
 import type { OwnershipRecord } from "../../lib/naming/labels.ts";
-import { RollingChange } from "./rollingChange.ts";
+import type { Change } from "./change.ts";
 import type { Cluster } from "./cluster.ts";
 import type { EngineChoice } from "./engineLink.ts";
-import type { StartOrder } from "./startOrder.ts";
+import type { GroupContainers } from "./groupContainers.ts";
 
 /** Everything from which the program declares a cluster. */
 export interface StackPlan extends DesiredStack, EngineChoice, BuildContext {
@@ -15,10 +15,9 @@ export interface StackPlan extends DesiredStack, EngineChoice, BuildContext {
   readonly data: StackData;
   /** The names in the Pulumi stack of the command resources that the state has. */
   readonly recordedCommands: ReadonlySet<string>;
-  /** Replaces members in containers a few at a time; undefined if none has to wait or has a workload. */
-  readonly change: RollingChange | undefined;
-  /** Holds groups back until those in their `after` have started. */
-  readonly order: StartOrder;
+  /** Decides when members in containers are changed, and when apps are released. */
+  readonly change: Change;
+  readonly groupContainers: GroupContainers;
   /** Resolves with `DeclaredLayer.imagesChecked`, for what is declared before the layer. */
   readonly layerImages: PromiseWithResolvers<unknown>;
 }
@@ -31,7 +30,7 @@ export function optionsAfter(
   return { ...link, dependsOn: dependencies.filter((resource) => resource !== undefined) };
 }
 
-/** The members that other members depend on. Empty in a rolling change, where rollout slots decide the order. */
+/** The members that other members depend on. Empty in a rolling change, where permits decide the order. */
 export function unlessRolling<T extends pulumi.Resource>(
   { settings }: StackPlan,
   members: T | undefined,

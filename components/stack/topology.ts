@@ -1,5 +1,4 @@
 /** Where the members run. The program chooses that once, from the settings; see `components/program.ts`. */
-import { Generations } from "../../lib/cluster/observe/generations.ts";
 import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import type { StackObjects } from "../../lib/cluster/observe/unrecorded.ts";
 import type { MemberPlanInput } from "../../lib/cluster/plan/agents.ts";
@@ -12,7 +11,6 @@ import type { Owner } from "../../lib/naming/labels.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import type { Layer } from "./layer.ts";
 import type { DeclaredCluster } from "./outputs.ts";
-import { RollingChange } from "./rollingChange.ts";
 
 /** `planStack` calls the methods in this order. Without an engine it skips those that read one. */
 export interface Topology {
@@ -42,8 +40,6 @@ export interface Topology {
   ): Promise<Pick<ObservedCluster, "table">>;
   /** Reads how the running members see each other, and logs which of them have drifted. */
   observe(wanted: DesiredStack, inventory: Inventory): Promise<ObservedCluster>;
-  /** Undefined unless the program has to replace members a few at a time. */
-  planChange(wanted: DesiredStack, generations: Generations): RollingChange | undefined;
 }
 
 /** A topology with the function that declares a planned cluster in it, and a layer on top. */

@@ -35,9 +35,8 @@ export function serviceTopology<Plan extends StackPlan>(
       ]);
       return { engines, inventory, services };
     },
-    // Swarm starts tasks again, and replaces them a few at a time, by itself.
+    // Swarm starts tasks again by itself.
     repair: (inventory) => Promise.resolve(inventory),
-    planChange: () => undefined,
     async preflight(wanted, inventory) {
       refuse(await findSwarmErrors(wanted, inventory));
       return {};

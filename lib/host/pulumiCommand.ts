@@ -9,6 +9,8 @@ export interface PulumiCommand {
   readonly replaced: readonly string[];
   /** Whether it works on only some of the resources. Default: false. */
   readonly isTargeted?: boolean;
+  /** The URNs and patterns of all resources that it may change. Default: any may change. */
+  readonly targets?: readonly string[];
 }
 
 /** Pulumi's own variable for the option `--plan`. */
@@ -37,14 +39,22 @@ export function parsePulumiArguments(args: readonly string[]): PulumiCommand {
       return word.startsWith(`${option}=`) ? word.slice(option.length + 1) : [];
     });
   const replaced = [...valuesOf("--replace"), ...valuesOf("--target-replace")];
-  const isTargeted =
-    ["-t", "--target", "--target-replace", "--exclude"].flatMap(valuesOf).length > 0;
+  const targets = ["-t", "--target", "--target-replace"].flatMap(valuesOf);
+  const isTargeted = targets.length + valuesOf("--exclude").length > 0;
+  const hasDependents = args.some((word) => word.startsWith("--target-dependents"));
   return {
     operation,
     planFile: valuesOf("--plan").at(-1),
     replaced,
     ...(isTargeted && { isTargeted }),
+    ...(targets.length > 0 && !hasDependents && { targets: [...targets, ...replaced] }),
   };
+}
+
+/** False only if the command certainly leaves out the resource with this name. */
+export function mayBeTargeted({ targets }: PulumiCommand, name: string): boolean {
+  const lastParts = targets?.map((pattern) => pattern.split("::").at(-1)!);
+  return lastParts?.some((part) => part === name || part.includes("*")) ?? true;
 }
 
 /**

@@ -105,16 +105,18 @@ function lazyFunction(path) {
  * Keeps the loaded SDK from logging secrets, and from collecting unused stack traces.
  *
  * @param {{ readonly log: object, readonly Resource: object }} sdk
+ * @returns {boolean} whether its debug messages are suppressed.
  */
 export function patchLoadedSdk({ log, Resource }) {
   skipPromiseStacks();
   // Debug messages contain the outputs of resources, with secrets in plain text. Pulumi prints them with `--debug`, and
   // with `--logtostderr` from `--verbose=3` on.
   // Source: "RPC finished" in https://github.com/pulumi/pulumi/blob/v3.259.0/sdk/nodejs/runtime/resource.ts
-  replaceFunction(log, "debug", () => () => Promise.resolve());
+  const isQuiet = replaceFunction(log, "debug", () => () => Promise.resolve());
   // The state would hold a stack trace of each resource's declaration, with local paths. Pulumi writes the state after
   // each resource, so a 10% smaller state also speeds up `up`.
   replaceFunction(Resource, "callsites", () => () => []);
+  return isQuiet;
 }
 
 /**
@@ -164,12 +166,14 @@ const isPatch = Symbol.for("serf-cluster.patch");
  * @param {object} owner
  * @param {string} name
  * @param {(original: AnyFunction) => AnyFunction} patch
+ * @returns {boolean} whether the function is patched.
  */
 function replaceFunction(owner, name, patch) {
   /** @type {unknown} */
   const original = Reflect.get(owner, name);
-  if (typeof original !== "function" || isPatch in original) return;
-  Reflect.set(
+  if (typeof original !== "function") return false;
+  if (isPatch in original) return true;
+  return Reflect.set(
     owner,
     name,
     Object.assign(patch(/** @type {AnyFunction} */ (original)), { [isPatch]: true }),

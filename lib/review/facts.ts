@@ -4,6 +4,7 @@
  */
 import { appendFileSync } from "node:fs";
 import type { Edit } from "../cluster/containers/edits.ts";
+import type { Graph } from "../cluster/rollout/graph.ts";
 import type { SettingChange } from "./settings.ts";
 
 export const factsVariable = "SERF_REVIEW_FACTS";
@@ -17,8 +18,8 @@ interface Facts {
     /** The ID of its container in the last successful release. Default: it had none. */
     readonly released?: string | undefined;
   };
-  /** With `maxUnavailable`: the names of the members' containers, in the stages and the order of their replacement. */
-  readonly rollout: { readonly stages: readonly (readonly string[])[] };
+  /** What the scheduler of an `up` would get. */
+  readonly rollout: { readonly graph: Graph };
   /** A setting that reads a file or folder outside the project. */
   readonly outsideSource: { readonly note: string };
   /** Of a deployed stack: the settings that have changed. Default: the state has no record of them. */

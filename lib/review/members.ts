@@ -1,6 +1,7 @@
 /** What a preview does to the members of the cluster. */
+import { isDeepStrictEqual } from "node:util";
+import type { Edit } from "../cluster/containers/edits.ts";
 import { configurationsIn } from "../cluster/membership/configurationVariables.ts";
-import { inLeavingOrder } from "../cluster/membership/rollout.ts";
 import { agentDrift, describeEdits } from "../cluster/observe/observedCluster.ts";
 import {
   generationLabel,
@@ -35,15 +36,19 @@ export interface MemberChange {
   readonly outcome: MemberOutcome;
   /** The settings and the drift that cause the change; empty only if the member stays. */
   readonly reasons: readonly string[];
-  /** Whether the member is replaced only after another one of its group serves again, or leaves only after another one. Default: false. */
-  readonly isNext?: boolean;
-  /** The member's group, if that has a workload. */
-  readonly workloadOf?: string;
+  readonly group: string;
+  /** Whether it is changed by itself, whatever `maxUnavailable` allows. */
+  readonly isSerial: boolean;
+  /** Default: false. */
+  readonly hasWorkload?: boolean;
+  /** Whether it returns because its agent runs, but does not answer. Default: false. */
+  readonly isSilent?: boolean;
+  /** Whether it reloads its workload, for which it needs a permit. Default: false. */
+  readonly hasEditedTemplates?: boolean;
 }
 
 /** A change before its reasons are known. */
-interface FoundChange extends Pick<MemberChange, "name" | "role" | "outcome" | "workloadOf"> {
-  readonly group: string;
+interface FoundChange extends Omit<MemberChange, "reasons"> {
   /** What differs, as {@link reasonsOf} takes it. */
   readonly inputs: readonly string[];
 }
@@ -51,7 +56,7 @@ interface FoundChange extends Pick<MemberChange, "name" | "role" | "outcome" | "
 /** @param drift how running members have drifted, by name. */
 export function memberChanges(
   steps: readonly PreviewStep[],
-  drift: ReadonlyMap<string, string>,
+  drift: ReadonlyMap<string, readonly Edit[]>,
   settings: readonly SettingChange[],
 ): MemberChange[] {
   const reloaded = reloadedGroups(steps);
@@ -60,8 +65,8 @@ export function memberChanges(
   const found = steps.flatMap((step) => {
     const change = hostProcessChange(step, isProcessChanged) ?? memberChange(step, reloaded);
     if (change === undefined) return [];
-    const { group, inputs, ...member } = change;
-    const reasons = reasonsOf(inputs, group, settings);
+    const { inputs, ...member } = change;
+    const reasons = reasonsOf(inputs, member.group, settings);
     return [withDrift({ ...member, reasons }, step, drift)];
   });
   const changes = withHostMoves(found).map((change) =>
@@ -70,19 +75,9 @@ export function memberChanges(
       : { ...change, reasons: [otherReason] },
   );
   const ranks = ["seed", "joiner", "host"];
-  changes.sort(
+  return changes.sort(
     (a, b) => ranks.indexOf(a.role) - ranks.indexOf(b.role) || compareNames(a.name, b.name),
   );
-  const groups = new Map(steps.flatMap(serialMemberIn));
-  const replaced = changes.filter(
-    ({ name, outcome }) => outcome === "restarts" && groups.has(name),
-  );
-  const byGroup = Map.groupBy(replaced, ({ name }) => groups.get(name));
-  const next = [...byGroup.values()].flatMap((members) => members.slice(1));
-  // The members with volumes share one queue, whatever their group.
-  const queued = steps.filter(leavesWithVolumes).map(dockerNameOf);
-  next.push(...inLeavingOrder(changes.filter(({ name }) => queued.includes(name))).slice(1));
-  return changes.map((change) => ({ ...change, isNext: next.includes(change) }));
 }
 
 /** A host agent that moves between a process and a container is two resources, but one member. */
@@ -96,17 +91,6 @@ function withHostMoves(changes: readonly MemberChange[]): MemberChange[] {
   });
 }
 
-/** The name and the group of a member whose group is replaced one member at a time. */
-function serialMemberIn(step: PreviewStep): [name: string, group: string | undefined][] {
-  const group = labelsIn(inputsOf(step)["labels"]).get(groupLabel);
-  return group === balancerGroup || getsWorkloadVolumes(step) ? [[dockerNameOf(step), group]] : [];
-}
-
-function leavesWithVolumes(step: PreviewStep): boolean {
-  const isWorkload = labelsIn(inputsOf(step)["labels"]).has(workloadLabel);
-  return actionOf(step) === "delete" && isWorkload && mountsIn(step.oldState).length > 0;
-}
-
 function memberChange(step: PreviewStep, reloaded: ReloadedGroups): FoundChange | undefined {
   if (partsOf(step.urn).type !== containerType) return undefined;
   const labels = labelsIn(inputsOf(step)["labels"]);
@@ -114,10 +98,27 @@ function memberChange(step: PreviewStep, reloaded: ReloadedGroups): FoundChange 
   if (role !== "seed" && role !== "joiner" && role !== "host") return undefined;
   const group = labels.get(groupLabel) ?? "";
   const outcome = outcomeOf(step, reloaded.has(group) ? "reloads" : "stays");
-  const differing = outcome === "restarts" ? changedInputs(step) : (reloaded.get(group) ?? []);
+  const differing =
+    outcome === "restarts" ? changedInputs(step) : (reloaded.get(group)?.keys ?? []);
   const inputs = lifecycleInputs(step) ?? differing;
-  const workload = labels.has(workloadLabel) && { workloadOf: group };
-  return outcome && { name: dockerNameOf(step), role, group, outcome, inputs, ...workload };
+  const hasWorkload = labels.has(workloadLabel);
+  const isSerial =
+    outcome === "leaves"
+      ? hasWorkload && mountsIn(step.oldState).length > 0
+      : group === balancerGroup || getsWorkloadVolumes(step);
+  const hasEditedTemplates = outcome === "reloads" && reloaded.get(group)!.hasEditedTemplates;
+  return (
+    outcome && {
+      name: dockerNameOf(step),
+      role,
+      group,
+      outcome,
+      inputs,
+      hasWorkload,
+      isSerial,
+      hasEditedTemplates,
+    }
+  );
 }
 
 /** Also the labels that differ, and the inputs that are removed, of which the provider does not report all. */
@@ -162,18 +163,18 @@ function outcomeOf(step: PreviewStep, inPlaceOutcome: MemberOutcome): MemberOutc
 function withDrift(
   change: MemberChange,
   { oldState, newState }: PreviewStep,
-  drift: ReadonlyMap<string, string>,
+  drift: ReadonlyMap<string, readonly Edit[]>,
 ): MemberChange {
   const [before, after] = [oldState, newState].map((state) => generationIn(state?.inputs));
   const isRepaired = change.outcome === "restarts" && before !== undefined && before !== after;
   if (!isRepaired) return change;
-  const driftReason = drift.get(change.name) ?? "not running";
-  const isDown =
-    driftReason === "not running" || driftReason === describeEdits([agentDrift.silent]);
+  const edits = drift.get(change.name);
+  const isSilent = isDeepStrictEqual(edits, [agentDrift.silent]);
   return {
     ...change,
-    outcome: isDown ? "returns" : "restarts",
-    reasons: [...change.reasons, driftReason],
+    isSilent,
+    outcome: edits === undefined || isSilent ? "returns" : "restarts",
+    reasons: [...change.reasons, edits === undefined ? "not running" : describeEdits(edits)],
   };
 }
 
@@ -197,21 +198,39 @@ function hostProcessChange(step: PreviewStep, isProcessChanged: boolean): FoundC
   const changedOutcome = fixed.length > 0 ? "restarts" : "reloads";
   const outcome = outcomeOf(step, isChanged ? changedOutcome : "stays");
   const inputs = lifecycleInputs(step) ?? (fixed.length > 0 ? fixed : differing);
-  return outcome && { name: dockerNameOf(step), role: "host", group: "host", outcome, inputs };
+  return (
+    outcome && {
+      name: dockerNameOf(step),
+      role: "host",
+      group: "host",
+      isSerial: false,
+      outcome,
+      inputs,
+    }
+  );
 }
 
 /** The groups of container agents whose configuration is rewritten with different content, with the keys that differ. */
-type ReloadedGroups = ReadonlyMap<string, readonly string[]>;
+type ReloadedGroups = ReadonlyMap<
+  string,
+  { readonly keys: readonly string[]; readonly hasEditedTemplates: boolean }
+>;
+
+const revisionIn = (config: Values): unknown =>
+  (config["templates"] as Values | undefined)?.["revision"];
 
 function reloadedGroups(steps: readonly PreviewStep[]): ReloadedGroups {
   const groups = steps.flatMap((step) => {
     if (actionOf(step) !== "update") return [];
     const previous = groupConfigsIn(step.oldState?.inputs);
-    return [...groupConfigsIn(step.newState?.inputs)].map(
-      ([group, config]) => [group, differingKeys(previous.get(group) ?? config, config)] as const,
-    );
+    return [...groupConfigsIn(step.newState?.inputs)].map(([group, config]) => {
+      const before = previous.get(group) ?? config;
+      const hasEditedTemplates =
+        revisionIn(config) !== undefined && revisionIn(config) !== revisionIn(before);
+      return [group, { keys: differingKeys(before, config), hasEditedTemplates }] as const;
+    });
   });
-  return new Map(groups.filter(([, keys]) => keys.length > 0));
+  return new Map(groups.filter(([, { keys }]) => keys.length > 0));
 }
 
 /** The configurations that a command writes, by group; empty for any other resource. */

@@ -1,81 +1,56 @@
-/** The order in which an `up` changes the members, as far as a preview can tell. */
-import { inLeavingOrder } from "../cluster/membership/rollout.ts";
+/** Asks the scheduler of `up` in which steps the members change. A preview takes the running members to be up. */
+import { type Graph, inStages, leavingSteps } from "../cluster/rollout/graph.ts";
+import type { Health } from "../cluster/rollout/member.ts";
+import { simulate } from "../cluster/rollout/simulate.ts";
+import { compareNames } from "../serf/members.ts";
 import type { MemberChange } from "./members.ts";
 
+const healthBefore: Partial<Record<MemberChange["outcome"], Health>> = {
+  joins: "gone",
+  returns: "broken",
+  restarts: "up",
+};
+
 /**
- * The steps in which an `up` changes the members, each with those that change at the same time. Members that turn out to be
- * down when the change is made are replaced first; a preview cannot tell.
+ * Each step has the members that change at the same time.
  *
- * @param maxUnavailable how many may be down at once; undefined: all change at once.
- * @param stages as the program has planned them.
+ * @param graph as the program has planned it.
  */
 export function rolloutSteps(
   changes: readonly MemberChange[],
   maxUnavailable: number | undefined,
-  stages: readonly (readonly string[])[] = [],
+  graph: Graph = graphOf(changes, maxUnavailable),
 ): MemberChange[][] {
-  const withOutcome = (outcome: MemberChange["outcome"]) =>
-    changes.filter((change) => change.outcome === outcome && !change.isNext);
-  const joining = [...withOutcome("joins"), ...withOutcome("returns")];
-  const nextWith = (outcome: MemberChange["outcome"]) =>
-    changes.filter((change) => change.outcome === outcome && change.isNext);
-  const next = inBatches(nextWith("restarts"), 1);
-  const replaced = changes.filter(({ outcome }) => outcome === "restarts");
-  const rollout =
-    maxUnavailable === undefined
-      ? [[...joining, ...withOutcome("restarts")], ...next, withOutcome("leaves")]
-      : [
-          joining,
-          ...replacementSteps(inStages(replaced, stages), maxUnavailable),
-          ...inBatches(inLeavingOrder(withOutcome("leaves")), maxUnavailable),
-        ];
-  const leavingNext = inBatches(inLeavingOrder(nextWith("leaves")), 1);
-  return [...rollout, ...leavingNext].filter(({ length }) => length > 0);
-}
-
-/** Members that no stage names come last, such as a host agent that is a process. */
-function inStages(
-  members: readonly MemberChange[],
-  stages: readonly (readonly string[])[],
-): MemberChange[][] {
-  const byName = Map.groupBy(members, ({ name }) => name);
-  const named = new Set(stages.flat());
-  const others = (role: MemberChange["role"]) =>
-    members.filter((member) => member.role === role && !named.has(member.name));
+  const paused = graph.groups.flatMap(({ members }) =>
+    members.filter(({ wasPaused }) => wasPaused),
+  );
+  const changed = new Map<string, Health>();
+  for (const { name, outcome, isSilent, hasEditedTemplates } of changes) {
+    const isUnready = isSilent || paused.some((member) => member.name === name);
+    const health = hasEditedTemplates ? "up" : healthBefore[outcome];
+    if (health !== undefined) changed.set(name, isUnready ? "unready" : health);
+  }
+  const byName = new Map(changes.map((change) => [change.name, change]));
+  const leaving = changes
+    .filter(({ outcome }) => outcome === "leaves")
+    .sort((a, b) => compareNames(b.name, a.name));
   return [
-    ...stages.map((names) => names.flatMap((name) => byName.get(name) ?? [])),
-    [...others("joiner"), ...others("seed")],
-    others("host"),
+    ...simulate(graph, changed).map((step) => step.map((name) => byName.get(name)!)),
+    ...leavingSteps(leaving, maxUnavailable),
   ];
 }
 
-/** Each group with a workload is a stage of its own, after the other members. */
-function replacementSteps(
-  stages: readonly MemberChange[][],
-  maxUnavailable: number,
-): MemberChange[][] {
-  const plain = stages.map((stage) => stage.filter(({ workloadOf }) => !workloadOf));
-  const workloads = stages.flat().filter(({ workloadOf }) => workloadOf);
-  const groups = Map.groupBy(workloads, ({ workloadOf }) => workloadOf).values();
-  return [...plain, ...groups].flatMap((stage) => stepsOfStage(stage, maxUnavailable));
-}
-
-/** A member that waits for the one before it leaves its place in a step to a later member. */
-function stepsOfStage(stage: readonly MemberChange[], maxUnavailable: number): MemberChange[][] {
-  const waiting = new Set(stage);
-  const isDue = (member: MemberChange, index: number) =>
-    waiting.has(member) && !(member.isNext && waiting.has(stage[index - 1]!));
-  const steps: MemberChange[][] = [];
-  while (waiting.size > 0) {
-    const step = stage.filter(isDue).slice(0, maxUnavailable);
-    for (const member of step) waiting.delete(member);
-    steps.push(step);
-  }
-  return steps;
-}
-
-function inBatches<T>(items: readonly T[], size: number): T[][] {
-  return Array.from({ length: Math.ceil(items.length / size) }, (_, index) =>
-    items.slice(index * size, (index + 1) * size),
-  );
+/** For a preview without the program's facts: the groups as Pulumi's steps show them. */
+function graphOf(changes: readonly MemberChange[], maxUnavailable: number | undefined): Graph {
+  const declared = changes.filter(({ outcome }) => outcome !== "leaves");
+  const seeds = declared.filter(({ role }) => role === "seed").map(({ group }) => group);
+  const groups = [...Map.groupBy(declared, ({ group }) => group)].map(([name, members]) => ({
+    name,
+    members: members.map(({ name, outcome }) => ({ name, isExpected: outcome in healthBefore })),
+    hasWorkload: members.some(({ hasWorkload }) => hasWorkload),
+    isSerial: members.some(({ isSerial }) => isSerial),
+    after: name === "seed" || maxUnavailable !== undefined ? [] : seeds,
+    timeout: 60,
+  }));
+  return { maxUnavailable, groups: inStages(groups, false), tasks: [] };
 }

@@ -1,5 +1,4 @@
 /** The summary at the top of a review, most severe first, and its wording for members in containers. */
-import { describeEdits } from "../cluster/observe/observedCluster.ts";
 import { commandType, networkType, volumeType } from "../naming/resourceTypes.ts";
 import { changedSettings, factsOf } from "./facts.ts";
 import { type MemberChange, memberChanges } from "./members.ts";
@@ -46,10 +45,12 @@ const outcomePhrases: Readonly<
 export function memberSummary(preview: Preview, maxUnavailable: number | undefined): Summary {
   const { steps = [] } = preview;
   const drift = new Map(
-    factsOf(preview, "recreated").map(({ member, reasons }) => [member, describeEdits(reasons)]),
+    factsOf(preview, "recreated").map(({ member, reasons }) => [member, reasons]),
   );
   const changes = memberChanges(steps, drift, changedSettings(preview));
-  const rollout = rolloutSteps(changes, maxUnavailable, factsOf(preview, "rollout")[0]?.stages);
+  const scheduled = rolloutSteps(changes, maxUnavailable, factsOf(preview, "rollout")[0]?.graph);
+  // Pulumi deletes all members before it replaces their network.
+  const rollout = steps.some(replacesNetwork) ? [scheduled.flat()] : scheduled;
   const row = ({ name, outcome, reasons }: MemberChange, when: string) => [
     name,
     outcomePhrases[outcome][0],
@@ -61,7 +62,7 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
       members.map((member) => row(member, rollout.length > 1 ? `step ${index + 1}` : "at once")),
     ),
     ...changes
-      .filter(({ outcome }) => outcome === "reloads")
+      .filter(({ outcome, hasEditedTemplates }) => outcome === "reloads" && !hasEditedTemplates)
       .map((change) => row(change, "as it runs")),
   ];
   const rotates =
@@ -73,10 +74,10 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
     );
   const workloads = workloadSummary(steps, maxUnavailable);
   return {
-    verdict: verdict(changes, maxUnavailable),
+    verdict: verdict(changes, rollout),
     warnings: [
       ...steps.flatMap(dataLossWarnings),
-      ...downtimeWarnings(steps, changes, maxUnavailable),
+      ...downtimeWarnings(steps, changes, rollout, maxUnavailable),
       ...workloads.warnings,
     ],
     notes: [
@@ -88,7 +89,11 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
   };
 }
 
-function verdict(changes: readonly MemberChange[], maxUnavailable: number | undefined): string {
+type Rollout = readonly (readonly MemberChange[])[];
+
+const restarts = ({ outcome }: MemberChange): boolean => outcome === "restarts";
+
+function verdict(changes: readonly MemberChange[], rollout: Rollout): string {
   if (changes.length === 0) return "There are no members.";
   const withOutcome = (outcome: string) => changes.filter((change) => change.outcome === outcome);
   const parts = Object.entries(outcomePhrases).flatMap(([outcome, [singular, plural]]) => {
@@ -102,8 +107,7 @@ function verdict(changes: readonly MemberChange[], maxUnavailable: number | unde
   if (parts.length === 0) return "No member is touched.";
   if (withOutcome("stays").length > 0) parts.push("no other member is touched");
   const running = changes.length - withOutcome("joins").length;
-  const atOnce = withOutcome("restarts").filter(({ isNext }) => !isNext).length;
-  const down = Math.min(atOnce, maxUnavailable ?? atOnce);
+  const down = Math.max(0, ...rollout.map((step) => step.filter(restarts).length));
   const verb = down === 1 ? "is" : "are";
   const pace = down === 0 ? "" : `; at most ${down} of ${running} ${verb} down at a time`;
   return `${parts.join(", ")}${pace}.`;
@@ -113,6 +117,7 @@ function verdict(changes: readonly MemberChange[], maxUnavailable: number | unde
 function downtimeWarnings(
   steps: readonly PreviewStep[],
   changes: readonly MemberChange[],
+  rollout: Rollout,
   maxUnavailable: number | undefined,
 ): string[] {
   const running = changes.filter(({ outcome }) => outcome !== "joins");
@@ -121,8 +126,8 @@ function downtimeWarnings(
   }
   const isAllDown =
     running.length > 1 &&
-    running.some(({ outcome }) => outcome === "restarts") &&
-    running.every(({ outcome, isNext }) => outcome !== "stays" && outcome !== "reloads" && !isNext);
+    running.every(({ outcome }) => outcome !== "stays" && outcome !== "reloads") &&
+    rollout.filter((step) => step.some(restarts)).length === 1;
   if (!isAllDown || maxUnavailable !== undefined) return [];
   // All members need the network, whatever maxUnavailable says.
   const advice = steps.some(replacesNetwork)

@@ -1,4 +1,5 @@
 /** What a preview does to the workloads in members, and whether it is an upgrade to a new member image. */
+import { permitsOf } from "../cluster/rollout/graph.ts";
 import { groupLabel, labelsIn, workloadLabel } from "../naming/labels.ts";
 import { containerType, imageType, serfImageType } from "../naming/resourceTypes.ts";
 import { isEarlierImage, upgradeNote } from "../serf/image.ts";
@@ -41,7 +42,7 @@ export function workloadSummary(steps: readonly PreviewStep[], maxUnavailable: n
         ...unusedDataNote(group, removed, steps),
       );
     if (replaced.length === 0) continue;
-    const atOnce = replaced.some(getsWorkloadVolumes) ? 1 : (maxUnavailable ?? Infinity);
+    const atOnce = permitsOf(replaced.some(getsWorkloadVolumes), maxUnavailable);
     const isAllDown = replaced.length === members.length && replaced.length <= atOnce;
     const ports = replaced.flatMap(
       ({ oldState }) => (oldState?.inputs?.["ports"] ?? []) as { external: number }[],

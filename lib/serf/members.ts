@@ -52,3 +52,10 @@ export function formatMembers(members: readonly ListedMember[]): string {
     ]),
   ]);
 }
+
+/** The first few names, in natural order. */
+export function summarizeNames(names: readonly string[]): string {
+  const maxNames = 4;
+  const shown = names.toSorted(compareNames).slice(0, maxNames).join(", ");
+  return names.length > maxNames ? `${shown} and ${names.length - maxNames} more` : shown;
+}

@@ -1,7 +1,7 @@
 // The order in which the program lets Pulumi start apps and workloads, and the one that it records for a destroy.
 import { MockMonitor } from "@pulumi/pulumi/runtime/mocks.js";
 import { afterEach, expect, test, vi } from "vitest";
-import { watch } from "../../lib/cluster/membership/watch.ts";
+import { watch } from "../../lib/cluster/rollout/watch.ts";
 import { pause } from "../../lib/host/run.ts";
 import { nameFromUrn } from "../../lib/naming/resourceTypes.ts";
 import { FakeEngine } from "./support/fakeEngine.ts";
@@ -9,7 +9,7 @@ import { type Declared, labelsIn, ofType, stateOf, told, types } from "./support
 import { addMember, deploy, type Deployment, names } from "./support/program.ts";
 
 // Pulumi's mocks replace no container, so these tests say what the cluster looks like meanwhile.
-vi.mock(import("../../lib/cluster/membership/watch.ts"));
+vi.mock(import("../../lib/cluster/rollout/watch.ts"), { spy: true });
 
 afterEach(() => {
   vi.mocked(watch).mockReset();
@@ -115,14 +115,13 @@ function rolling(groups: object, broken: readonly string[] = []): Deployment {
     ...members.map((name, index) => addMember(engine, "joiner", name, `172.30.0.${3 + index}`)),
     ["serf:cluster:Seed", "seed", { endpoint: "127.0.0.1:7946" }],
   ]);
-  vi.mocked(watch).mockImplementation(async (_, __, decide) => {
+  vi.mocked(watch).mockReturnValue(() => {
     const present = ["seed", ...members].map((id) => ({
       name: `serf-test-${id}`,
-      address: "",
       isRunning: true,
     }));
     const seen = new Map(present.map(({ name }) => [name, { status: "alive" as const }]));
-    return await decide({ present, views: [{ viewer: "serf-test-seed", seen }] });
+    return Promise.resolve({ present, views: [{ viewer: "serf-test-seed", seen }] });
   });
   return {
     config: configOf(groups, { maxUnavailable: "1" }),
@@ -176,7 +175,7 @@ test("on several engines, the hosts do not wait for the workloads that wait for 
     gossipPort: "auto",
     rpcPort: "auto",
   });
-  const { declared } = await deploy({ config, preview: true });
+  const { declared } = await deploy({ config });
   const steps = ["roster", "agents-convergence", "mid-1", "convergence"];
   expect(orderOf(declared, steps)).toEqual(steps);
 });

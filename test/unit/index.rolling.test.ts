@@ -1,5 +1,5 @@
-import { afterEach, describe, expect, test, vi } from "vitest";
-import { watch } from "../../lib/cluster/membership/watch.ts";
+import { beforeEach, describe, expect, test, vi } from "vitest";
+import { watch } from "../../lib/cluster/rollout/watch.ts";
 import { labelsOf } from "../../lib/naming/labels.ts";
 import { FakeEngine } from "./support/fakeEngine.ts";
 import { type Declared, ofType, stateOf, told, types } from "./support/mocks.ts";
@@ -7,9 +7,11 @@ import { type Declared, ofType, stateOf, told, types } from "./support/mocks.ts"
 import { addMember, deploy, names } from "./support/program.ts";
 
 // Pulumi's mocks replace no container, so these tests say what the cluster looks like meanwhile.
-vi.mock(import("../../lib/cluster/membership/watch.ts"));
+vi.mock(import("../../lib/cluster/rollout/watch.ts"), { spy: true });
 
-afterEach(() => void vi.mocked(watch).mockReset());
+const readViews = vi.fn<ReturnType<typeof watch>>();
+
+beforeEach(() => void vi.mocked(watch).mockReset().mockReturnValue(readViews.mockReset()));
 
 describe("with maxUnavailable", () => {
   const config = { joiners: "2", maxUnavailable: "2", convergenceTimeout: "9" };
@@ -34,7 +36,7 @@ describe("with maxUnavailable", () => {
       .filter(({ type }) => [types.command, types.container].includes(type))
       .map(({ name }) => name);
     expect(order.filter((name) => steps.includes(name))).toEqual(steps);
-    expect(watch).not.toHaveBeenCalled();
+    expect(readViews).not.toHaveBeenCalled();
   });
 
   /** The state and the engine of a cluster that is up. */
@@ -49,17 +51,21 @@ describe("with maxUnavailable", () => {
     return { state, engines: [engine] };
   }
 
-  /** All members always see all others alive. */
-  function letAllBeAlive(): void {
+  /** All members are alive, as far as the seed knows. */
+  function letAllBeAlive(...silent: string[]): void {
     const names = ["seed", "joiner-1", "joiner-2", "host"].map((name) => `serf-test-${name}`);
     const seen = new Map(names.map((name) => [name, { status: "alive" as const }]));
-    vi.mocked(watch).mockImplementation(async (_, __, decide) => {
-      const present = names.map((name) => ({ name, address: "", isRunning: true }));
-      return await decide({ present, views: [{ viewer: "serf-test-seed", seen }] });
+    const views = [
+      { viewer: "serf-test-seed", seen },
+      ...silent.map((viewer) => ({ viewer, seen: undefined })),
+    ];
+    readViews.mockResolvedValue({
+      present: names.map((name) => ({ name, isRunning: true })),
+      views,
     });
   }
 
-  test("running members wait for their rollout slot, joiners before the seed, a few at a time", async () => {
+  test("running members wait for their permits, joiners before the seed, a few at a time", async () => {
     letAllBeAlive();
     const { declared } = await deploy({ config, ...running() });
     const containers = declared.filter(({ type }) => type === types.container);
@@ -69,46 +75,18 @@ describe("with maxUnavailable", () => {
       "serf-test-joiner-2",
       "serf-test-seed",
     ]);
-    const steps = vi.mocked(watch).mock.calls.filter(([, also]) => also.length > 0);
-    expect(steps.map(([, also]) => also)).toEqual([
-      // New, since its process does not run, so it comes before all that are replaced.
-      ["serf-test-host"],
-      ["serf-test-joiner-1", "serf-test-joiner-2"],
-      ["serf-test-seed"],
-    ]);
     const host = { dir: ".serf/host/test", port: 7946, view: { kind: "host", rpcPort: 7373 } };
-    for (const [told] of vi.mocked(watch).mock.calls) {
-      expect(told).toMatchObject({
-        ...place,
-        maxUnavailable: 2,
-        engines: [{ name: undefined }],
-        serial: [],
-        host,
-      });
-    }
+    expect(vi.mocked(watch).mock.lastCall).toMatchObject([
+      { labels: place.labels, engines: [{ name: undefined }], host },
+    ]);
   });
 
   test("if too many members stay down, the program fails and the waiting ones are not touched", async () => {
-    letAllBeAlive();
-    const alive = vi.mocked(watch).getMockImplementation()!;
-    vi.mocked(watch).mockImplementation(async (rolling, also, decide) =>
-      also.length > 0
-        ? await alive(rolling, also, decide)
-        : await decide({
-            present: ["seed", "joiner-1", "joiner-2"].map((name) => ({
-              name: `serf-test-${name}`,
-              address: "",
-              isRunning: true,
-            })),
-            views: ["seed", "joiner-1"].map((name) => ({
-              viewer: `serf-test-${name}`,
-              seen: undefined,
-            })),
-          }),
-    );
+    letAllBeAlive("serf-test-host");
     const declared: Declared[] = [];
-    await expect(deploy({ config, ...running() }, declared)).rejects.toThrow(
-      /joiner-1.*were not replaced: .*maxUnavailable is 2/,
+    const strict = { ...config, maxUnavailable: "1", convergenceTimeout: "1" };
+    await expect(deploy({ config: strict, ...running() }, declared)).rejects.toThrow(
+      /host stays down, and maxUnavailable is 1.*joiner-1.*were not replaced/s,
     );
     expect(names(declared, types.container)).toEqual([]);
   });
@@ -117,13 +95,13 @@ describe("with maxUnavailable", () => {
     ["in a preview", { preview: true, config }],
     ["without maxUnavailable", { config: { joiners: "2" } }],
   ])("%s no member waits", async (_, mode) => {
-    vi.mocked(watch).mockRejectedValue(new Error("nobody must look at the cluster"));
+    readViews.mockRejectedValue(new Error("nobody must look at the cluster"));
     const { declared } = await deploy({ ...mode, ...running() });
     const containers = Object.values(ofType(declared, types.container));
     expect(containers.map(({ name }) => name).sort()).toEqual(["joiner-1", "joiner-2", "seed"]);
     for (const { name, inputs } of containers) expect(inputs["name"]).toBe(`serf-test-${name}`);
     const { create } = ofType(declared, types.command)["host"]!.inputs;
     expect(create).toMatch(/hostAgent.ts start$/);
-    expect(watch).not.toHaveBeenCalled();
+    expect(readViews).not.toHaveBeenCalled();
   });
 });

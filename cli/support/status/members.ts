@@ -2,7 +2,6 @@
 import type { BalancedServer } from "../../../lib/apps/balancer/control.ts";
 import { hasWorkload } from "../../../lib/cluster/containers/readiness.ts";
 import { memberNameOf, type OwnMember, ownMembers } from "../../../lib/cluster/membership/own.ts";
-import { summarizeNames } from "../../../lib/cluster/membership/rollout.ts";
 import { withAgent, membersSeenBy, type View } from "../../../lib/cluster/membership/views.ts";
 import {
   appLabel,
@@ -13,7 +12,7 @@ import {
   roleLabel,
 } from "../../../lib/naming/labels.ts";
 import { gossipPort } from "../../../lib/serf/config.ts";
-import type { Member } from "../../../lib/serf/members.ts";
+import { type Member, summarizeNames } from "../../../lib/serf/members.ts";
 import { roundTrip } from "../../../lib/serf/messages.ts";
 import { appTag } from "../../../lib/settings/apps/groups.ts";
 import type { UnhealthyInstance } from "../drift/health.ts";

@@ -8,7 +8,6 @@ import type { OpenReleases } from "../../../lib/apps/releaseMarks.ts";
 import { isOverdue } from "../../../lib/apps/servers.ts";
 import { lateAddressAdvice } from "../../../lib/cluster/containers/lateAddress.ts";
 import { peerNotes, type PeerStatus } from "../../../lib/cluster/membership/peers.ts";
-import { summarizeNames } from "../../../lib/cluster/membership/rollout.ts";
 import {
   describeTemplateProblems,
   type TemplateProblem,
@@ -16,7 +15,7 @@ import {
 import { ownCommand, stackTitle, upCommand } from "../../../lib/host/advice.ts";
 import { onOneLine } from "../../../lib/host/printable.ts";
 import { formatTable } from "../../../lib/host/table.ts";
-import type { Member } from "../../../lib/serf/members.ts";
+import { type Member, summarizeNames } from "../../../lib/serf/members.ts";
 import type { RestartedInstance, UnboundContainer, UnhealthyInstance } from "../drift/health.ts";
 import type { DriftRow } from "../drift/rows.ts";
 import type { VolumeStatus } from "../drift/topology.ts";

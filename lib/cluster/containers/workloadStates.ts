@@ -26,7 +26,7 @@ export interface WorkloadState {
   readonly isCrashLooping: boolean;
 }
 
-const notRunning: NotReady = { kind: "notRunning", text: "its container is not running" };
+export const notRunning: NotReady = { kind: "notRunning", text: "its container is not running" };
 
 /** By member. A member without a container has none. */
 export type WorkloadStates = ReadonlyMap<string, WorkloadState>;

@@ -6,12 +6,11 @@ import { onOneLine } from "../../host/printable.ts";
 import { forEachParallel } from "../../host/run.ts";
 import { shellQuote } from "../../host/shellQuote.ts";
 import { probeKey, type UsesKey } from "../../serf/keyProbe.ts";
-import type { ListedMember, Member } from "../../serf/members.ts";
+import { type ListedMember, type Member, summarizeNames } from "../../serf/members.ts";
 import { openInContainer } from "../../serf/open.ts";
 import { gossipEndpoint } from "../../serf/start.ts";
 import { readLeadingView } from "./agentView.ts";
 import { namedAgent, suffixesOf, withOwnership } from "./own.ts";
-import { summarizeNames } from "./rollout.ts";
 
 /** A machine that is down makes each attempt wait for seconds. */
 const [maxProbedPerMachine, maxConcurrentProbes] = [3, 16];

@@ -10,12 +10,11 @@ import { findProxyDefect } from "../../docker/proxyDefects.ts";
 import { onOneLine } from "../../host/printable.ts";
 import { forEachParallel } from "../../host/run.ts";
 import { RpcError } from "../../serf/connection.ts";
-import type { ExpectedMember, Member } from "../../serf/members.ts";
+import { type ExpectedMember, type Member, summarizeNames } from "../../serf/members.ts";
 import type { SerfRpc } from "../../serf/rpc.ts";
 import { gossipEndpoint } from "../../serf/start.ts";
 import { memberNameOf, ownMembers } from "./own.ts";
 import { checkPeers, type PeerStatus } from "./peers.ts";
-import { summarizeNames } from "./rollout.ts";
 import { type View, withAgent } from "./views.ts";
 
 interface AdvertisedStack {

@@ -43,7 +43,7 @@ export interface MemberExtension {
   readonly whyNotReady?: ReadinessCheck;
 }
 
-type ReadinessCheck = (engine: Engine, container: string) => Promise<string | undefined>;
+export type ReadinessCheck = (engine: Engine, container: string) => Promise<string | undefined>;
 
 /** A service with one task on each node, which publishes ports there. Its tasks are replaced one at a time. */
 export interface ServiceExtension {

@@ -15,7 +15,6 @@ export function checkExtraJoiners(settings: ClusterSettings, { name, count }: Si
   const planned = group?.count ?? 0;
   if (count <= planned) return;
   const ignored = [
-    settings.maxUnavailable !== undefined && "maxUnavailable",
     settings.advertise !== undefined && "advertise",
     agentOptionsOf(settings, name) !== undefined && "agent",
     hasEngineList(settings) && "engines",

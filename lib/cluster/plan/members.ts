@@ -4,7 +4,6 @@ import { engineHostName, joinerId, type Names } from "../../naming/names.ts";
 import { type EngineSetting, enginesFor } from "../../settings/engines.ts";
 import { type JoinerGroup, joinerNames } from "../../settings/groups.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
-import type { Workload } from "../../settings/workload.ts";
 
 export interface PlacedMember {
   /** The name of both the container and the member. */
@@ -15,24 +14,12 @@ export interface PlacedMember {
   readonly group: string;
   /** The name of its engine; undefined if the stack has only one. */
   readonly engine?: string | undefined;
-  /**
-   * The rollout slot: members that share a slot leave one after the other. Undefined: the member leaves when it is
-   * deleted.
-   */
-  readonly leaveQueue?: number | undefined;
 }
 
 /** The placement of the member containers as recorded in the state, by container name. */
 export interface RecordedPlacement {
   readonly addresses: ReadonlyMap<string, string>;
   readonly engines: ReadonlyMap<string, Partial<NamedEngine>>;
-  /** The resource names of the joiners that have a graceful-leave resource. */
-  readonly gracefulLeaves: ReadonlySet<string>;
-}
-
-/** Whether the members with this workload are replaced and removed one at a time, whatever `maxUnavailable` allows. */
-export function changesSingly(workload: Pick<Workload, "volumes"> | undefined): boolean {
-  return Object.keys(workload?.volumes ?? {}).length > 0;
 }
 
 /** @param nameOf names a resource in the Pulumi stack. */
@@ -42,8 +29,7 @@ export function placeMembers(
     subnet,
     engines,
     hostAgent,
-    maxUnavailable,
-  }: Pick<ClusterSettings, "groups" | "subnet" | "engines" | "hostAgent" | "maxUnavailable">,
+  }: Pick<ClusterSettings, "groups" | "subnet" | "engines" | "hostAgent">,
   { prefix, seed, host }: Pick<Names, "prefix" | "seed" | "host">,
   recorded: RecordedPlacement,
   nameOf: (resource: string) => string,
@@ -66,7 +52,6 @@ export function placeMembers(
     ...member,
     address: addresses.get(member.name)!,
   });
-  const gracefulLeaves = new Set([...recorded.gracefulLeaves].map(nameOf));
   const onlyHost: PlacedMember = {
     name: host,
     id: nameOf("host"),
@@ -77,13 +62,7 @@ export function placeMembers(
   return {
     seed: { name: seed, id: nameOf("seed"), group: "seed", address: subnet.seed, engine },
     /** Group by group, each group in index order. */
-    joiners: joiners.map((joiner, index): PlacedMember => {
-      // A joiner keeps its graceful-leave resource: deleting only that resource would make the member leave.
-      const hasRolloutSlot = maxUnavailable !== undefined || gracefulLeaves.has(joiner.id);
-      const leaveQueue = hasRolloutSlot ? index % (maxUnavailable ?? Infinity) : undefined;
-      const { workload } = groups.find(({ name }) => name === joiner.group)!;
-      return { ...withAddress(joiner), leaveQueue: changesSingly(workload) ? 0 : leaveQueue };
-    }),
+    joiners: joiners.map(withAddress),
     /** In the order of the engines. */
     hosts: hostAgent && engines.length === 0 ? [onlyHost] : hosts.map(withAddress),
   };

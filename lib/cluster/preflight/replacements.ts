@@ -12,7 +12,7 @@ import {
   type RecordedResource,
   volumeType,
 } from "../../naming/resourceTypes.ts";
-import { summarizeNames } from "../membership/rollout.ts";
+import { summarizeNames } from "../../serf/members.ts";
 import { defaultProvider, engineProvider } from "../state/recorded.ts";
 
 /** The command line of a helper script, in a clone or in the installed package; see `scriptCommand`. */

@@ -52,6 +52,7 @@ const engines = {
 
 test.each([
   { joiners: "3" },
+  { joiners: "3", maxUnavailable: "2" },
   { joiners: "0", tags: '{"site": "lab"}', handlers: '{"hosts": true}' },
   { joiners: "1", profile: "wan", limits: '{"memory": 96}', retainData: "true" },
 ])("joiners beyond the setting are declared like the others with %o", async (config) => {
@@ -61,7 +62,6 @@ test.each([
 });
 
 test.each([
-  ["maxUnavailable", { maxUnavailable: "1" }],
   ["advertise", { advertise: "192.0.2.1", encryptGossip: "false" }],
   ["agent", { agent: '{"log_level": "debug"}' }],
   ["engines", engines],

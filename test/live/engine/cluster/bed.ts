@@ -198,7 +198,7 @@ export class ClusterBed {
     const extension = { groups: new Map(), images: [], networks: [], containerNames: [] };
     const agents = planAgents(
       { settings, engines: [engine], names, nameOf: String, fallbacks, extension, workloadImages },
-      { addresses: new Map(), engines: new Map(), gracefulLeaves: new Set() },
+      { addresses: new Map(), engines: new Map() },
     );
     return { settings, agents, workloadImages };
   }

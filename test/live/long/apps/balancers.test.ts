@@ -105,7 +105,7 @@ test("a balancer that fails to start does not affect the other", async () => {
   const before = await fieldOf(balancer(2), "Id");
   const served = await underLoad(async () => {
     expect(await project.refuse("start", "--stack", stack)).toMatch(
-      /balancer-1 did not come up: HAProxy is not started/,
+      /has stopped.*balancer-1: HAProxy is not started/s,
     );
   });
   expect(served.failures).toEqual({});

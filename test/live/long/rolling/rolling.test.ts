@@ -138,7 +138,7 @@ test("a member that cannot join stops the change, and no other member is touched
   expect(output).toMatch(
     /The change has stopped: 1 of 6 members were replaced successfully, and no further member was/,
   );
-  expect(output).toMatch(/joiner-2 did not come up: .*seed sees it as left/);
+  expect(output).toMatch(/joiner-2: .*seed sees it as left/);
   expect(output).toMatch(/no installed keys could decrypt the message/);
   expect(await changedSince(before)).toEqual(joiners.slice(0, 2));
   expect(project.hostAgentPid(stack)).toBe(pid);

@@ -7,7 +7,7 @@ import { atOnce, PlainPulumi } from "../../support/plainPulumi.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // Changes that wait for readiness, and the ways out of those that fail, under plain Pulumi. The tests run in order.
-// `test/unit/components/stack/workloadChange.test.ts` has the many cases.
+// `test/unit/lib/cluster/rollout` has the many cases.
 
 const stack = "e2e-workload-rollout";
 const named = (member: string) => `serf-${stack}-${member}`;

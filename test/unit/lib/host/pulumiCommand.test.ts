@@ -1,5 +1,9 @@
 import { expect, test } from "vitest";
-import { matchesUrn, parsePulumiArguments } from "../../../../lib/host/pulumiCommand.ts";
+import {
+  matchesUrn,
+  mayBeTargeted,
+  parsePulumiArguments,
+} from "../../../../lib/host/pulumiCommand.ts";
 import { randomNumbers } from "../../../support/random.ts";
 
 test.each([
@@ -57,4 +61,15 @@ test.for([
   ["destroy --exclude-protected", undefined],
 ] as const)("%s is targeted: %s", ([line, isTargeted]) => {
   expect(parsePulumiArguments(line.split(" ")).isTargeted).toBe(isTargeted);
+});
+
+test.for([
+  ["up", true],
+  [`up --target ${urn}`, true],
+  ["up --target **:Container::*", true],
+  ["up --target **::joiner-1", false],
+  ["up --target **::joiner-1 --replace **::seed", true],
+  ["up --target **::joiner-1 --target-dependents", true],
+] as const)("%s may change the seed: %s", ([line, expected]) => {
+  expect(mayBeTargeted(parsePulumiArguments(line.split(" ")), "seed")).toBe(expected);
 });

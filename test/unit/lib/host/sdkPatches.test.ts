@@ -34,6 +34,6 @@ test("the SDK captures no stacks, unless it is asked for leaked promises", () =>
 test("an SDK whose internals have changed is left as it is", () => {
   const debug = () => "original";
   const sdk = { log: Object.freeze({ debug }), Resource: {} };
-  patchLoadedSdk(sdk);
+  expect(patchLoadedSdk(sdk)).toBe(false);
   expect(sdk).toStrictEqual({ log: { debug }, Resource: {} });
 });

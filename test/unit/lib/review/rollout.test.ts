@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
-import { nextBatch } from "../../../../lib/cluster/membership/rollout.ts";
 import type { MemberChange } from "../../../../lib/review/members.ts";
 import { rolloutSteps } from "../../../../lib/review/rollout.ts";
 import { memberSummary } from "../../../../lib/review/verdict.ts";
-import { randomNumbers } from "../../../support/random.ts";
 import { deployed, previewOf } from "../../support/review.ts";
 
 const change = (name: string, outcome: MemberChange["outcome"]): MemberChange => ({
   name,
   outcome,
   reasons: [],
+  group: name.split("-")[0]!,
+  isSerial: false,
   role: name.startsWith("joiner") ? "joiner" : (name as "seed" | "host"),
 });
 
@@ -29,8 +29,8 @@ const namesIn = (maxUnavailable?: number) =>
 
 test("all at once, but leaving members go last", () => {
   expect(namesIn()).toEqual([
-    ["joiner-4", "seed", "joiner-1", "joiner-2", "host"],
-    ["joiner-9", "joiner-10"],
+    ["seed", "joiner-1", "joiner-2", "joiner-4", "host"],
+    ["joiner-10", "joiner-9"],
   ]);
 });
 
@@ -51,8 +51,9 @@ test("workloads follow the other members, group by group", () => {
   const workloads = ["db-1", "db-2", "web-1", "web-2"].map((name): MemberChange => ({
     ...change("joiner", "restarts"),
     name,
-    workloadOf: name.split("-")[0]!,
-    isNext: name === "db-2",
+    hasWorkload: true,
+    group: name.split("-")[0]!,
+    isSerial: name.startsWith("db"),
   }));
   const steps = rolloutSteps([change("seed", "restarts"), ...workloads], 2);
   expect(steps.map((members) => members.map(({ name }) => name).join())).toEqual([
@@ -62,34 +63,6 @@ test("workloads follow the other members, group by group", () => {
     "web-1,web-2",
   ]);
 });
-
-test("the steps are the batches that `up` takes in a healthy cluster", () => {
-  const random = randomNumbers(1);
-  const upTo = (limit: number) => Math.floor(random() * (limit + 1));
-  const group = (name: string) => Array.from({ length: upTo(3) }, (_, index) => `${name}-${index}`);
-  for (let round = 0; round < 200; round++) {
-    const [serial, maxUnavailable] = [group("balancer"), 1 + upTo(3)];
-    const stages = [[...group("joiner"), ...group("db"), ...serial, "seed"], group("host")];
-    const batches: string[][] = [];
-    for (let waiting of stages) {
-      while (waiting.length > 0) {
-        const batch = nextBatch(waiting, healthy(waiting), { maxUnavailable, serial });
-        batches.push(batch);
-        waiting = waiting.filter((name) => !batch.includes(name));
-      }
-    }
-    const members = stages
-      .flat()
-      .sort()
-      .map((name) => ({ ...change("joiner", "restarts"), name, isNext: serial.indexOf(name) > 0 }));
-    const steps = rolloutSteps(members, maxUnavailable, stages);
-    expect(steps.map((step) => step.map(({ name }) => name))).toEqual(batches);
-  }
-});
-
-function healthy(names: readonly string[]) {
-  return { present: names.map((name) => ({ name, address: "", isRunning: true })), views: [] };
-}
 
 test("a review has the program's order, not that of the names", async () => {
   const groups = { db: 1, web: { count: 1, app: { image: "nginx", port: 80 } } };

@@ -29,20 +29,6 @@ test("joiners keep recorded addresses, and never get the seed's", () => {
   expect(addresses).toEqual(["10.9.0.4", "10.9.0.5", "10.9.0.3"]);
 });
 
-test("with a limit joiners leave in rollout slots, and those that had a slot keep it without the limit", () => {
-  const turns = (maxUnavailable: number | undefined, gracefulLeaves: readonly string[] = []) =>
-    placeMembers(
-      { ...common, maxUnavailable, engines: [], hostAgent: false },
-      names,
-      { ...nothing, gracefulLeaves: new Set(gracefulLeaves) },
-      (resource) => `shop-${resource}`,
-    ).joiners.map(({ leaveQueue }) => leaveQueue);
-  expect(turns(undefined)).toEqual([undefined, undefined, undefined]);
-  expect(turns(1)).toEqual([0, 0, 0]);
-  expect(turns(2)).toEqual([0, 1, 0]);
-  expect(turns(undefined, ["joiner-2", "web-1"])).toEqual([undefined, 1, 2]);
-});
-
 describe("on several engines", () => {
   const engines = ["a", "b"].map((name) => ({ name, host: `tcp://${name}:2375`, labels: {} }));
   const found = { ...nothing, engines: new Map([["serf-test-joiner-1", { name: "b" }]]) };

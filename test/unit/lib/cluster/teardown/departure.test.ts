@@ -1,7 +1,7 @@
 import { setTimeout } from "node:timers/promises";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { prepareDestroy } from "../../../../../lib/apps/teardown.ts";
-import { leaveInOrder } from "../../../../../lib/cluster/membership/leave.ts";
+import { leaveInOrder } from "../../../../../lib/cluster/rollout/leave.ts";
 import {
   removeAllAgents,
   removeAgentsUsingVolume,

@@ -1,13 +1,11 @@
 import { beforeEach, describe, expect, test, vi } from "vitest";
-import {
-  changedMembers,
-  rolloutSettings,
-  workloadGroups,
-} from "../../../../../lib/cluster/changes/rolling.ts";
+import { leaveQueueOf, planGraph } from "../../../../../lib/cluster/rollout/plan.ts";
+import { watchedCluster } from "../../../../../lib/cluster/rollout/watch.ts";
+import { simulate } from "../../../../../lib/cluster/rollout/simulate.ts";
 import { Generations } from "../../../../../lib/cluster/observe/generations.ts";
 import { containersOf, planAgents, specOf } from "../../../../../lib/cluster/plan/agents.ts";
 import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
-import { enginesFrom } from "../../../../../lib/docker/storedEngines.ts";
+import { storedEngines } from "../../../../../lib/docker/storedEngines.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
 import { type AgentStartup, runningHostAgent } from "../../../../../lib/serf/process.ts";
@@ -33,8 +31,27 @@ beforeEach(() => {
 const names = namesOf("serf", "test");
 const all = ["joiner-1", "joiner-2", "seed"].map((name) => `serf-test-${name}`);
 
+const nothing = readRecordedState([]);
+
+function inputOf(config: Readonly<Record<string, string>>) {
+  const input = planInput(parseSettings(config, place), names);
+  const owner = { labels: labelsOf("serf", "test"), recorded: new Set<string>() };
+  return {
+    ...input,
+    owner,
+    recorded: nothing,
+    agents: planAgents(input, nothing),
+    generations: new Generations(nothing),
+  };
+}
+
+function graphOf(input: ReturnType<typeof inputOf>) {
+  const { seed, joiners, hosts } = input.agents;
+  return planGraph(input, [seed, ...joiners, ...hosts]);
+}
+
 /**
- * The changed members of a running cluster.
+ * The steps in which the expected members of a running cluster change.
  *
  * @param found its containers; undefined for one that does not exist.
  */
@@ -42,9 +59,8 @@ function changed(
   config: Readonly<Record<string, string>> = {},
   found: Readonly<Record<string, { spec?: string; isRunning?: boolean } | undefined>> = {},
 ) {
-  const settings = parseSettings({ joiners: "2", maxUnavailable: "1", ...config }, place);
-  const nothing = readRecordedState([]);
-  const agents = planAgents(planInput(settings, names), nothing);
+  const input = inputOf({ joiners: "2", maxUnavailable: "9", ...config });
+  const { agents } = input;
   const wanted = containersOf(agents);
   const containers = [...wanted].flatMap(([name, container]) => {
     const { spec = specOf(container), isRunning = true } = found[name] ?? {};
@@ -56,20 +72,29 @@ function changed(
     ...nothing,
     containers: new Map([...wanted.keys()].map((name) => [name, "1"])),
     hostProcess: "1",
+    endpoint: "127.0.0.1:7946",
   };
   const generations = new Generations(recorded, { inventory: { ...emptyInventory, containers } });
-  return changedMembers(settings, names.hostAgentDir, agents, generations);
+  const graph = graphOf({ ...input, generations });
+  const expected = graph.groups
+    .flatMap(({ members }) => members)
+    .filter(({ isExpected }) => isExpected);
+  const isDown = (name: string) => wanted.has(name) && !generations.runs(name);
+  return simulate(
+    graph,
+    new Map(expected.map(({ name, isNew }) => [name, isNew || isDown(name) ? "gone" : "up"])),
+  );
 }
 
 const other = { spec: "former" };
 
 test("no member is changed when the cluster is as declared", () => {
-  expect(changed()).toEqual({ fresh: [], replaced: [[], []] });
+  expect(changed()).toEqual([]);
 });
 
 test("members with another description are replaced, the joiners first and the seed last", () => {
   const found = Object.fromEntries(all.map((name) => [name, other]));
-  expect(changed({}, found).replaced).toEqual([all, []]);
+  expect(changed({}, found)).toEqual([all]);
 });
 
 test("on several engines all joiners are replaced before the agents of the hosts", () => {
@@ -77,7 +102,7 @@ test("on several engines all joiners are replaced before the agents of the hosts
   const found = Object.fromEntries([...all, host].map((name) => [name, other]));
   const engines = JSON.stringify([{ name: "a", host: "tcp://a.example:2375" }]);
   const config = { engines, registry: "registry.example:5000/serf" };
-  expect(changed(config, found).replaced).toEqual([
+  expect(changed(config, found)).toEqual([
     ["serf-test-joiner-1", "serf-test-joiner-2"],
     [host, "serf-test-seed"],
   ]);
@@ -89,10 +114,10 @@ test("a missing or stopped member is new, and does not wait", () => {
     "serf-test-joiner-2": { isRunning: false, ...other },
     "serf-test-seed": other,
   };
-  expect(changed({}, found)).toEqual({
-    fresh: ["serf-test-joiner-1", "serf-test-joiner-2"],
-    replaced: [["serf-test-seed"], []],
-  });
+  expect(changed({}, found)).toEqual([
+    ["serf-test-joiner-1", "serf-test-joiner-2"],
+    ["serf-test-seed"],
+  ]);
 });
 
 test.each([{}, { hostAgentIn: "container" }])(
@@ -100,20 +125,19 @@ test.each([{}, { hostAgentIn: "container" }])(
   (config) => {
     runs(() => false);
     const found = { "serf-test-host": other, "serf-test-seed": other };
-    expect(changed(config, found).replaced).toEqual([["serf-test-seed"], ["serf-test-host"]]);
+    expect(changed(config, found)).toEqual([["serf-test-seed"], ["serf-test-host"]]);
   },
 );
 
-test.each(["7946", "7979"])(
-  "its container is new when it is missing, with gossip port %s",
-  (gossipPort) => {
-    const found = { "serf-test-host": undefined, "serf-test-seed": other };
-    expect(changed({ hostAgentIn: "container", gossipPort }, found)).toEqual({
-      fresh: ["serf-test-host"],
-      replaced: [["serf-test-seed"], []],
-    });
-  },
-);
+test.each([
+  ["7946", ["host", "seed"]],
+  ["7979", ["seed", "host"]],
+])("its container is new when it is missing, with gossip port %s", (gossipPort, expected) => {
+  const found = { "serf-test-host": undefined, "serf-test-seed": other };
+  expect(changed({ hostAgentIn: "container", gossipPort }, found)).toEqual(
+    expected.map((name) => [`serf-test-${name}`]),
+  );
+});
 
 describe("the host agent that is a process", () => {
   test("is compared with its recorded start", () => {
@@ -132,60 +156,73 @@ describe("the host agent that is a process", () => {
 
   test("is new when it is dead", () => {
     vi.mocked(runningHostAgent).mockReturnValue(undefined);
-    expect(changed()).toEqual({ fresh: ["serf-test-host"], replaced: [[]] });
+    expect(changed()).toEqual([["serf-test-host"]]);
   });
 
   test("comes after a seed that gets another port", () => {
     vi.mocked(runningHostAgent).mockReturnValue(undefined);
-    expect(changed({ gossipPort: "7979" }, { "serf-test-seed": other })).toEqual({
-      fresh: [],
-      replaced: [["serf-test-seed"], ["serf-test-host"]],
-    });
+    expect(changed({ gossipPort: "7979" }, { "serf-test-seed": other })).toEqual([
+      ["serf-test-seed"],
+      ["serf-test-host"],
+    ]);
   });
 
   test("is ignored when the host does not join", () => {
     vi.mocked(runningHostAgent).mockReturnValue(undefined);
-    expect(changed({ hostAgent: "false" })).toEqual({ fresh: [], replaced: [[]] });
+    expect(changed({ hostAgent: "false" })).toEqual([]);
   });
 });
-
-function rolling(config: Record<string, string>) {
-  const settings = parseSettings(config, place);
-  const agents = planAgents(planInput(settings, names), readRecordedState([]));
-  return rolloutSettings(
-    settings,
-    names.hostAgentDir,
-    labelsOf("serf", "test"),
-    agents,
-    enginesFrom(settings.engines, onlyEngine),
-  );
-}
 
 test("two balancers are replaced one after the other, also if all members may be down at once", () => {
   const groups = JSON.stringify({ web: { count: 1, app: { image: "nginx:1", port: 80 } } });
-  const balanced = (balancer: object) => rolling({ groups, balancer: JSON.stringify(balancer) });
-  expect(balanced({ port: 80 }).serial).toEqual([]);
-  expect(balanced({ port: 80, count: 2 })).toMatchObject({
-    maxUnavailable: Infinity,
-    serial: ["serf-test-balancer-1", "serf-test-balancer-2"],
+  const serial = (balancer: object) =>
+    graphOf(inputOf({ groups, balancer: JSON.stringify(balancer) })).groups.filter(
+      ({ isSerial }) => isSerial,
+    );
+  expect(serial({ port: 80 })).toEqual([]);
+  expect(serial({ port: 80, count: 2 })).toMatchObject([
+    { members: [{ name: "serf-test-balancer-1" }, { name: "serf-test-balancer-2" }] },
+  ]);
+});
+
+test("the host agent is watched if the host joins", () => {
+  expect(watchedCluster(inputOf({ hostAgent: "false" })).host).toBeUndefined();
+  expect(watchedCluster(inputOf({})).host).toMatchObject({
+    view: { kind: "host", name: "serf-test-host" },
   });
 });
 
-test("the host agent is queried where it runs, if the host joins", () => {
-  const hostOf = (config: object) => rolling({ maxUnavailable: "1", ...config }).host;
-  expect(hostOf({ hostAgent: "false" })).toBeUndefined();
-  expect(hostOf({ hostAgentIn: "container" })).toMatchObject({
-    view: { kind: "container", name: "serf-test-host" },
+test("a rolling change counts the members on a removed engine", () => {
+  const [a, b, c] = ["a", "b", "c"].map((name) => ({ name, host: `tcp://${name}:2375` }));
+  const input = inputOf({
+    engines: JSON.stringify([a, b]),
+    registry: "registry.example:5000/serf",
   });
+  const { engines } = watchedCluster({ ...input, recorded: { ...nothing, engineHosts: [b!, c!] } });
+  expect(storedEngines(engines)).toEqual([a, b, c]);
+});
+
+test("with a limit joiners leave in queues, and those that had a queue keep it without the limit", () => {
+  const queues = (maxUnavailable: string, recorded: readonly string[] = []) => {
+    const input = inputOf({ joiners: "3", maxUnavailable });
+    const generations = new Generations({ ...nothing, gracefulLeaves: new Set(recorded) });
+    const nameOf = (resource: string) => `shop-${resource}`;
+    return input.agents.joiners.map((joiner, index) =>
+      leaveQueueOf({ ...input, generations, nameOf }, { ...joiner, id: nameOf(joiner.id) }, index),
+    );
+  };
+  expect(queues("all")).toEqual([undefined, undefined, undefined]);
+  expect(queues("1")).toEqual([0, 0, 0]);
+  expect(queues("2")).toEqual([0, 1, 0]);
+  expect(queues("all", ["joiner-2", "joiner-3"])).toEqual([undefined, 1, 2]);
 });
 
 describe("the groups with a workload", () => {
   /** @param found the containers of db from the first on, each with its age and whether it has the wanted spec. */
   function planned(workload: object | undefined, found: readonly [number, boolean][]) {
     const groups = JSON.stringify({ db: { count: 3, workload } });
-    const settings = parseSettings({ groups, maxUnavailable: "2" }, place);
-    const recorded = readRecordedState([]);
-    const { joiners } = planAgents(planInput(settings, names), recorded);
+    const input = inputOf({ groups, maxUnavailable: "2" });
+    const { joiners } = input.agents;
     const members = joiners.filter(({ group }) => group === "db");
     const containers = found.map(([age, isWanted], index) => {
       const { name, container } = members[index]!;
@@ -195,20 +232,18 @@ describe("the groups with a workload", () => {
       return { id: name, name, ...state, labels, published: [], engine: onlyEngine };
     });
     const inventory = { ...emptyInventory, containers };
-    return workloadGroups(settings, joiners, new Generations(recorded, { inventory }));
+    return graphOf({
+      ...input,
+      generations: new Generations(nothing, { inventory }),
+    }).groups.filter(({ hasWorkload }) => hasWorkload);
   }
 
   const image = "db:1";
 
   test("change one member at a time if they have volumes, and have their own timeout", () => {
-    expect(planned({ image }, [])).toMatchObject([{ name: "db", limit: 2, timeout: 65 }]);
+    expect(planned({ image }, [])).toMatchObject([{ name: "db", isSerial: false, timeout: 65 }]);
     const workload = { image, volumes: { data: "/data" }, startTimeout: 300 };
-    expect(planned(workload, [])).toMatchObject([{ limit: 1, timeout: 305 }]);
-  });
-
-  test("include one that is losing its workload", () => {
-    expect(planned(undefined, [])).toEqual([]);
-    expect(planned(undefined, [[1, false]])).toMatchObject([{ replaced: ["serf-test-db-1"] }]);
+    expect(planned(workload, [])).toMatchObject([{ isSerial: true, timeout: 305 }]);
   });
 
   test.each([

@@ -1,27 +1,8 @@
-import * as pulumi from "@pulumi/pulumi";
-import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { randomNumbers } from "../../../support/random.ts";
-import { type Config, type Group, minUptime, Model, type Version } from "./workloadChange/model.ts";
+import { describe, expect, test, vi } from "vitest";
+import { randomNumbers } from "../../../../support/random.ts";
+import { type Config, type Group, minUptime, useModel, type Version } from "./model.ts";
 
-vi.mock(import("../../../../lib/cluster/membership/watch.ts"));
-vi.mock(import("../../../../lib/cluster/containers/workloadStates.ts"));
-vi.mock(import("../../../../lib/host/run.ts"), async (original) => ({
-  ...(await original()),
-  pause: vi.fn(),
-}));
-
-let model: Model;
-
-beforeEach(() => {
-  vi.useFakeTimers({ toFake: ["setTimeout", "setInterval", "Date"] });
-  vi.spyOn(pulumi.log, "info").mockResolvedValue(undefined);
-  model = new Model();
-});
-
-afterEach(() => {
-  vi.useRealTimers();
-  vi.restoreAllMocks();
-});
+const model = useModel();
 
 const [first, second] = [{}, {}];
 const neverReady = { startsIn: Infinity };
@@ -30,16 +11,16 @@ const db = (version: Version, count = 3): Group => ({ count, version, hasQuorum:
 const web = (version: Version, count = 2): Group => ({ count, version });
 
 const up = (groups: Config["groups"], maxUnavailable = Infinity, seedVersion = 0) =>
-  model.up({ groups, maxUnavailable, seedVersion });
+  model().up({ groups, maxUnavailable, seedVersion });
 
-const taken = () => [...model.taken.keys()];
-const steps = () => new Set(model.taken.values()).size;
+const taken = () => [...model().taken.keys()];
+const steps = () => new Set(model().taken.values()).size;
 
 describe("a change that succeeds", () => {
   test("replaces members with volumes one at a time, however long they need, and the others at once", async () => {
     await up({ db: db(first), web: web(first) });
     expect(await up({ db: db({ startsIn: 45 }), web: web(second) })).toBeUndefined();
-    const at = (name: string) => model.taken.get(name)!;
+    const at = (name: string) => model().taken.get(name)!;
     expect(at("web-2")).toBe(at("web-1"));
     expect(at("db-2") - at("db-1")).toBeGreaterThan(45 + minUptime);
     expect(at("db-3") - at("db-2")).toBeGreaterThan(45 + minUptime);
@@ -47,16 +28,16 @@ describe("a change that succeeds", () => {
 
   test("does not take members for broken that fail their check during an election", async () => {
     await up({ db: db(first) });
-    model.electionUntil = Date.now() / 1000 + 6;
+    model().electionUntil = Date.now() / 1000 + 6;
     await vi.advanceTimersByTimeAsync(1000);
-    model.onTake = () => (model.electionUntil = Date.now() / 1000 + 30);
+    model().onTake = () => (model().electionUntil = Date.now() / 1000 + 30);
     expect(await up({ db: db(second) })).toBeUndefined();
     expect(steps()).toBe(3);
   });
 
   test("goes on when Pulumi deletes the waiting members too, as it does for a new network", async () => {
     await up({ db: db(first) });
-    model.onTake = () => ["db-2", "db-3"].map((name) => model.remove(name));
+    model().onTake = () => ["db-2", "db-3"].map((name) => model().remove(name));
     expect(await up({ db: db(second) })).toBeUndefined();
   });
 });
@@ -67,7 +48,7 @@ describe("a restart", () => {
   test("within minUptime stops the change, and is reported with the log", async () => {
     await up({ db: db(first), web: web(first) }, 1);
     expect(await up({ db: db(exitsOnce(3)), web: web(second) }, 1)).toMatch(
-      /^The change has stopped: 0 of 5 .*\ndb-1: its container exited once\. Its log ends:\n {2}log of db-1\n.*another group has failed/s,
+      /^The change has stopped: 0 of 5 .*\ndb-1: its container exited once\. Its log ends:\n {2}log of db-1\ndb-2, db-3, web-1, web-2 were not replaced/s,
     );
     expect(taken()).toEqual(["db-1"]);
   });
@@ -83,8 +64,8 @@ describe("a restart", () => {
     const groups = { web: web({ exitsAfter: 15 }, 1) };
     await up(groups);
     await vi.advanceTimersByTimeAsync(60_000);
-    while (model.isReady("web-1")) await vi.advanceTimersByTimeAsync(1000);
-    while (!model.isReady("web-1")) await vi.advanceTimersByTimeAsync(1000);
+    while (model().isReady("web-1")) await vi.advanceTimersByTimeAsync(1000);
+    while (!model().isReady("web-1")) await vi.advanceTimersByTimeAsync(1000);
     expect(await up(groups)).toMatch(/keeps exiting\.\nweb-1: .*exited \d times.*log of web-1/s);
   });
 
@@ -96,10 +77,11 @@ describe("a restart", () => {
 });
 
 describe("after a failed change", () => {
-  test("members that have lost their quorum are replaced together", async () => {
+  test("members that have lost their quorum are replaced one after the other, without waiting for it", async () => {
     await up({ db: db(neverReady) });
     expect(await up({ db: db(first) }, 1)).toBeUndefined();
-    expect([taken().length, steps()]).toEqual([3, 1]);
+    expect([taken().length, steps()]).toEqual([3, 3]);
+    expect(model().taken.get("db-2")! - model().taken.get("db-1")!).toBeLessThan(20);
   });
 
   test("the same version reaches no further member, and holds up other groups only for a while", async () => {
@@ -108,7 +90,7 @@ describe("after a failed change", () => {
       /not ready after 55 s.*groups.db.workload.startTimeout.*\ndb-1: its workload is not ready/s,
     );
     expect(await up({ db: db(neverReady), web: web(second) }, 2, 1)).toMatch(
-      /^db-2, db-3 were not replaced: .*\ndb-1: its workload is not ready/s,
+      /\ndb-1: its workload is not ready.*\ndb-2, db-3 were not replaced/s,
     );
     expect(taken()).toEqual(["seed", "web-1", "web-2"]);
   });
@@ -129,11 +111,42 @@ describe("after a failed change", () => {
     expect(await up({ db: db(first) })).toBeUndefined();
   });
 
-  test("members that cannot be checked are replaced together only when the time is up", async () => {
+  test("members that cannot be checked are replaced one after the other", async () => {
     await up({ db: db({ isUncheckable: true }) });
-    const start = Date.now() / 1000;
     expect(await up({ db: db(first) })).toBeUndefined();
-    expect(model.taken.get("db-1")).toBeGreaterThan(start + 50);
+    expect(model().steps).toBe("db-1 db-2 db-3");
+  });
+});
+
+describe("members that run but are not ready", () => {
+  test("do not all get a version that keeps exiting", async () => {
+    await up({ db: db(neverReady) });
+    expect(await up({ db: db({ exitsAfter: 1 }) })).toMatch(
+      /has stopped.*db-1: its container exited 3 times/s,
+    );
+    expect(taken()).toEqual(["db-1"]);
+    expect(await up({ db: db(first) })).toBeUndefined();
+  });
+
+  const setPaused = (isPaused: boolean) =>
+    model().containers.forEach((one) => (one.isPaused = isPaused));
+
+  test("are left alone while a backup has paused them", async () => {
+    await up({ db: db(first) });
+    const start = Date.now() / 1000;
+    model().buildTime = 10;
+    setTimeout(setPaused, 5000, true);
+    setTimeout(setPaused, 50_000, false);
+    expect(await up({ db: db(second) })).toBeUndefined();
+    expect(model().taken.get("db-1")).toBeGreaterThanOrEqual(start + 50);
+    expect(steps()).toBe(3);
+  });
+
+  test("are repaired one after the other if they were left paused", async () => {
+    await up({ db: db(first) });
+    setPaused(true);
+    expect(await up({ db: db(first) })).toBeUndefined();
+    expect(steps()).toBe(3);
   });
 });
 
@@ -178,31 +191,37 @@ test.each(seeds)("the invariants hold in the random walk %d", async (seed) => {
       else Reflect.deleteProperty(groups, name);
     }
     if (random() < 0.3) seedVersion++;
-    for (const container of model.containers.values()) container.isKilled ||= random() < 0.1;
+    for (const container of model().containers.values()) container.isKilled ||= random() < 0.1;
     await vi.advanceTimersByTimeAsync(pick([1000, 4000, 30_000]));
 
-    const before = new Map(model.containers);
+    const before = new Map(model().containers);
     const violations: string[] = [];
-    const downIn = (group: string) => model.membersOf(group).filter((one) => !model.isReady(one));
+    const downIn = (group: string) =>
+      model()
+        .membersOf(group)
+        .filter((one) => !model().isReady(one));
     // A group with a broken version holds up the others only for a while.
     const counted = Object.keys(groups).filter((name) =>
-      [groups[name]!, ...model.membersOf(name).flatMap((one) => before.get(one) ?? [])].every(
-        ({ version }) => working.has(version),
-      ),
+      [
+        groups[name]!,
+        ...model()
+          .membersOf(name)
+          .flatMap((one) => before.get(one) ?? []),
+      ].every(({ version }) => working.has(version)),
     );
-    model.onTake = (name) => {
-      if (name !== "seed" && !model.isReady(name)) return;
-      const { group = "" } = model.containers.get(name) ?? {};
+    model().onTake = (name) => {
+      if (name !== "seed" && !model().isReady(name)) return;
+      const { group = "" } = model().containers.get(name) ?? {};
       const down = [...new Set([group, ...counted])].flatMap(downIn);
       if (down.length >= maxUnavailable || (groups[group]?.hasQuorum && downIn(group).length > 0))
         violations.push(`availability: ${name} was taken while ${down.join()} were down`);
     };
-    const error = await model.up({ groups: { ...groups }, maxUnavailable, seedVersion });
+    const error = await model().up({ groups: { ...groups }, maxUnavailable, seedVersion });
 
     for (const [name, group] of Object.entries(groups)) {
-      const members = model.membersOf(name);
+      const members = model().membersOf(name);
       const isDeployed = members.every(
-        (one) => model.containers.get(one)?.version === group.version,
+        (one) => model().containers.get(one)?.version === group.version,
       );
       const { exitsAfter = 0 } = group.version;
       const isEverReady = working.has(group.version) || exitsAfter > minUptime;
@@ -214,7 +233,7 @@ test.each(seeds)("the invariants hold in the random walk %d", async (seed) => {
       if (error === undefined && working.has(group.version)) lastWorking[name] = group;
     }
     // The model goes on for two seconds after an `up`, in which a version may exit once more.
-    const restarted = [...model.containers.values()].filter(
+    const restarted = [...model().containers.values()].filter(
       (one) =>
         before.get(one.name) !== one && one.restarts > 0 && one.startedAt < Date.now() / 1000 - 3,
     );

@@ -11,7 +11,7 @@ import { agentContainers, removeContainers } from "../containers/lifecycle.ts";
 
 export interface GracefulLeaveInput {
   readonly name: string;
-  /** The member's `leaveQueue`, under the key that states have. Members with the same one leave one after the other. */
+  /** The member's queue, under the key that states have. Members with the same one leave one after the other. */
   readonly turn: number;
   readonly labels: Labels;
   /** The stack's `engines`, if the members of the group leave from the highest index down. Default: in any order. */
@@ -24,13 +24,20 @@ export interface GracefulLeaveInput {
  */
 const maxTurnsPassed = 30;
 
-/** Lets a member leave gracefully once its rollout slot is free, and removes its container. */
+const queueLock = (labels: Labels, queue: number): string => lockPath(labels, `leaving-${queue}`);
+
+/** Keeps a backup and a change of members with data apart, on this machine. Such members leave through the first queue. */
+export function withDataLock<T>(labels: Labels, work: () => Promise<T>): Promise<T> {
+  return withLock(queueLock(labels, 0), work);
+}
+
+/** Lets a member leave gracefully once it is first in its queue, and removes its container. */
 export async function leaveInOrder(
   engine: Engine,
   { name, turn: queue, labels, highestFirstOn }: GracefulLeaveInput,
 ): Promise<void> {
   // Pulumi runs these helper scripts concurrently, on the same machine and as the same user.
-  const lock = lockPath(labels, `leaving-${queue}`);
+  const lock = queueLock(labels, queue);
   const engines = highestFirstOn ? enginesFrom(highestFirstOn, engine) : [];
   let [lastHigher, turnsPassed] = [0, 0];
   const tryToLeave = async () => {

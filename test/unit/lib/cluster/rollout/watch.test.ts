@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { watch } from "../../../../../lib/cluster/membership/watch.ts";
+import { watch } from "../../../../../lib/cluster/rollout/watch.ts";
 import { labels } from "../../../support/cluster.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 import { memberIn, runAgent } from "../../../support/fakeMembers.ts";
@@ -14,18 +14,9 @@ test("a rolling change sees the members of all engines, and asks each one on its
   );
   for (const member of members) runAgent(member, () => members.map(memberIn));
   const seed = { name: "seed", address: "10.9.0.2" };
-  const rolling = {
-    labels,
-    engines,
-    seed,
-    agents: ["seed", "joiner"],
-    maxUnavailable: 1,
-    timeout: 9,
-    serial: [],
-  };
-  const found = await watch(rolling, [], (observed) => observed);
-  expect(found!.present).toMatchObject([seed, { name: "joiner", isRunning: true }]);
-  expect(found!.views.map(({ viewer, seen }) => [viewer, seen?.size])).toEqual([
+  const found = await watch({ labels, engines, seed })(["seed", "joiner"]);
+  expect(found.present).toMatchObject([seed, { name: "joiner", isRunning: true }]);
+  expect(found.views.map(({ viewer, seen }) => [viewer, seen?.size])).toEqual([
     ["seed", 2],
     ["joiner", 2],
   ]);

@@ -1,0 +1,136 @@
+/** Connects the declared resources to the scheduler in `lib/cluster/rollout`. Pulumi decides what changes, and that decides when. */
+import * as pulumi from "@pulumi/pulumi";
+import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
+import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
+import { drive } from "../../lib/cluster/rollout/driver.ts";
+import type { Graph, GraphMember, GraphTask } from "../../lib/cluster/rollout/graph.ts";
+import { withDataLock } from "../../lib/cluster/rollout/leave.ts";
+import type { Outcome } from "../../lib/cluster/rollout/member.ts";
+import { observerOf } from "../../lib/cluster/rollout/observe.ts";
+import { type ChangeInput, hasData, planGraph } from "../../lib/cluster/rollout/plan.ts";
+import { describeFailures, describeProgress } from "../../lib/cluster/rollout/report.ts";
+import { Schedule } from "../../lib/cluster/rollout/schedule.ts";
+import { watchedCluster } from "../../lib/cluster/rollout/watch.ts";
+import { applyTemplates } from "../../lib/cluster/templates/apply.ts";
+import { engineNamed } from "../../lib/docker/engine.ts";
+import { mayBeTargeted } from "../../lib/host/pulumiCommand.ts";
+import { isReviewed, recordFact } from "../../lib/review/facts.ts";
+import { messageOfRunError } from "./inputError.ts";
+import { pulumiCommand } from "./pulumiInternals.ts";
+import { isReadOnlyRun } from "./runMode.ts";
+
+/** The place of a member or a task in the change. */
+export interface Slot {
+  /** Resolves when Pulumi may work on it. A promise, unlike an output, records no dependency in the state. */
+  readonly ready: Promise<void>;
+  /** Takes a promise that resolves when Pulumi is done: for a member, to whether it has a new container or process. */
+  readonly report: (result: Promise<unknown>) => void;
+}
+
+class PendingSlot implements Slot {
+  readonly #ready: PromiseWithResolvers<void> = Promise.withResolvers();
+  readonly ready = this.#ready.promise;
+  #result: Promise<unknown> | undefined;
+
+  report(result: Promise<unknown>): void {
+    this.#result = result;
+    // An unhandled rejection would end the program at once. `open` passes it on.
+    result.catch(() => undefined);
+  }
+
+  async open(): Promise<unknown> {
+    this.#ready.resolve();
+    return await this.#result;
+  }
+}
+
+/** Collects members and tasks while they are declared, and then lets each go in its turn. */
+export class Change {
+  readonly #input: ChangeInput & DesiredStack;
+  readonly #members = new Map<string, PlannedMember>();
+  readonly #tasks: GraphTask[] = [];
+  readonly #slots = new Map<string, PendingSlot>();
+  readonly #errors = new Set<string>();
+
+  constructor(input: ChangeInput & DesiredStack) {
+    this.#input = input;
+  }
+
+  addMember(member: PlannedMember): Slot {
+    this.#members.set(member.name, member);
+    return this.slotOf(member.name);
+  }
+
+  /** For a layer. The task follows the members without a workload, and fails if its report rejects with a `RunError`. */
+  addTask(task: GraphTask): Slot {
+    this.#tasks.push(task);
+    return this.slotOf(task.name);
+  }
+
+  slotOf(name: string): PendingSlot {
+    if (!this.#slots.has(name)) this.#slots.set(name, new PendingSlot());
+    return this.#slots.get(name)!;
+  }
+
+  /**
+   * Call it when everything is declared.
+   *
+   * @param prepared resolves when members need nothing but their permits.
+   * @throws pulumi.RunError with all failures, once nothing is under way.
+   */
+  async run(prepared: Promise<unknown>): Promise<void> {
+    const members = [...this.#members.values()];
+    const plan = () =>
+      planGraph(this.#input, members, this.#tasks, ({ id }) => !mayBeTargeted(pulumiCommand(), id));
+    if (isReadOnlyRun()) {
+      if (isReviewed()) recordFact({ kind: "rollout", graph: plan() });
+      await Promise.all([...this.#slots.values()].map((slot) => slot.open()));
+      return;
+    }
+    const deploy = () => this.#deploy(plan(), prepared);
+    const needsLock = members.some(({ container }) => hasData(container.workload));
+    await (needsLock ? withDataLock(this.#input.owner.labels, deploy) : deploy());
+  }
+
+  async #deploy(graph: Graph, prepared: Promise<unknown>): Promise<void> {
+    const schedule = new Schedule(graph);
+    const checks = new Map([...this.#members].map(([name, member]) => [name, member.whyNotReady]));
+    const observed = await drive(schedule, {
+      prepared,
+      observe: observerOf(watchedCluster(this.#input), checks),
+      change: ({ planned }) => this.#changeMember(planned),
+      run: ({ name }) => this.#runTask(name),
+      announce: (members) => void pulumi.log.info(describeProgress(schedule, members)),
+    });
+    if (schedule.hasSucceeded) return;
+    const failures = await describeFailures(schedule, observed, Date.now() / 1000);
+    throw new pulumi.RunError([...this.#errors, ...failures].filter(Boolean).join("\n"));
+  }
+
+  /** A member that keeps its container gets its group's edited templates, under the same permit. */
+  async #changeMember({ name, isSkipped }: GraphMember): Promise<Outcome> {
+    if (await this.slotOf(name).open()) return "replaced";
+    const { agents, engines } = this.#input;
+    const { group, engine } = this.#members.get(name)!;
+    const templates = agents.joinerGroups.find((config) => config.group === group)?.templates;
+    if (templates === undefined || isSkipped) return "unchanged";
+    try {
+      const container = { name, engine: engineNamed(engines, engine) };
+      const input = { setting: `groups.${group}.workload`, startTimeout: templates.startTimeout };
+      return (await applyTemplates(container, input)) ? "reloaded" : "unchanged";
+    } catch (error) {
+      this.#errors.add((error as Error).message);
+      return "rejected";
+    }
+  }
+
+  async #runTask(name: string): Promise<boolean> {
+    try {
+      await this.slotOf(name).open();
+      return true;
+    } catch (error) {
+      this.#errors.add(messageOfRunError(error));
+      return false;
+    }
+  }
+}

@@ -1,0 +1,121 @@
+/**
+ * Runs a schedule while Pulumi deploys. A member or task that has to wait has an input that is not resolved yet, so
+ * Pulumi does not see it. If the program ends with an error, Pulumi does not touch those that still wait.
+ */
+import type { ObservedMembers } from "./health.ts";
+import type { Outcome, ScheduledMember } from "./member.ts";
+import type { Schedule, ScheduledTask } from "./schedule.ts";
+
+/** What the schedule acts on. */
+export interface Deployment {
+  /** Resolves when images, network and volumes are there. A permit from before that could be minutes old when it is used. */
+  readonly prepared: Promise<unknown>;
+  observe(members: readonly ScheduledMember[]): Promise<ObservedMembers>;
+  /** Hands a member to Pulumi, and resolves when Pulumi is done with it. */
+  change(member: ScheduledMember): Promise<Outcome>;
+  /** Resolves to whether the task has succeeded. */
+  run(task: ScheduledTask): Promise<boolean>;
+  /** Called with the members whose permits have returned. */
+  announce(members: readonly ScheduledMember[]): void;
+}
+
+/** Seconds for which one observation serves the members that Pulumi leaves as they are. */
+const maxObservationAge = 2;
+
+const seconds = (): number => Date.now() / 1000;
+
+/** @returns the last observation. The failures are in the schedule. */
+export async function drive(schedule: Schedule, deployment: Deployment): Promise<ObservedMembers> {
+  const results = new Results();
+  const underWay: Promise<unknown>[] = [];
+  let observed: ObservedMembers = new Map();
+  let observeAt = Infinity;
+  const outdate = () => {
+    if (observeAt !== Infinity) observeAt = 0;
+  };
+  results.add(deployment.prepared, () => (observeAt = 0));
+  try {
+    for (;;) {
+      if (seconds() >= observeAt && schedule.members.some(needsObservation)) {
+        const holders = schedule.members.filter(({ hasPermit }) => hasPermit);
+        observed = await deployment.observe(schedule.members);
+        schedule.observe(observed, seconds());
+        const cameUp = holders.filter(({ hasPermit, hasComeUp }) => !hasPermit && hasComeUp);
+        if (cameUp.length > 0) deployment.announce(cameUp);
+        observeAt = seconds() + maxObservationAge;
+      }
+      const { members, tasks } = schedule.next(seconds());
+      for (const member of members) {
+        const change = deployment.change(member);
+        if (member.hasPermit) underWay.push(change);
+        results.add(change, (outcome) => {
+          schedule.finish(member, outcome, seconds());
+          if (member.isChanged) outdate();
+        });
+      }
+      for (const task of tasks)
+        results.add(deployment.run(task), (hasSucceeded) =>
+          schedule.finishTask(task, hasSucceeded, seconds()),
+        );
+      if (schedule.isOver(seconds())) return observed;
+      const hasNews = await results.applyNext(pollIntervalOf(schedule));
+      if (!hasNews) outdate();
+    }
+  } finally {
+    // An error would make Pulumi stop, perhaps between deleting and creating a member.
+    await Promise.allSettled(underWay);
+  }
+}
+
+function needsObservation({
+  isWatched,
+  phase,
+  planned,
+  hasPermit,
+  group,
+}: ScheduledMember): boolean {
+  if (phase === "waiting") return isWatched && !planned.isNew;
+  return phase === "done" && (hasPermit || group.hasWorkload);
+}
+
+/** In milliseconds; undefined if only Pulumi can bring news. Checking a workload starts a process in its container. */
+function pollIntervalOf({ members, isBusy }: Schedule): number | undefined {
+  if (isBusy && !members.some(({ phase, isComplete }) => phase === "done" && !isComplete))
+    return undefined;
+  return members.some(({ group }) => group.hasWorkload) ? 700 : 200;
+}
+
+/** Keeps Pulumi's results until an observation has ended, so that the schedule never takes an older state for a newer one. */
+class Results {
+  readonly #arrived: (() => unknown)[] = [];
+  #outstanding = 0;
+  #wake: (() => void) | undefined;
+
+  add<T>(promise: Promise<T>, apply: (value: T) => unknown): void {
+    this.#outstanding++;
+    void Promise.allSettled([promise]).then(([result]) => {
+      this.#outstanding--;
+      this.#arrived.push(() => {
+        if (result.status === "rejected") throw result.reason;
+        apply(result.value);
+      });
+      this.#wake?.();
+    });
+  }
+
+  /** @returns whether a result has arrived within the timeout. */
+  async applyNext(timeout: number | undefined): Promise<boolean> {
+    if (this.#arrived.length === 0) {
+      const { promise, resolve }: PromiseWithResolvers<void> = Promise.withResolvers();
+      const timer = timeout === undefined ? undefined : setTimeout(resolve, timeout);
+      // After a resource has failed, Pulumi answers no more, and the timer must not keep the program running.
+      if (this.#outstanding > 0) timer?.unref();
+      this.#wake = resolve;
+      await promise;
+      clearTimeout(timer);
+    }
+    const arrived = this.#arrived.splice(0);
+    for (const apply of arrived) apply();
+    return arrived.length > 0;
+  }
+}

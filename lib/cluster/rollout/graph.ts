@@ -1,0 +1,108 @@
+/** What a change consists of, and what waits for what. This file alone interprets `maxUnavailable` for members. */
+
+export interface GraphMember {
+  readonly name: string;
+  /** Whether it has neither a container nor a process yet. Default: false. */
+  readonly isNew?: boolean;
+  /** Whether the program expects Pulumi to replace it. Only a hint for the order: Pulumi decides. Default: false. */
+  readonly isExpected?: boolean;
+  /** Whether Pulumi's `--target` leaves it out. Default: false. */
+  readonly isSkipped?: boolean;
+  /** Whether it was paused before this `up`, which repairs that. Default: false. */
+  readonly wasPaused?: boolean;
+}
+
+export interface GraphGroup {
+  readonly name: string;
+  readonly members: readonly GraphMember[];
+  readonly hasWorkload: boolean;
+  /** Whether it has one permit, whatever `maxUnavailable` allows: it has data, or its members take turns to serve. */
+  readonly isSerial: boolean;
+  /** The groups and tasks that must be complete before any of its members is created or replaced. */
+  readonly after: readonly string[];
+  /** Lower stages get their permits first, and a step has members of one stage only. */
+  readonly stage: number;
+  /** Seconds until a member must be up. */
+  readonly timeout: number;
+  /** Seconds for which a workload must pass its checks to be ready. Default: 0. */
+  readonly minUptime?: number;
+  /** Whether the expected members return to a version that another member had before them. Default: false. */
+  readonly isReverted?: boolean;
+}
+
+/** Resources that may fail, such as a release. Pulumi then stops wherever it is, even between deleting and creating a member. */
+export interface GraphTask {
+  readonly name: string;
+  /** The apps that it starts, by the names that `after` has for them. Default: none. */
+  readonly starts?: readonly string[];
+  readonly after: readonly string[];
+}
+
+/** Plain JSON, so that the program can pass it to a review. */
+export interface Graph {
+  /** The budget of all groups together; undefined if there is no limit. */
+  readonly maxUnavailable: number | undefined;
+  readonly groups: readonly GraphGroup[];
+  readonly tasks: readonly GraphTask[];
+}
+
+/** How many members of a group may be down at once. */
+export function permitsOf(isSerial: boolean, maxUnavailable: number | undefined): number {
+  return isSerial ? 1 : (maxUnavailable ?? Infinity);
+}
+
+/**
+ * The steps in which members leave, each taking one from every queue; see `leaveQueueOf`.
+ *
+ * @param members from the highest index down.
+ */
+export function leavingSteps<Member extends Pick<GraphGroup, "isSerial">>(
+  members: readonly Member[],
+  maxUnavailable: number | undefined,
+): Member[][] {
+  const steps: Member[][] = [];
+  const hasRoom = (step: readonly Member[], { isSerial }: Member) =>
+    step.length < permitsOf(false, maxUnavailable) &&
+    !(isSerial && step.some((other) => other.isSerial));
+  for (const member of members) {
+    const step = steps.find((step) => hasRoom(step, member));
+    if (step === undefined) steps.push([member]);
+    else step.push(member);
+  }
+  return steps;
+}
+
+interface StagedGroup {
+  readonly name: string;
+  readonly hasWorkload: boolean;
+}
+
+/**
+ * The joiners and the seed come first, since apps need them, and a workload may need an app. Then the host agents follow,
+ * and each group with a workload by itself.
+ *
+ * @param hasSeveralHosts an engine must keep a container on the network, so its joiners go by themselves; see `EngineHosts`.
+ */
+export function inStages<Group extends StagedGroup>(
+  groups: readonly Group[],
+  hasSeveralHosts: boolean,
+): (Group & Pick<GraphGroup, "stage">)[] {
+  const named = (wanted: string) => groups.filter(({ name }) => name === wanted);
+  const [seed, hosts] = [named("seed"), named("host")];
+  const workloads = groups.filter(({ hasWorkload }) => hasWorkload);
+  const joiners = groups.filter((group) => ![...seed, ...hosts, ...workloads].includes(group));
+  const plain = hasSeveralHosts ? [joiners, [...hosts, ...seed]] : [[...joiners, ...seed], hosts];
+  const stages = [...plain, ...workloads.map((group) => [group])];
+  return stages.flatMap((together, stage) => together.map((group) => ({ ...group, stage })));
+}
+
+/** Everything that these groups and tasks wait for, and themselves. */
+export function withUpstream(graph: Graph, names: readonly string[]): Set<string> {
+  const found = new Set(names);
+  const nodes: readonly GraphTask[] = [...graph.groups, ...graph.tasks];
+  for (const wanted of found) {
+    const node = nodes.find(({ name, starts }) => name === wanted || starts?.includes(wanted));
+    for (const name of node?.after ?? []) found.add(name);
+  }
+  return found;
+}

@@ -1,0 +1,160 @@
+/** One member's way through a change: it waits, Pulumi changes it or not, and it comes up or fails. Times are in seconds. */
+import { keepsExiting } from "../../docker/restarts.ts";
+import type { GraphGroup, GraphMember } from "./graph.ts";
+
+/**
+ * - `recovering`: ready, but Docker has restarted it too recently for it to count as stable.
+ * - `disputed`: ready, but the members do not agree that it is alive.
+ * - `unready`: runs, and may serve, but is not ready, cannot be checked, or is cut off from all others.
+ * - `broken`: its container is stopped, or keeps exiting.
+ */
+export type Health = "up" | "recovering" | "disputed" | "paused" | "unready" | "broken" | "gone";
+
+export interface MemberState {
+  readonly health: Health;
+  readonly restarts: number;
+}
+
+/** What was done to a member. `rejected`: it could not apply an edited template. */
+export type Outcome = "unchanged" | "replaced" | "reloaded" | "rejected";
+
+/** The time in which a group gets over a disturbance, such as an election. Its members then need `minUptime` again. */
+export const recoveryTime = 10;
+
+export function settleTimeOf({ minUptime = 0 }: GraphGroup): number {
+  return recoveryTime + minUptime;
+}
+
+export class ScheduledMember {
+  readonly planned: GraphMember;
+  readonly group: GraphGroup;
+  /** How many its group has. */
+  readonly permits: number;
+  phase: "waiting" | "changing" | "done" = "waiting";
+  outcome: Outcome = "unchanged";
+  health: Health;
+  restarts = 0;
+  hasPermit = false;
+  /** Whether it was up when it got its permit. Its failure is then this change's doing. */
+  wasUp = false;
+  /** Whether it has been up since it was changed. */
+  hasComeUp = false;
+  /** The members that were up when it got its permit, and must be up for the permit to return. */
+  witnesses: readonly ScheduledMember[] = [];
+  /** A member that has failed keeps its permit. */
+  failure: "late" | "exited" | "rejected" | undefined;
+  #changedAt = 0;
+  #downSince: number | undefined;
+  /** When it was first seen down since the change last made progress. Unlike `#downSince`, that ends a wait for a member that flaps. */
+  #stall: { readonly since: number; readonly restarts: number } | undefined;
+  /** Undefined while it may exit, as many programs do until their peers are there. */
+  #acceptedRestarts: number | undefined;
+
+  constructor(planned: GraphMember, group: GraphGroup, permits: number) {
+    this.planned = planned;
+    this.group = group;
+    this.permits = permits;
+    this.health = planned.isNew ? "gone" : "up";
+  }
+
+  get name(): string {
+    return this.planned.name;
+  }
+
+  /** Whether its health decides anything. */
+  get isWatched(): boolean {
+    return this.group.hasWorkload || this.permits !== Infinity;
+  }
+
+  get isChanged(): boolean {
+    return this.outcome !== "unchanged";
+  }
+
+  /** A version that is ready between its restarts can be replaced, but must not spread. */
+  get isDown(): boolean {
+    if (!this.isWatched || this.phase === "changing") return this.isWatched;
+    if (this.phase === "done") return this.health !== "up";
+    return !this.planned.isNew && this.health !== "up" && this.health !== "recovering";
+  }
+
+  /** The convergence check deals with members that are missing or do not see each other. */
+  get isComplete(): boolean {
+    const isReady = !this.group.hasWorkload || ["up", "disputed", "gone"].includes(this.health);
+    return this.phase === "done" && !this.hasPermit && this.failure === undefined && isReady;
+  }
+
+  /** Whether it has exited again and again while the change has waited for it. */
+  get keepsExiting(): boolean {
+    return (
+      this.phase === "done" &&
+      this.#stall !== undefined &&
+      keepsExiting(this.restarts, this.#stall.restarts)
+    );
+  }
+
+  downTime(now: number): number {
+    return now - (this.#downSince ?? now);
+  }
+
+  /** Whether more waiting is useless. A recovery ends by itself: within a minute, or with another exit. */
+  isOverdue(now: number): boolean {
+    const isLate = now - (this.#stall?.since ?? now) > this.group.timeout;
+    return this.health === "recovering" ? isLate && this.keepsExiting : isLate || this.keepsExiting;
+  }
+
+  /** Gives it its whole timeout again, since what it needs may just have started. */
+  extendDeadline(): void {
+    this.#stall = undefined;
+  }
+
+  grant(witnesses: readonly ScheduledMember[]): void {
+    this.hasPermit = true;
+    this.wasUp = !this.isDown;
+    this.witnesses = this.wasUp ? witnesses : [];
+  }
+
+  finish(outcome: Outcome, now: number): void {
+    this.phase = "done";
+    this.outcome = outcome;
+    if (outcome === "rejected") this.failure = outcome;
+    if (outcome === "unchanged" || this.permits === Infinity) this.hasPermit = false;
+    if (outcome === "unchanged") return;
+    if (outcome === "replaced") this.restarts = 0;
+    if (this.wasUp) this.#acceptedRestarts = this.restarts;
+    this.health = "unready";
+    this.#changedAt = this.#downSince = now;
+  }
+
+  observe({ health, restarts }: MemberState, now: number): void {
+    // A pause that began during this `up` is somebody's work in progress, such as a backup from another machine.
+    this.health = health === "paused" && this.planned.wasPaused ? "unready" : health;
+    this.restarts = restarts;
+    this.#downSince = this.isDown ? (this.#downSince ?? now) : undefined;
+    if (this.isDown) this.#stall ??= { since: now, restarts };
+    if (!this.isChanged) return;
+    this.hasComeUp ||= health === "up";
+    if (["up", "recovering", "disputed"].includes(health)) this.#acceptedRestarts ??= restarts;
+    if (this.group.hasWorkload && restarts > (this.#acceptedRestarts ?? Infinity))
+      this.failure ??= "exited";
+  }
+
+  /** Returns the permit or fails, once all members have been observed. */
+  settle(now: number): void {
+    if (this.phase !== "done" || !this.hasPermit || this.failure !== undefined) return;
+    const elapsed = now - this.#changedAt;
+    const isBack = ![this, ...this.witnesses].some(
+      (member) => member.phase !== "changing" && member.isDown,
+    );
+    // Its readiness may need the members that are still to be replaced.
+    const needsOthers = this.group.hasWorkload && !this.wasUp;
+    if (isBack) this.hasPermit = false;
+    else if (
+      this.health !== "recovering" &&
+      this.outcome === "replaced" &&
+      keepsExiting(this.restarts)
+    )
+      this.failure = "exited";
+    else if (needsOthers) this.hasPermit = elapsed <= settleTimeOf(this.group);
+    else if (elapsed > this.group.timeout) this.failure = "late";
+  }
+}

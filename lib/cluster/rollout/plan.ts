@@ -1,0 +1,182 @@
+/** Builds the graph of a change from the members that the program has declared. */
+import { specLabel } from "../../naming/labels.ts";
+import { runningHostAgent } from "../../serf/process.ts";
+import { startArguments } from "../../serf/start.ts";
+import { hasEngineList } from "../../settings/engines.ts";
+import type { Workload } from "../../settings/workload.ts";
+import { defaultMinUptime, readyTimeouts } from "../containers/readiness.ts";
+import type { Generations } from "../observe/generations.ts";
+import { type PlannedMember, specOf } from "../plan/agents.ts";
+import type { DesiredStack } from "../preflight/singleEngine.ts";
+import {
+  type Graph,
+  type GraphGroup,
+  type GraphMember,
+  type GraphTask,
+  inStages,
+  permitsOf,
+} from "./graph.ts";
+
+export interface ChangeInput extends Pick<
+  DesiredStack,
+  "settings" | "names" | "nameOf" | "agents" | "extension"
+> {
+  readonly generations: Generations;
+}
+
+/** The convergence check that apps wait for. The space keeps such names apart from those of groups. */
+export const agentsCheck = "agents check";
+/** The convergence check at the end of a stack with a start order. Any other stack has only the first. */
+export const finalCheck = "final check";
+
+export function hasData(workload: Pick<Workload, "volumes"> | undefined): boolean {
+  return Object.keys(workload?.volumes ?? {}).length > 0;
+}
+
+/**
+ * Pulumi deletes members after the program has ended, so each permit becomes a queue in which they wait; see `leave.ts`.
+ *
+ * @param index the joiner's position among all joiners.
+ * @returns undefined if it leaves at once.
+ */
+export function leaveQueueOf(
+  { settings, generations, nameOf }: ChangeInput,
+  { id, container }: PlannedMember,
+  index: number,
+): number | undefined {
+  const permits = permitsOf(hasData(container.workload), settings.maxUnavailable);
+  // A joiner keeps the command that waits there: deleting only that command would make the member leave.
+  const hasQueue =
+    permits !== Infinity || [...generations.recorded.gracefulLeaves].map(nameOf).includes(id);
+  return hasQueue ? index % permits : undefined;
+}
+
+/** Whether workloads take turns with apps or with each other. They then follow the other members, which apps need. */
+export function hasStartOrder({
+  agents,
+  extension,
+}: Pick<ChangeInput, "agents" | "extension">): boolean {
+  const workloads = agents.joiners.flatMap(({ container }) => container.workload ?? []);
+  return workloads.some(({ after }) => after.length > 0 || extension.hasPrograms);
+}
+
+/** Whether the seed is replaced after the joiners, which then cannot depend on its container. */
+export function isSeedLast(
+  { settings, generations }: ChangeInput,
+  { name, container }: PlannedMember,
+): boolean {
+  return settings.maxUnavailable !== undefined && generations.isReplaced(name, specOf(container));
+}
+
+/** @param layerTasks they follow {@link agentsCheck}. */
+export function planGraph(
+  input: ChangeInput,
+  members: readonly PlannedMember[],
+  layerTasks: readonly GraphTask[] = [],
+  isSkipped: (member: PlannedMember) => boolean = () => false,
+): Graph {
+  const { settings, agents, generations } = input;
+  const timeouts = readyTimeouts(settings);
+  const seed = members.find(({ group }) => group === "seed")!;
+  const planned = [...Map.groupBy(members, ({ group }) => group)].map(
+    ([name, own]): Omit<GraphGroup, "stage"> => {
+      const {
+        container: { workload },
+        whyNotReady,
+      } = own[0]!;
+      return {
+        // In `after`, the name of a group with an app stands for the app.
+        name: workload || name === "seed" || name === "host" ? name : `${name} members`,
+        members: own.map((member) => ({
+          ...planMember(input, member),
+          isSkipped: isSkipped(member),
+        })),
+        hasWorkload: workload !== undefined,
+        isSerial: hasData(workload) || whyNotReady !== undefined,
+        after: upstreamOf(input, own, seed),
+        timeout: timeouts[name] ?? settings.convergenceTimeout,
+        ...(workload && {
+          minUptime: workload.minUptime ?? defaultMinUptime,
+          isReverted: isReverted(own, generations),
+        }),
+      };
+    },
+  );
+  const groups = inStages(planned, hasEngineList(settings) && agents.hosts.length > 0);
+  const namesOf = (nodes: readonly GraphTask[]) => nodes.map(({ name }) => name);
+  const isOrdered = hasStartOrder(input);
+  const tasks = [
+    {
+      name: agentsCheck,
+      after: namesOf(groups.filter(({ hasWorkload }) => !hasWorkload || !isOrdered)),
+    },
+    ...layerTasks.map((task) => ({ ...task, after: [agentsCheck, ...task.after] })),
+  ];
+  if (isOrdered) tasks.push({ name: finalCheck, after: namesOf([...groups, ...tasks]) });
+  return { maxUnavailable: settings.maxUnavailable, groups, tasks };
+}
+
+/** It must have all that Pulumi makes a group wait for, or a permit could go to a member that cannot use it. */
+function upstreamOf(
+  input: ChangeInput,
+  members: readonly PlannedMember[],
+  seed: PlannedMember,
+): string[] {
+  const { settings, agents, generations } = input;
+  const {
+    group,
+    container: { workload },
+  } = members[0]!;
+  if (group === "seed" || (group === "host" && agents.isHostFirst)) return [];
+  const needsNewPort =
+    group === "host" &&
+    !hasEngineList(settings) &&
+    generations.recorded.endpoint !== agents.endpoint;
+  // With a budget the stages give that order, and let a member that is down come back before the others go.
+  const isStaged =
+    settings.maxUnavailable !== undefined && members.some(({ name }) => generations.runs(name));
+  return [
+    ...(needsNewPort || !isSeedLast(input, seed) ? ["seed"] : []),
+    ...(workload && !isStaged && hasStartOrder(input) ? [agentsCheck] : []),
+    ...(workload?.after ?? []),
+  ];
+}
+
+function planMember(
+  { agents, generations, names }: ChangeInput,
+  { name, group, container }: PlannedMember,
+): GraphMember {
+  const found = generations.container(name);
+  // The host agent may move between a process and a container.
+  const hostProcess = group === "host" ? runningHostAgent(names.hostAgentDir) : undefined;
+  const isProcess = group === "host" && agents.isHostProcess;
+  const isUpToDate = isProcess
+    ? hostProcess?.isAsStarted({
+        args: startArguments(container),
+        options: container.options,
+        generation: generations.ofHostProcess,
+        image: agents.seed.container.image,
+      })
+    : generations.runs(name) && !generations.isReplaced(name, specOf(container));
+  const isRecorded = isProcess
+    ? generations.recorded.hostProcess !== undefined
+    : generations.runs(name);
+  return {
+    name,
+    isNew: generations.isOffline ? !isRecorded : !found && !hostProcess,
+    isExpected: !isUpToDate,
+    wasPaused: found?.state === "paused",
+  };
+}
+
+/** Whether a member had the wanted spec before the members that are replaced were created. */
+function isReverted(members: readonly PlannedMember[], generations: Generations): boolean {
+  const replaced = members.filter(({ name, container }) =>
+    generations.isReplaced(name, specOf(container)),
+  );
+  const createdAt = ({ name }: PlannedMember) => generations.container(name)?.created ?? NaN;
+  const isOlder = (member: PlannedMember) =>
+    generations.container(member.name)?.labels[specLabel] === specOf(member.container) &&
+    replaced.every((other) => createdAt(other) > createdAt(member));
+  return replaced.length > 0 && members.some(isOlder);
+}

@@ -1,0 +1,263 @@
+/**
+ * Answers "who may go now?". It knows neither Pulumi nor Docker: `driver.ts` feeds it in an `up`, and `simulate.ts` for a
+ * review. Times are in seconds. docs/changes.md has the rules for users.
+ *
+ * - **Budget.** A running member goes only with a permit, which returns when the member and its witnesses are up.
+ * - **Containment.** A member that fails keeps its permit, so its version reaches no further member.
+ * - **A way out.** Members that are down go first, and never hold back what they wait for.
+ * - **Nobody is stranded.** Tasks and permits exclude each other, and the schedule ends only when nothing is under way.
+ */
+import { keepsExiting } from "../../docker/restarts.ts";
+import { type Graph, type GraphGroup, type GraphTask, permitsOf, withUpstream } from "./graph.ts";
+import {
+  type MemberState,
+  type Outcome,
+  recoveryTime,
+  ScheduledMember,
+  settleTimeOf,
+} from "./member.ts";
+
+export interface ScheduledTask extends GraphTask {
+  phase: "waiting" | "running" | "done" | "failed";
+}
+
+interface Group extends Omit<GraphGroup, "members"> {
+  readonly members: readonly ScheduledMember[];
+  readonly permits: number;
+  readonly settleTime: number;
+}
+
+const isWaiting = ({ phase }: ScheduledMember): boolean => phase === "waiting";
+const isUnready = (member: ScheduledMember): boolean =>
+  isWaiting(member) && member.health === "unready";
+const usesPermit = ({ hasPermit, failure }: ScheduledMember): boolean =>
+  hasPermit && failure === undefined;
+const hasFailure = ({ failure }: ScheduledMember): boolean => failure !== undefined;
+
+export class Schedule {
+  readonly members: readonly ScheduledMember[];
+  readonly tasks: readonly ScheduledTask[];
+  readonly budget: number;
+  readonly #groups: readonly Group[];
+  /** By group, all that it waits for. */
+  readonly #upstream: ReadonlyMap<string, ReadonlySet<string>>;
+  /** The groups, tasks and apps that nothing has to wait for any more. */
+  readonly #complete = new Set<string>();
+  /** When the cluster was first observed, or last changed after that. */
+  #progressAt: number | undefined;
+
+  constructor(graph: Graph) {
+    this.budget = permitsOf(false, graph.maxUnavailable);
+    this.#groups = graph.groups.map((group) => {
+      const permits = permitsOf(group.isSerial, graph.maxUnavailable);
+      const members = group.members.map((member) => new ScheduledMember(member, group, permits));
+      return { ...group, members, permits, settleTime: settleTimeOf(group) };
+    });
+    this.members = this.#groups.flatMap(({ members }) => members);
+    this.tasks = graph.tasks.map((task) => ({ ...task, phase: "waiting" }));
+    this.#upstream = new Map(
+      graph.groups.map(({ name, after }) => [name, withUpstream(graph, after)]),
+    );
+  }
+
+  /** Whether Pulumi is working on a member or a task. */
+  get isBusy(): boolean {
+    return this.#hasTask("running") || this.members.some(({ phase }) => phase === "changing");
+  }
+
+  get hasSucceeded(): boolean {
+    return (
+      this.members.every(({ isComplete }) => isComplete) &&
+      this.tasks.every(({ phase }) => phase === "done")
+    );
+  }
+
+  isDue({ after }: Pick<GraphTask, "after">): boolean {
+    return after.every((name) => this.#complete.has(name));
+  }
+
+  /** @param states by member; one that is missing is gone. They must have been read after the last {@link finish}. */
+  observe(states: ReadonlyMap<string, MemberState>, now: number): void {
+    this.#progressAt ??= now;
+    for (const member of this.members) {
+      if (member.phase === "changing") continue;
+      member.observe(states.get(member.name) ?? { health: "gone", restarts: 0 }, now);
+    }
+    for (const member of this.members) member.settle(now);
+  }
+
+  finish(member: ScheduledMember, outcome: Outcome, now: number): void {
+    member.finish(outcome, now);
+    if (member.isChanged) this.#noteProgress(now);
+    else for (const other of this.members) if (!other.isDown) other.extendDeadline();
+  }
+
+  finishTask(task: ScheduledTask, hasSucceeded: boolean, now: number): void {
+    task.phase = hasSucceeded ? "done" : "failed";
+    if (hasSucceeded)
+      for (const name of [task.name, ...(task.starts ?? [])]) this.#complete.add(name);
+    this.#noteProgress(now);
+  }
+
+  /** What may begin now. It counts as begun from here on. */
+  next(now: number): { members: ScheduledMember[]; tasks: ScheduledTask[] } {
+    for (const { name, members } of this.#groups)
+      if (members.every(({ isComplete }) => isComplete)) this.#complete.add(name);
+    const due = this.#groups.filter((group) => this.isDue(group));
+    const free = due.flatMap(({ members }) =>
+      members.filter((member) => this.#needsNoPermit(member)),
+    );
+    for (const member of free) member.phase = "changing";
+
+    // A task may need a group that is being repaired, and should not interrupt one that has begun.
+    const dueTasks = this.tasks.filter((task) => task.phase === "waiting" && this.isDue(task));
+    const isUrgent = ({ members }: Group) =>
+      members.some((member) => isUnready(member) || member.isChanged);
+    const open = due.filter(
+      (group) => this.#mayGetPermits(group) && (dueTasks.length === 0 || isUrgent(group)),
+    );
+    const competing = this.budget === Infinity ? open.map((group) => [group]) : [open];
+    const granted = competing.flatMap((groups) => this.#nextStep(groups, now));
+    for (const member of granted) member.grant(this.#witnessesOf(member, granted));
+    for (const member of granted) member.phase = "changing";
+
+    const tasks = this.members.some(usesPermit) || this.#awaitsRepair(now) ? [] : dueTasks;
+    for (const task of tasks) task.phase = "running";
+    return { members: [...free, ...granted], tasks };
+  }
+
+  /** Whether all is done, or more waiting is useless. Ask after {@link next}. */
+  isOver(now: number): boolean {
+    if (this.isBusy || this.members.some(usesPermit) || this.#awaitsRepair(now)) return false;
+    if (this.hasSucceeded || this.#hasTask("failed")) return true;
+    const failed = this.members.filter(hasFailure);
+    const isGivenUp = (member: ScheduledMember) =>
+      member.isOverdue(now) ||
+      failed.some(({ group, witnesses }) => group === member.group || witnesses.includes(member));
+    return (
+      this.#progressAt !== undefined && this.members.filter(({ isDown }) => isDown).every(isGivenUp)
+    );
+  }
+
+  #hasTask(...phases: ScheduledTask["phase"][]): boolean {
+    return this.tasks.some(({ phase }) => phases.includes(phase));
+  }
+
+  #noteProgress(now: number): void {
+    if (this.#progressAt !== undefined) this.#progressAt = now;
+    for (const member of this.members) member.extendDeadline();
+  }
+
+  /** A witness that has broken is the victim of the new version, and does not get it too. */
+  #needsNoPermit(member: ScheduledMember): boolean {
+    if (!isWaiting(member)) return false;
+    if (!member.isWatched || member.planned.isSkipped || member.health === "gone") return true;
+    const isWitnessOf = ({ hasPermit, witnesses }: ScheduledMember) =>
+      hasPermit && witnesses.includes(member);
+    return member.health === "broken" && !this.members.some(isWitnessOf);
+  }
+
+  /** Permits go out in steps, each when all of the previous step have returned. */
+  #mayGetPermits({ members }: Group): boolean {
+    if (this.#progressAt === undefined || this.#hasTask("running", "failed")) return false;
+    if (members.some((member) => member.hasPermit || hasFailure(member))) return false;
+    const holdsBudget = (member: ScheduledMember) =>
+      usesPermit(member) || (hasFailure(member) && member.wasUp);
+    return this.budget === Infinity || !this.members.some(holdsBudget);
+  }
+
+  /** @param groups those that share a budget. */
+  #nextStep(groups: readonly Group[], now: number): ScheduledMember[] {
+    const repairs = groups.flatMap((group) => repairsOf(group, now));
+    if (repairs.length > 0) return repairs.slice(0, this.budget);
+    const down = this.budget === Infinity ? [] : this.members.filter(({ isDown }) => isDown);
+    const candidates = groups.flatMap((group) => candidatesOf(group, now));
+    const step: ScheduledMember[] = [];
+    for (const member of candidates.toSorted(byPriority)) {
+      const counted = down.filter((other) => this.#countsAgainst(other, member, now));
+      const isStarting = counted.some(
+        ({ phase, isChanged, hasComeUp }) => phase === "changing" || (isChanged && !hasComeUp),
+      );
+      const isInStage = member.group.stage === (step[0] ?? member).group.stage;
+      if (!isStarting && isInStage && counted.length + step.length < this.budget) step.push(member);
+    }
+    return step;
+  }
+
+  /** Whether a member that is down takes from the budget that another one needs. A broken workload does only for a while. */
+  #countsAgainst(down: ScheduledMember, member: ScheduledMember, now: number): boolean {
+    if (isWaiting(down) && this.#upstream.get(down.group.name)!.has(member.group.name))
+      return false;
+    if (!down.group.hasWorkload || down.phase === "changing") return true;
+    // Within a group, `candidatesOf` has decided.
+    if (down.group === member.group) return false;
+    const patience = member.planned.isExpected
+      ? down.group.timeout
+      : Math.min(down.group.timeout, recoveryTime);
+    return down.downTime(now) <= patience && !keepsExiting(down.restarts);
+  }
+
+  #witnessesOf(member: ScheduledMember, step: readonly ScheduledMember[]): ScheduledMember[] {
+    if (member.permits === Infinity) return [];
+    const isNeeded = ({ group }: ScheduledMember) =>
+      group === member.group || (this.budget !== Infinity && !group.hasWorkload);
+    return this.members.filter(
+      (other) => other.health === "up" && isNeeded(other) && !step.includes(other),
+    );
+  }
+
+  /** Whether {@link repairsOf} is still giving a group time to recover. */
+  #awaitsRepair(now: number): boolean {
+    return this.#groups.some(
+      (group) =>
+        group.members.some(isUnready) &&
+        this.isDue(group) &&
+        this.#mayGetPermits(group) &&
+        now - this.#progressAt! <= group.settleTime,
+    );
+  }
+}
+
+/**
+ * The next members that run but are not ready. If more are down than the group has permits, the cause may be temporary, or
+ * a member may be starting, so they first get time to recover.
+ */
+function repairsOf(
+  { members, permits, hasWorkload, settleTime }: Group,
+  now: number,
+): ScheduledMember[] {
+  if (permits === Infinity) return [];
+  const down = members.filter(({ isDown }) => isDown);
+  const hasSettled = (member: ScheduledMember) =>
+    member.phase !== "changing" && member.downTime(now) > settleTime;
+  const mayGo = !hasWorkload || down.length <= permits || down.every(hasSettled);
+  return mayGo ? members.filter(isUnready).sort(byPriority).slice(0, permits) : [];
+}
+
+/** The next members as far as their own group is concerned. Members that serve together go only while all of them are up. */
+function candidatesOf(group: Group, now: number): ScheduledMember[] {
+  const { members, permits, hasWorkload, isSerial } = group;
+  const waiting = members.filter((member) => isWaiting(member) && member.health !== "paused");
+  if (permits === Infinity) return waiting;
+  const isWhole = !members.some(({ isDown }) => isDown);
+  if ((hasWorkload || isSerial) && !isWhole && !isToBlame(group, now)) return [];
+  // One that keeps its version counts as down afterwards, so it goes before that version can spread.
+  const recovering = waiting.filter(({ health }) => health === "recovering");
+  return (recovering.length > 0 ? recovering : waiting).sort(byPriority).slice(0, permits);
+}
+
+/** Whether a minority is being reverted whose version is up itself, but has taken all others down. */
+function isToBlame({ members, isReverted = false }: Group, now: number): boolean {
+  const others = members.filter((member) => !isWaiting(member));
+  return (
+    isReverted &&
+    others.length * 2 >= members.length &&
+    others.every((other) => other.isDown && other.isOverdue(now))
+  );
+}
+
+/** The expected members come first in their stage, so that those which Pulumi leaves as they are do not shorten a step. */
+function byPriority(a: ScheduledMember, b: ScheduledMember): number {
+  const rankOf = ({ planned }: ScheduledMember) => (planned.isExpected ? 0 : 1);
+  return a.group.stage - b.group.stage || rankOf(a) - rankOf(b);
+}

@@ -1,0 +1,340 @@
+/** A stack in memory, on a fake clock. It takes the place of Pulumi, Docker and Serf around the real scheduler and its driver. */
+import { afterEach, beforeEach, vi } from "vitest";
+import { readWorkloads } from "../../../../../lib/cluster/containers/workloadStates.ts";
+import { drive } from "../../../../../lib/cluster/rollout/driver.ts";
+import { type Graph, inStages } from "../../../../../lib/cluster/rollout/graph.ts";
+import type { RolloutView } from "../../../../../lib/cluster/rollout/health.ts";
+import type { ScheduledMember } from "../../../../../lib/cluster/rollout/member.ts";
+import { observerOf } from "../../../../../lib/cluster/rollout/observe.ts";
+import { describeFailures, describeProgress } from "../../../../../lib/cluster/rollout/report.ts";
+import { Schedule } from "../../../../../lib/cluster/rollout/schedule.ts";
+import { watch } from "../../../../../lib/cluster/rollout/watch.ts";
+import { workloadLabel } from "../../../../../lib/naming/labels.ts";
+import { labels } from "../../../support/cluster.ts";
+import { FakeEngine } from "../../../support/fakeEngine.ts";
+
+vi.mock(import("../../../../../lib/cluster/rollout/watch.ts"));
+vi.mock(import("../../../../../lib/cluster/containers/workloadStates.ts"));
+
+/** Gives each test of a file a new model. */
+export function useModel(): () => Model {
+  let model: Model;
+  beforeEach(() => {
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "Date"] });
+    model = new Model();
+  });
+  afterEach(() => void vi.useRealTimers());
+  return () => model;
+}
+
+export interface Version {
+  /** Seconds until it passes its check. Default: 1. */
+  readonly startsIn?: number;
+  /** Seconds after which each run exits. Default: never. */
+  readonly exitsAfter?: number;
+  /** How many runs exit. Default: all. */
+  readonly exits?: number;
+  /** Whether the members with another version fail their check while it runs. */
+  readonly poisons?: boolean;
+  /** The one member that exits. Default: all do. */
+  readonly only?: string;
+  readonly isUncheckable?: boolean;
+}
+
+export interface Group {
+  readonly count: number;
+  readonly version: Version;
+  /** Such a member joins first, has volumes, and passes its check only while a majority of its group has started. */
+  readonly hasQuorum?: boolean;
+  /** Whether it has no workload. */
+  readonly isPlain?: boolean;
+}
+
+export interface Config {
+  readonly maxUnavailable: number;
+  readonly groups: Readonly<Record<string, Group>>;
+  /** A new one replaces the seed. Default: 0. */
+  readonly seedVersion?: number;
+  /** Whether a transform makes the change. */
+  readonly isUnexpected?: boolean;
+  readonly targets?: readonly string[];
+}
+
+interface Run {
+  readonly hasFailed: boolean;
+}
+
+export interface Container {
+  readonly name: string;
+  readonly group: string;
+  readonly version: Version;
+  readonly createdAt: number;
+  isKilled: boolean;
+  isPaused?: boolean;
+  isCutOff?: boolean;
+  startedAt: number;
+  restarts: number;
+  passesSince: number | undefined;
+}
+
+export const minUptime = 5;
+const timeout = 55;
+
+const seconds = () => Date.now() / 1000;
+
+const pause = (time: number) => new Promise((done) => setTimeout(done, time * 1000));
+
+class Model {
+  readonly containers = new Map<string, Container>();
+  /** Called right before Pulumi deletes a running container. */
+  onTake: (name: string) => unknown = () => undefined;
+  /** The members that the last `up` has taken down, with the second at which it did. */
+  taken = new Map<string, number>();
+  /** Until when no member passes its check, in seconds. */
+  electionUntil = 0;
+  /** Seconds for which Pulumi builds images, and for which it replaces a member. */
+  buildTime = 0;
+  replaceTime: (name: string) => number = () => 2;
+  isUnreachable = false;
+  observations = 0;
+  announced: string[] = [];
+  readonly #engine = new FakeEngine();
+  #groups: Config["groups"] = {};
+  #seed = { version: -1, isRunning: false };
+
+  constructor() {
+    vi.mocked(watch).mockReturnValue((asked) => {
+      this.observations++;
+      return this.isUnreachable
+        ? Promise.reject(new Error("no engine"))
+        : Promise.resolve(this.#view(asked));
+    });
+    vi.mocked(readWorkloads).mockImplementation((_, names) => {
+      const found = [...this.containers.values()].filter(({ name }) => names.includes(name));
+      return Promise.resolve(new Map(found.map((one) => [one.name, this.#stateOf(one)])));
+    });
+    setInterval(() => this.#tick(), 1000);
+  }
+
+  isReady(name: string): boolean {
+    const container = this.containers.get(name);
+    if (container?.passesSince === undefined || container.isKilled) return false;
+    return seconds() - container.passesSince >= minUptime;
+  }
+
+  /** {@link taken}, with commas within a step. */
+  get steps(): string {
+    return [...Map.groupBy(this.taken.keys(), (name) => this.taken.get(name)).values()].join(" ");
+  }
+
+  membersOf(group: string): string[] {
+    const { count = 0 } = this.#groups[group] ?? {};
+    return Array.from({ length: count }, (_, index) => `${group}-${index + 1}`);
+  }
+
+  /** @returns the error; undefined if the `up` has succeeded. */
+  async up(config: Config): Promise<string | undefined> {
+    let outcome: { readonly error?: string } | undefined;
+    const run = { hasFailed: false };
+    this.#deploy(config, run).then(
+      () => (outcome = {}),
+      (error: unknown) => {
+        run.hasFailed = true;
+        outcome = { error: (error as Error).message };
+      },
+    );
+    for (let time = 0; outcome === undefined; time++) {
+      if (time > 2000) throw new Error("the `up` does not end");
+      await vi.advanceTimersByTimeAsync(1000);
+    }
+    await vi.advanceTimersByTimeAsync(2000);
+    return outcome.error;
+  }
+
+  #graphOf({ maxUnavailable, groups, seedVersion = 0, isUnexpected, targets }: Config): Graph {
+    const member = (name: string, isNew: boolean, differs: boolean) => ({
+      name,
+      isNew,
+      isExpected: differs && !isUnexpected,
+      isSkipped: targets !== undefined && !targets.includes(name),
+      wasPaused: this.containers.get(name)?.isPaused ?? false,
+    });
+    const seed = member("seed", !this.#seed.isRunning, seedVersion !== this.#seed.version);
+    const after = seed.isExpected && !seed.isNew && maxUnavailable !== Infinity ? [] : ["seed"];
+    const planned = Object.entries(groups).map(
+      ([name, { version, hasQuorum = false, isPlain }]) => {
+        const found = this.membersOf(name).flatMap((member) => this.containers.get(member) ?? []);
+        const old = found.filter((one) => this.#isRunning(one) && one.version !== version);
+        const isReverted =
+          old.length > 0 &&
+          found.some(
+            (one) =>
+              one.version === version && old.every((other) => other.createdAt > one.createdAt),
+          );
+        const members = this.membersOf(name).map((name) =>
+          member(name, !this.containers.has(name), !this.#isKept(name, version)),
+        );
+        return {
+          name,
+          members,
+          after,
+          hasWorkload: !isPlain,
+          isSerial: hasQuorum,
+          isReverted,
+          timeout,
+          minUptime,
+        };
+      },
+    );
+    const seeds = {
+      name: "seed",
+      members: [seed],
+      after: [],
+      hasWorkload: false,
+      isSerial: false,
+      timeout,
+    };
+    return { maxUnavailable, groups: inStages([seeds, ...planned], false), tasks: [] };
+  }
+
+  #isKept(name: string, version: Version): boolean {
+    const found = this.containers.get(name);
+    return found?.version === version && this.#isRunning(found) && !found.isPaused;
+  }
+
+  async #deploy(config: Config, run: Run): Promise<void> {
+    const { groups, seedVersion = 0 } = config;
+    Object.assign(this, { taken: new Map(), announced: [] });
+    this.#groups = groups;
+    const schedule = new Schedule(this.#graphOf(config));
+    const changed = schedule.members.filter(
+      ({ name, group, planned }) =>
+        !planned.isSkipped &&
+        (name === "seed"
+          ? seedVersion !== this.#seed.version
+          : !this.#isKept(name, groups[group.name]!.version)),
+    );
+    const change = async (member: ScheduledMember) => {
+      const { name, group } = member;
+      if (!changed.includes(member)) return "unchanged";
+      const found = this.containers.get(name);
+      if (found ? this.#isRunning(found) : member.hasPermit) {
+        this.taken.set(name, seconds());
+        this.onTake(name);
+      }
+      if (name === "seed") {
+        this.#seed = { version: seedVersion, isRunning: false };
+        await pause(2);
+        this.#seed.isRunning = true;
+      } else await this.#replace(name, group.name, groups[group.name]!.version, run);
+      return "replaced";
+    };
+    const observed = await drive(schedule, {
+      prepared: pause(this.buildTime),
+      observe: observerOf({ labels, engines: [this.#engine], seed: { name: "seed", address: "" } }),
+      change,
+      run: () => Promise.resolve(true),
+      announce: (members) => this.announced.push(describeProgress(schedule, members)),
+    });
+    if (!schedule.hasSucceeded)
+      throw new Error((await describeFailures(schedule, observed, seconds())).join("\n"));
+    const declared = schedule.members.map(({ name }) => name);
+    for (const name of this.containers.keys()) if (!declared.includes(name)) this.remove(name);
+  }
+
+  remove(name: string): void {
+    this.containers.delete(name);
+    this.#engine.containers = this.#engine.containers.filter((other) => other.name !== name);
+  }
+
+  async #replace(name: string, group: string, version: Version, run: Run): Promise<void> {
+    this.remove(name);
+    await pause(this.replaceTime(name));
+    if (run.hasFailed) return;
+    const [createdAt, startedAt] = [seconds(), seconds()];
+    const start = { isKilled: false, restarts: 0, passesSince: undefined };
+    const container = { name, group, version, createdAt, startedAt, ...start };
+    this.containers.set(name, container);
+    this.#engine.addContainer(name, {
+      labels: { ...labels, "serf.role": "joiner", "serf.group": group, [workloadLabel]: "image" },
+      log: `log of ${name}`,
+    });
+  }
+
+  #isRunning({ isKilled, startedAt }: Container): boolean {
+    return !isKilled && startedAt <= seconds();
+  }
+
+  #hasStarted(container: Container): boolean {
+    const { startedAt, version } = container;
+    return this.#isRunning(container) && seconds() - startedAt >= (version.startsIn ?? 1);
+  }
+
+  #tick(): void {
+    const all = [...this.containers.values()];
+    for (const container of all) {
+      const { version, group, startedAt, restarts, isKilled } = container;
+      const { exitsAfter = Infinity, exits = Infinity, only = container.name } = version;
+      if (
+        !isKilled &&
+        only === container.name &&
+        seconds() - startedAt >= exitsAfter &&
+        restarts < exits
+      )
+        Object.assign(container, { restarts: restarts + 1, startedAt: seconds() + 1 });
+      const { count = 0, hasQuorum = false } = this.#groups[group] ?? {};
+      const peers = all.filter((other) => other.group === group && this.#hasStarted(other));
+      const passes =
+        peers.includes(container) &&
+        (!hasQuorum || peers.length > count / 2) &&
+        seconds() >= this.electionUntil &&
+        !peers.some((other) => other.version.poisons && other.version !== version);
+      container.passesSince = passes ? (container.passesSince ?? seconds()) : undefined;
+    }
+  }
+
+  #stateOf(container: Container) {
+    const { name, group, version, restarts, startedAt } = container;
+    const isReady = this.#groups[group]?.isPlain ? this.#isRunning(container) : this.isReady(name);
+    const isUnknown = this.#isRunning(container) && version.isUncheckable === true;
+    return {
+      engine: this.#engine,
+      reason: isReady && !isUnknown ? undefined : "its workload is not ready",
+      isUnknown,
+      restarts,
+      isCrashLooping: restarts > 0 && seconds() - startedAt < Math.min(restarts, 6) * 10,
+    };
+  }
+
+  /** A member that has not joined sees only itself. */
+  #view(asked: readonly string[]): RolloutView {
+    const members = [...this.containers.values()].map((one) => {
+      const { hasQuorum, isPlain } = this.#groups[one.group] ?? {};
+      const { name, isPaused = false, isCutOff } = one;
+      const hasJoined = hasQuorum && !isPlain ? this.#isRunning(one) : this.#hasStarted(one);
+      return {
+        name,
+        isPaused,
+        isRunning: this.#isRunning(one) && !isPaused,
+        hasWorkload: !isPlain,
+        hasJoined,
+        isCutOff,
+      };
+    });
+    const { isRunning } = this.#seed;
+    const present = [
+      { name: "seed", isRunning, hasJoined: isRunning, isCutOff: false },
+      ...members,
+    ];
+    const joined = present.filter(({ hasJoined }) => hasJoined);
+    const seenBy = (viewer: (typeof present)[number]) =>
+      (viewer.hasJoined ? joined : [viewer]).map((other) => {
+        const isLost = other !== viewer && (other.isCutOff === true || viewer.isCutOff === true);
+        return [other.name, { status: isLost ? "failed" : "alive" }] as const;
+      });
+    const views = present
+      .filter((member) => member.isRunning && asked.includes(member.name))
+      .map((member) => ({ viewer: member.name, seen: new Map(seenBy(member)) }));
+    return { present, views };
+  }
+}
