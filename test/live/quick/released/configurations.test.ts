@@ -28,7 +28,10 @@ test("what 0.3.0 accepted passes a preview with the policies, with a warning for
     `policy/config/${stack}.json`,
     JSON.stringify({ protected: "disabled", "no-host-folders": "disabled" }),
   );
-  const program = project.read("index.ts").replace("plan.settings.joiners", "5").replace("return ", () => `${ownCommand}\nreturn `);
+  const program = project
+    .read("index.ts")
+    .replace("plan.settings.joiners", "5")
+    .replace("return ", () => `${ownCommand}\nreturn `);
   project.write("index.ts", `import { local } from "@pulumi/command";\n${program}`);
 
   const { code, output } = await project.run("preview", "--stack", stack, "--offline");
