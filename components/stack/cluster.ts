@@ -41,6 +41,8 @@ export interface Cluster {
   readonly configuration: {
     /** By key, in the form in which Pulumi passes them to a program. Unset keys are absent. */
     readonly values: Readonly<Record<string, string>>;
+    /** The keys that a user has declared in `Pulumi.yaml`, in the same form. Default: none. */
+    readonly ownValues?: Readonly<Record<string, string>>;
     readonly isSecret: (key: string) => boolean;
     /** Validation errors about the configuration as a whole, as sentences. */
     readonly fileErrors: readonly string[];
@@ -60,12 +62,10 @@ export function stackCluster(): Cluster {
   const isUsersOwn = (key: string) =>
     !Object.hasOwn(table, key) &&
     declaredKeys().some((declared) => [key, namespace + key].includes(declared));
-  const values = Object.fromEntries(
-    Object.entries(pulumi.runtime.allConfig())
-      .filter(([key]) => key.startsWith(namespace))
-      .map(([key, value]) => [key.slice(namespace.length), value] as const)
-      .filter(([key]) => !isUsersOwn(key)),
-  );
+  const entries = Object.entries(pulumi.runtime.allConfig())
+    .filter(([key]) => key.startsWith(namespace))
+    .map(([key, value]) => [key.slice(namespace.length), value] as const);
+  const values = Object.fromEntries(entries.filter(([key]) => !isUsersOwn(key)));
   const secretKeys = secretConfigKeys();
   return {
     project,
@@ -77,6 +77,7 @@ export function stackCluster(): Cluster {
     ownResources: (resources) => resources,
     configuration: {
       values,
+      ownValues: Object.fromEntries(entries.filter(([key]) => isUsersOwn(key))),
       isSecret: (key) => secretKeys.includes(`${namespace}${key}`),
       fileErrors: stackFileErrors(stackFileOf(stack)),
       warnings: stackFileWarnings(stackFileOf(stack)),

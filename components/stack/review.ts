@@ -27,11 +27,11 @@ import type { StackPlan } from "./stackPlan.ts";
 /** Undefined for a cluster in another program: it has no review, and Pulumi shows how its arguments change. */
 export function settingsToRecord({ cluster, recorded }: StackPlan): SettingsRecord | undefined {
   if (cluster.resourcePrefix !== "") return undefined;
-  const { values, isSecret } = cluster.configuration;
+  const { values, ownValues, isSecret } = cluster.configuration;
   // Such a run does not apply all settings, but Pulumi records the outputs of every component.
   return isRefreshOrDestroy() || pulumiCommand().isTargeted
     ? recordedSettings(recorded.resources)
-    : settingsRecord(values, isSecret);
+    : settingsRecord(values, isSecret, ownValues);
 }
 
 export function describeChange(plan: StackPlan): void {

@@ -26,10 +26,14 @@ export const hiddenValue = "(hidden)";
 const freeText =
   /\.(environment|args)\.|\.(command|entrypoint|release|checkCommand|haproxy)$|\.templates\..*\.(check|reload)$|^events$/;
 
-/** @param values the valid configuration, as Pulumi passes it to a program. */
+/**
+ * @param values the valid configuration, as Pulumi passes it to a program.
+ * @param ownValues the user's own keys, which count as free text.
+ */
 export function settingsRecord(
   values: Readonly<Record<string, string>>,
   isSecret: (key: string) => boolean,
+  ownValues: Readonly<Record<string, string>> = {},
 ): SettingsRecord {
   const entries = Object.entries<Setting<unknown>>(table).flatMap(([key, setting]) => {
     const text = values[key] || setting.default;
@@ -39,7 +43,10 @@ export function settingsRecord(
       ([path, value]) => [path, isHidden(path) ? { hash: hashOf([value]) } : value] as const,
     );
   });
-  return Object.fromEntries(entries);
+  const own = Object.entries(ownValues).map(
+    ([key, value]) => [key, { hash: hashOf([value]) }] as const,
+  );
+  return Object.fromEntries([...entries, ...own]);
 }
 
 /** A list is one value. */

@@ -20,8 +20,6 @@ export interface WorkloadState {
   /** Why it is not ready; undefined if it is. */
   readonly reason: string | undefined;
   readonly kind?: NotReady["kind"] | undefined;
-  /** Whether its container runs, but the check has failed to run there. */
-  readonly isUnknown: boolean;
   readonly restarts: number;
   readonly isCrashLooping: boolean;
 }
@@ -61,7 +59,6 @@ export async function readWorkload(container: FoundContainer): Promise<WorkloadS
     engine,
     reason: text,
     kind,
-    isUnknown: kind === "uncheckable",
     restarts,
     isCrashLooping:
       restarts > 0 &&

@@ -13,7 +13,7 @@ import { temporaryFolder } from "../support/temporaryFolder.ts";
 // A group whose volumes are on several engines.
 
 vi.mock(import("../../../lib/apps/releaseLock.ts"), () => ({
-  withReleaseLock: <T>(_: unknown, work: () => Promise<T>) => work(),
+  betweenChanges: <T>(_: unknown, work: () => Promise<T>) => work(),
 }));
 vi.mock(import("../../../cli/support/attributesImage.ts"), () => ({
   attributesImage: () => Promise.resolve("attributes"),

@@ -14,7 +14,7 @@ import { temporaryFolder } from "../support/temporaryFolder.ts";
 const lock = vi.hoisted(() => ({ isHeld: false }));
 
 vi.mock(import("../../../lib/apps/releaseLock.ts"), () => ({
-  withReleaseLock: <T>(_: unknown, work: () => Promise<T>) => {
+  betweenChanges: <T>(_: unknown, work: () => Promise<T>) => {
     lock.isHeld = true;
     return work().finally(() => (lock.isHeld = false));
   },

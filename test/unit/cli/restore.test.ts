@@ -9,7 +9,7 @@ import { labels } from "../support/cluster.ts";
 const lock = vi.hoisted(() => ({ isHeld: false }));
 
 vi.mock(import("../../../lib/apps/releaseLock.ts"), () => ({
-  withReleaseLock: <T>(_: unknown, work: () => Promise<T>) => {
+  betweenChanges: <T>(_: unknown, work: () => Promise<T>) => {
     lock.isHeld = true;
     return work().finally(() => (lock.isHeld = false));
   },

@@ -99,8 +99,9 @@ export function testPromises(project: Project, stack: string, place: () => Place
     for (const [time, action, name = "", role = "", signal, workload] of events.map((event) =>
       event.split(" "),
     )) {
-      // SIGHUP makes an agent reload.
-      if (!["seed", "joiner", "host"].includes(role) || signal === "1") continue;
+      // The other signals make an agent reload.
+      const isReload = action === "kill" && signal !== "15" && signal !== "9";
+      if (!["seed", "joiner", "host"].includes(role) || isReload) continue;
       if (action === "start" || action === "unpause") {
         downUntil.set(name, Number(time) + (workload && action === "start" ? minUptime : 0));
         continue;

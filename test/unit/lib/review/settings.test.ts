@@ -32,3 +32,10 @@ test("a setting that is stored as a secret is named, and its value is not even r
   ]);
   expect(JSON.stringify(settingsRecord(values, () => true))).not.toContain("example");
 });
+
+test("a changed key of the user's own is named, without its value", () => {
+  const recordOf = (greeting: string) => settingsRecord({}, () => false, { greeting, same: "1" });
+  expect(settingChanges(recordOf("hi"), recordOf("ho"))).toEqual([
+    { setting: "greeting", before: "(hidden)", after: "(hidden)" },
+  ]);
+});

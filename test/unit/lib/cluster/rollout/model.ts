@@ -64,7 +64,7 @@ interface Run {
   readonly hasFailed: boolean;
 }
 
-export interface Container {
+interface Container {
   readonly name: string;
   readonly group: string;
   readonly version: Version;
@@ -300,7 +300,6 @@ class Model {
     return {
       engine: this.#engine,
       reason: isReady && !isUnknown ? undefined : "its workload is not ready",
-      isUnknown,
       restarts,
       isCrashLooping: restarts > 0 && seconds() - startedAt < Math.min(restarts, 6) * 10,
     };
