@@ -142,7 +142,8 @@ test("with build.pull, an image changes with the digest of its base, and stays i
     const { declared } = await deploy({
       config,
       engines: [digest ? engine : downEngine()],
-      state,
+      // A preview of a new state does not know its labels, and so no input of a build.
+      state: [...stateOf([[types.provider, "default-engine", {}]]), ...state],
       preview: true,
     });
     const builds = declared.filter(({ inputs }) => String(inputs["stdin"]).includes('"pull":true'));
