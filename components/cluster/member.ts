@@ -88,7 +88,8 @@ export function declareMember(
   };
   const resource = new docker.Container(
     id,
-    slot === undefined ? args : { ...args, name: slot.ready.then(() => name) },
+    // Pulumi sees the container once all inputs have resolved. This one stays unset, so a user's transformation can read the others.
+    { ...args, waitTimeout: slot?.ready.then(() => undefined) },
     {
       provider: engine.link.providers.docker,
       ...(!container.workload?.after.length && { deletedWith: engine.gracefulLeave }),

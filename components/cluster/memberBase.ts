@@ -56,7 +56,7 @@ export function componentOptions(
   defaults: pulumi.ComponentResourceOptions = {},
   given: pulumi.ComponentResourceOptions = {},
 ): pulumi.ComponentResourceOptions {
-  const merged: pulumi.ComponentResourceOptions = pulumi.mergeOptions(defaults, given);
+  const merged = pulumi.mergeOptions(defaults, given);
   return {
     ...merged,
     transforms: [...new Set(merged.transforms)],

@@ -8,8 +8,6 @@ import { withOwnOutputs } from "../stack/outputs.ts";
 const { default: program, ...exported } = index as Readonly<Record<string, unknown>>;
 
 export default async function runIndex(): Promise<object> {
-  const outputs: unknown = await (typeof program === "function"
-    ? (program as () => unknown)()
-    : program);
+  const outputs = await (typeof program === "function" ? (program as () => unknown)() : program);
   return withOwnOutputs(outputs ?? {}, exported);
 }

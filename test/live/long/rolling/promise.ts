@@ -23,7 +23,10 @@ export function testPromises(project: Project, stack: string, place: () => Place
   function configure(changed: Partial<typeof versions> = {}): void {
     Object.assign(versions, changed);
     const program = (name: keyof typeof versions, build = "server") => ({
-      ...{ build, port: 8000, minUptime, startTimeout: 60 },
+      build,
+      port: 8000,
+      minUptime,
+      startTimeout: 60,
       environment: { VERSION: versions[name] },
     });
     const workload = {

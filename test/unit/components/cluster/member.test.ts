@@ -45,15 +45,15 @@ describe.each([false, true])("in a preview: %s", (preview) => {
     });
   });
 
-  test("a container's only output among its inputs is the network, which it waits for", async () => {
+  test("a container's inputs wait only for the network and for its turn", async () => {
     const outputs: Record<string, string[]> = {};
     const spy: pulumi.ResourceTransformation = ({ type, name, props }) => {
       if (type === types.container) outputs[name] = outputsIn(props);
       return undefined;
     };
     await deployWatched(spy, { preview, config });
-    const ofNetwork = ["networksAdvanced.0.name"];
-    expect(outputs).toEqual({ seed: ofNetwork, "joiner-1": ofNetwork, "web-1": ofNetwork });
+    const pending = ["networksAdvanced.0.name", "waitTimeout"];
+    expect(outputs).toEqual({ seed: pending, "joiner-1": pending, "web-1": pending });
   });
 });
 

@@ -20,7 +20,11 @@ function randomStack(seed: number, healths: readonly Health[]) {
   }));
   const changed = new Map<string, Health>();
   const group = (name: string, count: number, after: string[], hasWorkload = false) => ({
-    ...{ name, after, hasWorkload, isSerial: random() < 0.4, timeout: 40 },
+    name,
+    after,
+    hasWorkload,
+    isSerial: random() < 0.4,
+    timeout: 40,
     members: Array.from({ length: count }, (_, index) => {
       const health = pick(healths);
       if (health !== "up" || random() < 0.7) changed.set(`${name}-${index}`, health);
@@ -98,7 +102,10 @@ function deploy(
       if (["up", "unready"].includes(health.get(name)!)) inPulumi.add(name);
       health.set(name, "unready");
       if (failing.includes(group.name)) continue;
-      after(time + duration(), () => health.set(name, "up") && takenDown.delete(name));
+      after(time + duration(), () => {
+        health.set(name, "up");
+        takenDown.delete(name);
+      });
     }
     for (const task of tasks) {
       const [time, succeeds] = [duration(), !failing.includes(task.name)];
