@@ -1,7 +1,15 @@
 // Compiles the package's public modules into `dist`. npm runs this script before packing, and after cloning the
 // repository for an install from git.
 import { execFileSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 
 const compiler = join("node_modules", "typescript-native", "bin", "tsc");
@@ -16,6 +24,9 @@ if (existsSync(compiler)) {
   compile("--emitDeclarationOnly");
   // Comments are a sixth of the package. The types keep theirs, which are the documentation of the arguments.
   compile("--noCheck", "--declaration", "false", "--removeComments");
+  for (const file of readdirSync("dist", { recursive: true, encoding: "utf8" })) {
+    if (file.endsWith(".js")) indentWithTabs(join("dist", file));
+  }
   for (const file of ["PulumiPolicy.yaml", "package.json", "config/default.json"]) {
     cpSync(join("policy", file), join("dist", "policy", file));
   }
@@ -28,4 +39,19 @@ if (existsSync(compiler)) {
     const types = text.replace(/(from "\.[^"]*)\.ts"/g, '$1.js"');
     writeFileSync(join("dist", "types", `${name}.d.ts`), types);
   }
+}
+
+/**
+ * The compiler indents with four spaces, which compress worse than a tab.
+ *
+ * @param {string} file stays as it is if a template literal may span lines, since its spaces are content.
+ */
+function indentWithTabs(file) {
+  const text = readFileSync(file, "utf8");
+  const lines = text.replace(/\\./g, "").split("\n");
+  if (lines.some((line) => line.split("`").length % 2 === 0)) return;
+  writeFileSync(
+    file,
+    text.replace(/^( {4})+/gm, (spaces) => "\t".repeat(spaces.length / 4)),
+  );
 }
