@@ -25,7 +25,7 @@ if (existsSync(compiler)) {
   // Comments are a sixth of the package. The types keep theirs, which are the documentation of the arguments.
   compile("--noCheck", "--declaration", "false", "--removeComments");
   for (const file of readdirSync("dist", { recursive: true, encoding: "utf8" })) {
-    if (file.endsWith(".js")) indentWithTabs(join("dist", file));
+    if (file.endsWith(".js")) removeIndentation(join("dist", file));
   }
   for (const file of ["PulumiPolicy.yaml", "package.json", "config/default.json"]) {
     cpSync(join("policy", file), join("dist", "policy", file));
@@ -42,16 +42,13 @@ if (existsSync(compiler)) {
 }
 
 /**
- * The compiler indents with four spaces, which compress worse than a tab.
+ * Makes the package smaller, and keeps the line numbers in stack traces.
  *
  * @param {string} file stays as it is if a template literal may span lines, since its spaces are content.
  */
-function indentWithTabs(file) {
+function removeIndentation(file) {
   const text = readFileSync(file, "utf8");
   const lines = text.replace(/\\./g, "").split("\n");
   if (lines.some((line) => line.split("`").length % 2 === 0)) return;
-  writeFileSync(
-    file,
-    text.replace(/^( {4})+/gm, (spaces) => "\t".repeat(spaces.length / 4)),
-  );
+  writeFileSync(file, text.replace(/^ +/gm, ""));
 }
