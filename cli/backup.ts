@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { writeBackup } from "../lib/cluster/data/backup/backup.ts";
 import { rejoinMembers } from "../lib/cluster/data/backup/rejoin.ts";
 import { volumesToBackUp } from "../lib/cluster/data/backup/selection.ts";
-import { betweenChanges } from "../lib/apps/releaseLock.ts";
+import { betweenChanges } from "../lib/apps/release/lock.ts";
 import type { Engine } from "../lib/docker/engine.ts";
 import { dataAmong } from "../lib/docker/mounts.ts";
 import { ownCommand } from "../lib/host/advice.ts";

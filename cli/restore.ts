@@ -2,7 +2,7 @@
 import { isNamedAfter, verifyArchive } from "../lib/cluster/data/backup/archive.ts";
 import { restoreBackup } from "../lib/cluster/data/backup/restore.ts";
 import { volumesToRestore } from "../lib/cluster/data/backup/selection.ts";
-import { betweenChanges } from "../lib/apps/releaseLock.ts";
+import { betweenChanges } from "../lib/apps/release/lock.ts";
 import type { Engine } from "../lib/docker/engine.ts";
 import { listContainers } from "../lib/docker/inventory.ts";
 import { ownCommand, upCommand } from "../lib/host/advice.ts";

@@ -1,8 +1,8 @@
 /** `npm run rotate-key`: replaces the gossip key while all members keep running. */
 import { existsSync } from "node:fs";
 import { readFile, rm } from "node:fs/promises";
-import { checkKeyChange, listKeysCommand } from "../lib/cluster/membership/keyChange.ts";
-import { notRotated } from "../lib/cluster/membership/rotation.ts";
+import { checkKeyChange, listKeysCommand } from "../lib/cluster/keys/keyChange.ts";
+import { notRotated } from "../lib/cluster/keys/rotation.ts";
 import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 import { taskKeyringPath } from "../lib/cluster/swarm/description.ts";
 import { type FoundContainer, runningAgentContainers } from "../lib/docker/found.ts";

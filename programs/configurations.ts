@@ -6,7 +6,7 @@
  * With the argument `dissolve` it removes all agents that read them, and the host agent.
  */
 import { text } from "node:stream/consumers";
-import type { ConfigurationsInput, Secrets } from "../lib/cluster/membership/configurations.ts";
+import type { ConfigurationsInput, Secrets } from "../lib/cluster/configuration/configurations.ts";
 import type { DissolveInput } from "../lib/cluster/teardown/teardown.ts";
 import { clientEngine } from "../lib/docker/engine.ts";
 import { inputFrom, printResult } from "../lib/cluster/helperScript.ts";
@@ -24,7 +24,7 @@ await printResult(async () => {
     await removeAgentsUsingVolume(clientEngine(), members, prepareDestroy);
     return;
   }
-  const { updateConfigurations } = await import("../lib/cluster/membership/configurations.ts");
+  const { updateConfigurations } = await import("../lib/cluster/configuration/configurations.ts");
   const groups = inputFrom("SERF_GROUPS") as Pick<ConfigurationsInput, "fleets">;
   const secrets = JSON.parse(stdin) as Secrets;
   return { written: await updateConfigurations(clientEngine(), { ...input, ...groups }, secrets) };

@@ -1,5 +1,5 @@
 /** Creates a member's own volumes, and takes its ports and its data from the containers that have them. */
-import { withReleaseLock } from "../lib/apps/releaseLock.ts";
+import { withReleaseLock } from "../lib/apps/release/lock.ts";
 import {
   type MemberPreparationInput,
   prepareMember,

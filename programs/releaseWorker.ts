@@ -1,8 +1,8 @@
 /** Switches all apps to their new instances at the same moment, or rolls back. */
-import { type ReleaseInput, releaseInputFrom } from "../lib/apps/releaseInput.ts";
-import { withReleaseLock } from "../lib/apps/releaseLock.ts";
-import { readRecord } from "../lib/apps/releaseRecord.ts";
-import { runRelease } from "../lib/apps/runRelease.ts";
+import { type ReleaseInput, releaseInputFrom } from "../lib/apps/release/input.ts";
+import { withReleaseLock } from "../lib/apps/release/lock.ts";
+import { readRecord } from "../lib/apps/release/record.ts";
+import { runRelease } from "../lib/apps/release/run.ts";
 import { clientEngine } from "../lib/docker/engine.ts";
 import type { Stored } from "../lib/docker/storedEngines.ts";
 import { printNote } from "../lib/host/printable.ts";

@@ -7,7 +7,7 @@
 import { clientEngine } from "../lib/docker/engine.ts";
 import type { Labels } from "../lib/naming/labels.ts";
 import { runWithStdinInput, inputFrom } from "../lib/cluster/helperScript.ts";
-import { rotateTo } from "../lib/cluster/membership/rotation.ts";
+import { rotateTo } from "../lib/cluster/keys/rotation.ts";
 import { taskKeyringPath } from "../lib/cluster/swarm/description.ts";
 import { localViews } from "../lib/cluster/swarm/members.ts";
 

@@ -4,11 +4,12 @@ import type { Setting } from "../../lib/settings/values/kinds.ts";
 import { balancerSettings, tlsSettings } from "../../lib/settings/apps/balancer.ts";
 import { appSettings } from "../../lib/settings/apps/app.ts";
 import { engineSettings } from "../../lib/settings/engines.ts";
-import { buildSettings } from "../../lib/settings/build.ts";
-import { imageSettings, limitSettings } from "../../lib/settings/parts.ts";
+import { buildSettings } from "../../lib/settings/program/build.ts";
+import { imageSettings } from "../../lib/settings/image.ts";
+import { limitSettings } from "../../lib/settings/limits.ts";
 import { table } from "../../lib/settings/table.ts";
-import { templateSettings } from "../../lib/settings/templates.ts";
-import { workloadSettings } from "../../lib/settings/workload.ts";
+import { templateSettings } from "../../lib/settings/program/templates.ts";
+import { workloadSettings } from "../../lib/settings/program/workload.ts";
 
 export type Argument = Pick<Setting<unknown>, "description"> &
   Partial<Pick<Setting<unknown>, "allowed" | "argument" | "default" | "meaning">>;

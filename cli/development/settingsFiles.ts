@@ -4,12 +4,12 @@ import { parse, stringify } from "yaml";
 import { serviceType } from "../../lib/naming/resourceTypes.ts";
 import { appSettings } from "../../lib/settings/apps/app.ts";
 import { balancerSettings, tlsSettings } from "../../lib/settings/apps/balancer.ts";
-import { buildSettings } from "../../lib/settings/build.ts";
-import { limitSettings } from "../../lib/settings/parts.ts";
+import { buildSettings } from "../../lib/settings/program/build.ts";
+import { limitSettings } from "../../lib/settings/limits.ts";
 import { table } from "../../lib/settings/table.ts";
 import type { Setting } from "../../lib/settings/values/kinds.ts";
-import { templateSettings } from "../../lib/settings/templates.ts";
-import { workloadSettings } from "../../lib/settings/workload.ts";
+import { templateSettings } from "../../lib/settings/program/templates.ts";
+import { workloadSettings } from "../../lib/settings/program/workload.ts";
 import { argumentTypes, linesOf } from "./argumentTypes.ts";
 import { packageSchema } from "./packageSchema.ts";
 

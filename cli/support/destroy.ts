@@ -1,5 +1,5 @@
 /** Removes a stack's Docker objects by its state. */
-import { awaitRunningRelease } from "../../lib/apps/releaseLock.ts";
+import { awaitRunningRelease } from "../../lib/apps/release/lock.ts";
 import { preparedVariable } from "../../lib/apps/teardown.ts";
 import {
   type DockerObjects,

@@ -28,7 +28,7 @@ import { onOneLine, print } from "../../lib/host/printable.ts";
 import { forEachParallel } from "../../lib/host/run.ts";
 import { formatTable } from "../../lib/host/table.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
-import { ttlSeconds } from "../../lib/settings/parts.ts";
+import { ttlSeconds } from "../../lib/settings/ownership.ts";
 import { listSwarmOwnershipRecords } from "../../lib/cluster/swarm/inventory.ts";
 import { confirmAtTerminal } from "./stack/question.ts";
 import { keptVolumes, ownerOf, readStack, readState, stacksThatAreUp } from "./stack/state.ts";

@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { checkOf } from "../../lib/apps/instances.ts";
 import type { JobRemovalInput } from "../../lib/apps/jobs.ts";
 import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/plan/app.ts";
-import type { AppRelease, OtherApp } from "../../lib/apps/releaseInput.ts";
+import type { AppRelease, OtherApp } from "../../lib/apps/release/input.ts";
 import type { PlannedVolume } from "../../lib/cluster/data/volumes.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import { type Stored, storedEngine, storedVariables } from "../../lib/docker/storedEngines.ts";

@@ -15,7 +15,7 @@ import { EngineError } from "../../lib/docker/api.ts";
 import { secretPath } from "../../lib/docker/secrets.ts";
 import { labelList, type Labels, specLabel } from "../../lib/naming/labels.ts";
 import { appServiceType } from "../../lib/naming/resourceTypes.ts";
-import { secretsOf } from "../../lib/settings/usedSecrets.ts";
+import { secretsOf } from "../../lib/settings/program/usedSecrets.ts";
 import type { ImageEngine } from "../cluster/pulledImage.ts";
 import { isUnitTest } from "../stack/runMode.ts";
 import { runScript } from "../stack/runScript.ts";

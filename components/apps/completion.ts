@@ -4,7 +4,7 @@
 import type { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import { checkedInstances } from "../../lib/apps/health.ts";
-import { type ReleaseInput, releaseInputFrom } from "../../lib/apps/releaseInput.ts";
+import { type ReleaseInput, releaseInputFrom } from "../../lib/apps/release/input.ts";
 import { findUnhealthy } from "../../lib/apps/siteHealth.ts";
 import { findServiceFailure, type ServiceTraffic } from "../../lib/apps/serviceTraffic.ts";
 import type { Engine, Engines } from "../../lib/docker/engine.ts";

@@ -4,7 +4,7 @@ import { planAppServices } from "../../lib/apps/plan/services.ts";
 import { usedSecrets } from "../../lib/apps/plan/swarmObjects.ts";
 import { taskFile } from "../../lib/cluster/swarm/description.ts";
 import { appServiceName } from "../../lib/naming/names.ts";
-import { secretsOf } from "../../lib/settings/usedSecrets.ts";
+import { secretsOf } from "../../lib/settings/program/usedSecrets.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { optionsAfter } from "../stack/stackPlan.ts";
 import type { SwarmBase, SwarmLayer } from "../swarm/declareServices.ts";

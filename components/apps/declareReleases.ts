@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { imageRefOf } from "../../lib/apps/plan/images.ts";
 import { planReleases } from "../../lib/apps/plan/releases.ts";
-import type { ReleaseInput } from "../../lib/apps/releaseInput.ts";
+import type { ReleaseInput } from "../../lib/apps/release/input.ts";
 import { hasStartOrder } from "../../lib/cluster/rollout/plan.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import { type Stored, storedEngine, storedEngines } from "../../lib/docker/storedEngines.ts";

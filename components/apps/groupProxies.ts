@@ -8,7 +8,7 @@ import type { NamedEngine } from "../../lib/docker/host.ts";
 import { storedEngine, storedVariables } from "../../lib/docker/storedEngines.ts";
 import { proxyRole } from "../../lib/naming/labels.ts";
 import { perEngineName } from "../../lib/naming/names.ts";
-import type { AppPort } from "../../lib/settings/publishedPorts.ts";
+import type { AppPort } from "../../lib/settings/program/publishedPorts.ts";
 import { runScript, type ScriptInput } from "../stack/runScript.ts";
 import { declareAppImage } from "./appImages.ts";
 import { supportArgs, type SupportContainer } from "./supportContainer.ts";

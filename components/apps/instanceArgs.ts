@@ -30,7 +30,7 @@ import {
   timeoutLabel,
 } from "../../lib/naming/labels.ts";
 import type { App } from "../../lib/settings/apps/app.ts";
-import { noCheck } from "../../lib/settings/commands.ts";
+import { noCheck } from "../../lib/settings/program/commands.ts";
 import { hostFoldersOf } from "../../lib/settings/apps/mounts.ts";
 import { uploadArgs } from "../cluster/userContainer.ts";
 import { refuseLosses } from "../stack/dataChecks.ts";
@@ -86,7 +86,7 @@ export function imageFactsOf(context: ContainerContext, instance: PlannedInstanc
  * The container of an app instance.
  *
  * The container is auto-named, so that the old and the new container can coexist. Pulumi does not start it: the release
- * (see `lib/apps/release.ts`) or the scheduler does.
+ * (see `lib/apps/release/release.ts`) or the scheduler does.
  */
 export function instanceArgs(
   context: ContainerContext & ShellCheck,

@@ -20,7 +20,7 @@ import {
 import { appObjects } from "../../lib/apps/plan/swarmObjects.ts";
 import type { DesiredApps } from "../../lib/apps/preflight.ts";
 import { recordedApps, type RecordedApps } from "../../lib/apps/recorded.ts";
-import { awaitRunningRelease } from "../../lib/apps/releaseLock.ts";
+import { awaitRunningRelease } from "../../lib/apps/release/lock.ts";
 import { requestedRollback } from "../../lib/apps/rollback.ts";
 import type { ResolvedTag } from "../../lib/docker/images/tags.ts";
 import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";

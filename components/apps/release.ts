@@ -1,6 +1,6 @@
 import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
-import type { ReleaseInput } from "../../lib/apps/releaseInput.ts";
+import type { ReleaseInput } from "../../lib/apps/release/input.ts";
 import type { Stored } from "../../lib/docker/storedEngines.ts";
 import { runScript } from "../stack/runScript.ts";
 

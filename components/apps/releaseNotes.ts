@@ -6,7 +6,7 @@ import type { GroupApp } from "../../lib/apps/plan/groupApps.ts";
 import type { AppImagePlan } from "../../lib/apps/plan/images.ts";
 import { hasGroupAlias, unchangedContainer } from "../../lib/apps/plan/instanceSpec.ts";
 import { takesOverData } from "../../lib/apps/rollback.ts";
-import { irreversibleNote } from "../../lib/apps/releaseOutcome.ts";
+import { irreversibleNote } from "../../lib/apps/release/outcome.ts";
 import { recordFact } from "../../lib/review/facts.ts";
 
 /** The length of Docker's short container IDs. */

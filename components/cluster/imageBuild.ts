@@ -1,6 +1,6 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import type { BuildSource, PlannedBuild } from "../../lib/cluster/changes/builds.ts";
+import type { BuildSource, PlannedBuild } from "../../lib/cluster/builds/builds.ts";
 import type { MemberImageBuild } from "../../lib/cluster/workloads/build.ts";
 import {
   type ImageBuild,

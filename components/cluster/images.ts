@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { planBuild } from "../../lib/cluster/changes/builds.ts";
+import { planBuild } from "../../lib/cluster/builds/builds.ts";
 import { workloadData } from "../../lib/cluster/data/instanceData.ts";
 import { imageOnEngines, specOf } from "../../lib/cluster/plan/agents.ts";
 import { handlerCheckOf } from "../../lib/cluster/plan/handlers.ts";
@@ -15,9 +15,9 @@ import {
   isEarlierImage,
   upgradeNote,
 } from "../../lib/serf/image.ts";
-import { addedPrograms, handlersPath } from "../../lib/settings/memberPaths.ts";
-import { imageCheck } from "../../lib/settings/commands.ts";
-import { isAtOrBelow } from "../../lib/settings/strings.ts";
+import { addedPrograms, handlersPath } from "../../lib/settings/program/memberPaths.ts";
+import { imageCheck } from "../../lib/settings/program/commands.ts";
+import { isAtOrBelow } from "../../lib/settings/values/paths.ts";
 import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
 import { baseImageResource } from "../stack/workloadImages.ts";
 import { type BuiltImage, MemberImage } from "./memberImage.ts";

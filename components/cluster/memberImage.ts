@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { HandlerCheckInput } from "../../lib/cluster/membership/handlerCheck.ts";
-import type { ImageCheckInput } from "../../lib/cluster/membership/imageCheck.ts";
-import type { PlannedBuild } from "../../lib/cluster/changes/builds.ts";
+import type { HandlerCheckInput } from "../../lib/cluster/imageChecks/handlerCheck.ts";
+import type { ImageCheckInput } from "../../lib/cluster/imageChecks/imageCheck.ts";
+import type { PlannedBuild } from "../../lib/cluster/builds/builds.ts";
 import { serfImageType } from "../../lib/naming/resourceTypes.ts";
 import { type ScriptInput, runScript } from "../stack/runScript.ts";
 import { declareImageBuild } from "./imageBuild.ts";

@@ -1,7 +1,10 @@
 import type { local } from "@pulumi/command";
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import type { ConfigurationsInput, Secrets } from "../../lib/cluster/membership/configurations.ts";
+import type {
+  ConfigurationsInput,
+  Secrets,
+} from "../../lib/cluster/configuration/configurations.ts";
 import { generationLabel, labelList, type Labels } from "../../lib/naming/labels.ts";
 import type { VolumeNames } from "../../lib/naming/names.ts";
 import { storageType } from "../../lib/naming/resourceTypes.ts";

@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { PlannedBuild } from "../../lib/cluster/changes/builds.ts";
+import type { PlannedBuild } from "../../lib/cluster/builds/builds.ts";
 import type { CheckedContainer } from "../../lib/cluster/containers/startCheck.ts";
 import type { InstanceData } from "../../lib/cluster/data/dataGuard.ts";
-import type { HandlerCheckInput } from "../../lib/cluster/membership/handlerCheck.ts";
+import type { HandlerCheckInput } from "../../lib/cluster/imageChecks/handlerCheck.ts";
 import type { PulledBase } from "../../lib/cluster/workloads/image.ts";
 import { workloadImageType } from "../../lib/naming/resourceTypes.ts";
 import { checkImageFolders } from "../stack/dataChecks.ts";

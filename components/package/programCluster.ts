@@ -8,7 +8,7 @@ import { clusterLabel, ownResources } from "../../lib/cluster/state/ownResources
 import { configurationOf, secretArguments, inputAt } from "../../lib/settings/arguments.ts";
 import type { App } from "../../lib/settings/apps/app.ts";
 import { configuredEngines, selectEngines } from "../../lib/settings/settings.ts";
-import type { Workload } from "../../lib/settings/workload.ts";
+import type { Workload } from "../../lib/settings/program/workload.ts";
 import { claim, type Cluster } from "../stack/cluster.ts";
 import { readResources } from "../stack/identity.ts";
 import { unknown, valueOf } from "../stack/outputValues.ts";

@@ -490,9 +490,9 @@ export interface SerfAppArgs {
    */
   readonly assets?: string;
   /**
-   * The name of an isolated network, shared only with the balancer and other apps that specify the same name: up to
-   * 16 lower-case letters, digits and dashes, beginning with a letter. Default: the cluster's, with all members and
-   * apps.
+   * The name of an isolated network, shared only with the balancer and other apps that specify the same name:
+   * lower-case letters, digits and dashes, beginning with a letter, at most 16 characters. Default: the cluster's,
+   * with all members and apps.
    */
   readonly network?: string;
   /**

@@ -10,7 +10,7 @@ import { isImageName } from "../../lib/docker/images/pull.ts";
 import { queryRegistry } from "../../lib/docker/images/registry.ts";
 import { readText } from "../../lib/host/localFiles.ts";
 import { onOneLine } from "../../lib/host/printable.ts";
-import { programsOf } from "../../lib/settings/program.ts";
+import { programsOf } from "../../lib/settings/program/program.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import { isRefreshOrDestroy } from "./runMode.ts";
 

@@ -1,7 +1,7 @@
 /** Connects the declared resources to the scheduler in `lib/cluster/rollout`. Pulumi decides what changes, and that decides when. */
 import * as pulumi from "@pulumi/pulumi";
 import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
-import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
+import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
 import { drive } from "../../lib/cluster/rollout/driver.ts";
 import type { Graph, GraphMember, GraphTask } from "../../lib/cluster/rollout/graph.ts";
 import { withDataLock } from "../../lib/cluster/rollout/leave.ts";

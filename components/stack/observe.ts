@@ -11,7 +11,7 @@ import { describeEdits, type ObservedCluster } from "../../lib/cluster/observe/o
 import { containersOf, specOf } from "../../lib/cluster/plan/agents.ts";
 import { plainContainer } from "../../lib/cluster/plan/plainContainer.ts";
 import { offlineEngine, offlineVariable } from "../../lib/cluster/preflight/offline.ts";
-import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
+import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
 import { EngineError } from "../../lib/docker/api.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { engineInfo } from "../../lib/docker/engineInfo.ts";

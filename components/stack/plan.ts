@@ -12,7 +12,7 @@ import {
 } from "../../lib/cluster/plan/advertised.ts";
 import { allContainers, planAgents } from "../../lib/cluster/plan/agents.ts";
 import { renamedEngineError, subnetFullError } from "../../lib/cluster/plan/members.ts";
-import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
+import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
 import { recordedOwner } from "../../lib/cluster/state/recorded.ts";
 import type { FoundVolume } from "../../lib/docker/found.ts";
 import { removedEngines } from "../../lib/docker/storedEngines.ts";

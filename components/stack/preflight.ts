@@ -1,15 +1,13 @@
 /** Refuses what would fail halfway, before any resource is declared. */
 import * as pulumi from "@pulumi/pulumi";
-import { retiredKeyWarnings } from "../../lib/cluster/membership/retiredKeys.ts";
+import { retiredKeyWarnings } from "../../lib/cluster/keys/retiredKeys.ts";
 import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import { sharedClusterErrors } from "../../lib/cluster/preflight/advertised.ts";
 import { checkAdvertisingHost } from "../../lib/cluster/preflight/advertisingHost.ts";
 import { firstContactWarnings } from "../../lib/cluster/preflight/firstContact.ts";
 import { replacementError } from "../../lib/cluster/preflight/replacements.ts";
-import {
-  describePreflightErrors,
-  type DesiredStack,
-} from "../../lib/cluster/preflight/singleEngine.ts";
+import { describePreflightErrors } from "../../lib/cluster/preflight/singleEngine.ts";
+import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
 import { clusterType } from "../../lib/cluster/state/ownResources.ts";
 import { engineProvider } from "../../lib/cluster/state/recorded.ts";
 import { clientError } from "../../lib/docker/client.ts";

@@ -8,7 +8,7 @@ import { describeObjects, removeObjects } from "../../lib/cluster/observe/leftov
 import { retryUnstarted, findUnstarted } from "../../lib/cluster/containers/lifecycle.ts";
 import { readUsedAddresses, reserve } from "../../lib/cluster/observe/taken.ts";
 import { findUnrecorded, type StackObjects } from "../../lib/cluster/observe/unrecorded.ts";
-import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
+import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import type { Inventory } from "../../lib/docker/found.ts";
 import type { Owner } from "../../lib/naming/labels.ts";

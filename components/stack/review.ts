@@ -2,7 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { containerArgs } from "../../lib/cluster/containers/args.ts";
 import { describeContainer } from "../../lib/cluster/containers/description.ts";
-import type { Secrets } from "../../lib/cluster/membership/configurations.ts";
+import type { Secrets } from "../../lib/cluster/configuration/configurations.ts";
 import { specOf } from "../../lib/cluster/plan/agents.ts";
 import { commandInputs } from "../../lib/cluster/state/recorded.ts";
 import { labelList, workloadLabel } from "../../lib/naming/labels.ts";

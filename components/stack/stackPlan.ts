@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { BuildContext } from "../../lib/cluster/changes/builds.ts";
+import type { BuildContext } from "../../lib/cluster/builds/builds.ts";
 import type { StackData } from "../../lib/cluster/data/stackData.ts";
-import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
+import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
 import type { OwnershipRecord } from "../../lib/naming/labels.ts";
 import type { Change } from "./change.ts";
 import type { Cluster } from "./cluster.ts";

@@ -2,7 +2,7 @@
 import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import type { StackObjects } from "../../lib/cluster/observe/unrecorded.ts";
 import type { MemberPlanInput } from "../../lib/cluster/plan/agents.ts";
-import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
+import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
 import type { PlannedService } from "../../lib/cluster/swarm/plan.ts";
 import type { Engines } from "../../lib/docker/engine.ts";
 import type { FoundVolume, Inventory } from "../../lib/docker/found.ts";

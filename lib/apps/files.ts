@@ -5,7 +5,7 @@ import type { Engine } from "../docker/engine.ts";
 import { findImage } from "../docker/images/pull.ts";
 import { inspect } from "../docker/inventory.ts";
 import type { Labels } from "../naming/labels.ts";
-import type { ReleaseInput } from "./releaseInput.ts";
+import type { ReleaseInput } from "./release/input.ts";
 import type { Version } from "./versions.ts";
 
 /**

@@ -11,7 +11,7 @@ import { onOneLine } from "../host/printable.ts";
 import { groupLabel, type Labels, proxyRole, roleLabel } from "../naming/labels.ts";
 import type { CheckedInstance } from "./health.ts";
 import { dnsName } from "./instances.ts";
-import type { ProxyContainer } from "./releaseInput.ts";
+import type { ProxyContainer } from "./release/input.ts";
 
 export interface RoutedInstance extends Pick<CheckedInstance, "container" | "check"> {
   /** Whether it gets connections only while none of the others is healthy. */

@@ -15,7 +15,7 @@ import {
   type InstanceState,
   instanceState,
 } from "./instances.ts";
-import type { AppRelease } from "./releaseInput.ts";
+import type { AppRelease } from "./release/input.ts";
 
 /** An instance and its health check. */
 export interface CheckedInstance extends Omit<InstanceContainer, "member"> {

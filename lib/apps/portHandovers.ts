@@ -7,7 +7,7 @@ import { groupLabel, proxyRole, roleLabel } from "../naming/labels.ts";
 import { type Names, proxyId } from "../naming/names.ts";
 import { balancedApps } from "../settings/apps/groups.ts";
 import { wantedPorts } from "../settings/apps/ports.ts";
-import { type AppPort, publishedPorts } from "../settings/publishedPorts.ts";
+import { type AppPort, publishedPorts } from "../settings/program/publishedPorts.ts";
 import type { Settings } from "../settings/types.ts";
 
 type Holder = Pick<FoundContainer, "name" | "labels" | "published">;

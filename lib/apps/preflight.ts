@@ -1,7 +1,7 @@
 /** Finds what would make the apps or the balancer fail halfway, before anything is created. */
 import { statSync } from "node:fs";
 import { portInUseError, publishedPortErrors, tryPublishing } from "../cluster/preflight/ports.ts";
-import type { DesiredStack } from "../cluster/preflight/singleEngine.ts";
+import type { DesiredStack } from "../cluster/desiredStack.ts";
 import { type Engine, engineNamed } from "../docker/engine.ts";
 import { isEngineOnThisHost } from "../docker/engineInfo.ts";
 import { type FoundContainer, type Inventory, isOn } from "../docker/found.ts";
@@ -13,10 +13,10 @@ import { balancedApps, balancerGroup } from "../settings/apps/groups.ts";
 import { hostFoldersOf } from "../settings/apps/mounts.ts";
 import { wantedPorts } from "../settings/apps/ports.ts";
 import { hasEngineList } from "../settings/engines.ts";
-import { publishedPorts } from "../settings/publishedPorts.ts";
+import { publishedPorts } from "../settings/program/publishedPorts.ts";
 import type { Settings } from "../settings/types.ts";
 import { customLineErrors } from "./balancer/customLines.ts";
-import { builtImage } from "../cluster/changes/builtImage.ts";
+import { builtImage } from "../cluster/builds/builtImage.ts";
 import type { GroupApp } from "./plan/groupApps.ts";
 import { requestedRollback } from "./rollback.ts";
 import { lacksShell, missingShellError } from "./shellCheck.ts";

@@ -24,8 +24,8 @@ import {
   type RecordedResource,
   serviceType,
 } from "../naming/resourceTypes.ts";
-import type { ReleaseInput } from "./releaseInput.ts";
-import { readRecord, type ReleaseRecord } from "./releaseRecord.ts";
+import type { ReleaseInput } from "./release/input.ts";
+import { readRecord, type ReleaseRecord } from "./release/record.ts";
 import type { ServiceTraffic } from "./serviceTraffic.ts";
 
 /** The name of the release of the apps that wait for these workloads. No group's name has a dot. */
@@ -42,7 +42,7 @@ export interface RecordedApps {
   /** The apps' containers, by the member beside which they run. */
   readonly apps: ReadonlyMap<string, RecordedInstance>;
   /** The containers of the command `release`, by the groups of their apps. */
-  readonly releases: ReadonlyMap<string, RecordedInstance>;
+  readonly migrations: ReadonlyMap<string, RecordedInstance>;
   /** The arguments of the apps that are Swarm services, by the names of their resources. */
   readonly appArguments: ReadonlyMap<string, readonly string[]>;
   /** The built and pulled images of apps, by the names of their resources. */
@@ -87,7 +87,7 @@ export function recordedApps(resources: readonly RecordedResource[]): RecordedAp
     .sort((a, b) => (a.record.serial ?? 0) - (b.record.serial ?? 0));
   return {
     apps: byLabel(memberLabel, containers),
-    releases: byLabel(groupLabel, releaseContainers),
+    migrations: byLabel(groupLabel, releaseContainers),
     appArguments: readAppResources(serviceType, ({ taskSpec }) => {
       const task = taskSpec as { readonly containerSpec?: { readonly args?: readonly string[] } };
       return task.containerSpec?.args ?? [];

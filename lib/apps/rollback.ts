@@ -5,7 +5,7 @@ import { isHostFolder, isSameFolder, type Mount } from "../docker/mounts.ts";
 import { appLabel, groupLabel, jobRole, memberLabel, roleLabel } from "../naming/labels.ts";
 import type { App } from "../settings/apps/app.ts";
 import type { AppGroup } from "../settings/apps/groups.ts";
-import type { ReleaseMarks } from "./releaseMarks.ts";
+import type { ReleaseMarks } from "./release/marks.ts";
 import type { Version } from "./versions.ts";
 
 /** Has the images for an `up` that is a rollback, as JSON. */

@@ -10,7 +10,7 @@ import { quoted } from "../host/printable.ts";
 import { appRole, groupLabel, roleLabel } from "../naming/labels.ts";
 import { awaitServers, drainServers } from "./balancer/queries.ts";
 import { type AppCheck, probeApp } from "./instances.ts";
-import type { AppRelease } from "./releaseInput.ts";
+import type { AppRelease } from "./release/input.ts";
 
 export interface ServiceTraffic
   extends SwarmTasksInput, Pick<AppRelease, "group" | "check" | "startTimeout" | "stopTimeout"> {

@@ -5,7 +5,7 @@ import { poll } from "../host/poll.ts";
 import { type BalancerStatus, balancerStatus } from "./balancer/control.ts";
 import { forEachParallel } from "../host/run.ts";
 import { awaitHealthy, type CheckedInstance, describeFailure } from "./health.ts";
-import type { Balancing } from "./releaseInput.ts";
+import type { Balancing } from "./release/input.ts";
 
 /** How many instances are checked at once. */
 const parallelChecks = 16;

@@ -1,6 +1,6 @@
 import { refuseBlockingContainers, type TeardownInput } from "../cluster/teardown/teardown.ts";
 import { migrateAnonymousVolumes } from "./dataFolders.ts";
-import { awaitRunningRelease } from "./releaseLock.ts";
+import { awaitRunningRelease } from "./release/lock.ts";
 
 /** Set by `npm stop`, which does the same as {@link prepareDestroy} before it calls Pulumi, and has options for it. */
 export const preparedVariable = "SERF_DESTROY_PREPARED";

@@ -28,7 +28,7 @@ import {
 } from "../naming/labels.ts";
 import { isAppImage, namesOf } from "../naming/names.ts";
 import type { InstanceContainer } from "./instances.ts";
-import type { ReleaseInput } from "./releaseInput.ts";
+import type { ReleaseInput } from "./release/input.ts";
 
 export interface AppImage {
   /** The image name from the settings. For a built image it contains a hash of the content. */

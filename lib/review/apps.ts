@@ -1,7 +1,7 @@
 /** Describes the effect of a preview on the apps, in sentences. */
 import { recordedData } from "../cluster/containers/volumes.ts";
 import { entryOf } from "../cluster/data/dataGuard.ts";
-import { irreversibleNote } from "../apps/releaseOutcome.ts";
+import { irreversibleNote } from "../apps/release/outcome.ts";
 import {
   appLabel,
   appRole,

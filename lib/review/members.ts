@@ -1,7 +1,7 @@
 /** What a preview does to the members of the cluster. */
 import { isDeepStrictEqual } from "node:util";
 import type { Edit } from "../cluster/containers/edits.ts";
-import { configurationsIn } from "../cluster/membership/configurationVariables.ts";
+import { configurationsIn } from "../cluster/configuration/configurationVariables.ts";
 import { agentDrift, describeEdits } from "../cluster/observe/observedCluster.ts";
 import {
   generationLabel,

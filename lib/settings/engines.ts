@@ -6,7 +6,7 @@ import {
   parseEngineHost,
 } from "../docker/host.ts";
 import { matching, type SettingsReader } from "./values/reader.ts";
-import { exactString, isPlainKey, readString, readStringMap } from "./strings.ts";
+import { exactString, isPlainKey, readString, readStringMap } from "./values/strings.ts";
 
 export interface EngineSetting extends NamedEngine {
   /** The labels that a group's `on` is matched against. Default: none. */

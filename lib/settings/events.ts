@@ -2,7 +2,7 @@ import { eventErrors } from "../serf/eventLimits.ts";
 import { readAgentOptions } from "./agent.ts";
 import { truth } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";
-import { exactString, readString } from "./strings.ts";
+import { exactString, readString } from "./values/strings.ts";
 
 /** An event that is sent after the members have changed. */
 export interface DeclaredEvent {

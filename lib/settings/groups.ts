@@ -2,7 +2,14 @@ import { joinerName } from "../naming/names.ts";
 import type { AgentOptions } from "../serf/config.ts";
 import type { ImageChoice } from "../serf/image.ts";
 import type { Handler, HandlerOverrides } from "./handlers.ts";
-import type { Workload } from "./workload.ts";
+import type { Workload } from "./program/workload.ts";
+import { type Form, matching } from "./values/reader.ts";
+
+/** The name of a group or a network, which becomes a part of container names and host names. */
+export const shortName: Form<string> = {
+  allowed: "lower-case letters, digits and dashes, beginning with a letter, at most 16 characters",
+  parse: matching(/^[a-z][a-z0-9-]{0,15}$/),
+};
 
 /** A group of joiners with the same configuration. */
 export interface JoinerGroup {

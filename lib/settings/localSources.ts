@@ -15,9 +15,9 @@ import { projectFolder } from "../host/projectFiles.ts";
 import { isWithin, realPath, secretFileDetector, secretPlaceWithin } from "../host/secretFiles.ts";
 import type { AppGroup } from "./apps/groups.ts";
 import { hostFoldersOf } from "./apps/mounts.ts";
-import { envFileWarnings, overriddenWarnings } from "./envFiles.ts";
-import { filesWarnings } from "./fileRules.ts";
-import { programsOf } from "./program.ts";
+import { envFileWarnings, overriddenWarnings } from "./program/envFiles.ts";
+import { filesWarnings } from "./program/fileRules.ts";
+import { programsOf } from "./program/program.ts";
 
 export interface LocalSource {
   /** The setting's full key. */

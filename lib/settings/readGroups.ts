@@ -5,15 +5,15 @@ import { readAgentOptions } from "./agent.ts";
 import { appSettings } from "./apps/app.ts";
 import { insteadOfKey } from "./apps/composeWords.ts";
 import { type AppGroup, appTags, readApp } from "./apps/groups.ts";
-import { composeAdvice } from "./composeWords.ts";
+import { composeAdvice } from "./program/composeWords.ts";
 import { readNodeLabels } from "./engines.ts";
-import { maxJoiners, defaultGroup } from "./groups.ts";
+import { maxJoiners, defaultGroup, shortName } from "./groups.ts";
 import { readHandlerOverrides } from "./handlers.ts";
-import { imageSettings } from "./parts.ts";
+import { imageSettings } from "./image.ts";
 import { maxTagBytes, readTags, tagBytes } from "./tags.ts";
 import { readGiven, wholeNumber } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";
-import { hasReadyTag, readWorkload, workloadSettings } from "./workload.ts";
+import { hasReadyTag, readWorkload, workloadSettings } from "./program/workload.ts";
 
 export const groupKeys = [
   "count",
@@ -26,13 +26,12 @@ export const groupKeys = [
   ...Object.keys(imageSettings),
 ];
 
-const allowedNames =
-  "lower-case letters, digits and dashes, beginning with a letter, at most 16 characters, and not seed or host";
+const allowedNames = `${shortName.allowed}, and not seed or host`;
 
 /** Reads the `groups` setting. Each group is a map or, as a shorthand, only its `count`. */
 export function readGroups(reader: SettingsReader, key: string): AppGroup[] {
   return Object.entries(reader.readMap(key)).map(([name, group]) => {
-    if (!/^[a-z][a-z0-9-]{0,15}$/.test(name) || ["seed", "host"].includes(name)) {
+    if (shortName.parse(name) === undefined || ["seed", "host"].includes(name)) {
       reader.report(
         `${key} has the name ${JSON.stringify(name)}, but a name must be made of ${allowedNames}`,
       );

@@ -20,7 +20,7 @@ import { balancerGroup } from "./apps/groups.ts";
 import { appErrors } from "./apps/rules.ts";
 import { maxJoiners, defaultGroup } from "./groups.ts";
 import { secretSourceErrors } from "./localSources.ts";
-import { afterErrors } from "./order.ts";
+import { afterErrors } from "./program/order.ts";
 import { tagErrors } from "./readGroups.ts";
 import type { DeploymentFacts, Settings } from "./types.ts";
 import { quote } from "./values/reader.ts";

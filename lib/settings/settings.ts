@@ -10,21 +10,21 @@ import {
   mergeUsedAddresses,
   type UsedAddresses,
 } from "./allocate.ts";
-import { withEnvFiles } from "./envFiles.ts";
+import { withEnvFiles } from "./program/envFiles.ts";
 import { balancedApps, balancerGroup, maxInstances } from "./apps/groups.ts";
 import { wantedPorts } from "./apps/ports.ts";
-import { publishedPorts } from "./publishedPorts.ts";
+import { publishedPorts } from "./program/publishedPorts.ts";
 import type { EngineSetting } from "./engines.ts";
 import { defaultGroup } from "./groups.ts";
 import { groupHandlerErrors, parseHandlers } from "./handlers.ts";
 import { contradictions } from "./rules.ts";
 import { table } from "./table.ts";
-import { withTemplateTexts } from "./templates.ts";
+import { withTemplateTexts } from "./program/templates.ts";
 import { topologyErrors } from "./topologyRules.ts";
 import type { Configured, DeploymentFacts, HostAgentKind, Settings } from "./types.ts";
 import { readAll } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";
-import { workloadErrors } from "./workload.ts";
+import { workloadErrors } from "./program/workload.ts";
 
 /** The configuration is invalid. The message lists every error. */
 export class SettingsError extends Error {

@@ -12,16 +12,13 @@ import { engineKeys, engineSettings, readEngines } from "./engines.ts";
 import { readEvents } from "./events.ts";
 import { maxJoiners } from "./groups.ts";
 import { handlerForm, isInProject } from "./handlers.ts";
-import {
-  allContainers,
-  imageSettings,
-  ownershipSettings,
-  limits,
-  limitSettings,
-  swarmSettings,
-} from "./parts.ts";
+import { allContainers } from "./values/effects.ts";
+import { imageSettings } from "./image.ts";
+import { ownershipSettings } from "./ownership.ts";
+import { limits, limitSettings } from "./limits.ts";
+import { swarmSettings } from "./swarm.ts";
 import { readGroups } from "./readGroups.ts";
-import { readSecrets } from "./strings.ts";
+import { readSecrets } from "./secrets.ts";
 import { readTags } from "./tags.ts";
 import {
   flag,

@@ -1,7 +1,7 @@
 import { containerHead, packed, sum } from "../serf/eventLimits.ts";
 import { roleTag } from "../serf/tags.ts";
 import { matching, type SettingsReader } from "./values/reader.ts";
-import { exactString, isPlainKey, readStringMap } from "./strings.ts";
+import { exactString, isPlainKey, readStringMap } from "./values/strings.ts";
 
 /** Serf sends all tags of a member in 512 bytes of metadata (memberlist's MetaMaxSize). */
 export const maxTagBytes = 512;

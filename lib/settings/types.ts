@@ -1,7 +1,7 @@
 import type { EngineHost } from "../docker/host.ts";
 import type { Allocation, RecordedAllocation, UsedAddresses } from "./allocate.ts";
 import type { AppGroup } from "./apps/groups.ts";
-import type { LocalFiles } from "./fileRules.ts";
+import type { LocalFiles } from "./program/fileRules.ts";
 import type { JoinerGroup } from "./groups.ts";
 import type { Handler, HandlerFile } from "./handlers.ts";
 import type { LocalSource } from "./localSources.ts";

@@ -7,7 +7,7 @@ const listModules =
 
 // The start of these scripts is on the critical path of every `up`; see test/bench/README.md.
 test.each([
-  "lib/cluster/membership/configurations.ts",
+  "lib/cluster/configuration/configurations.ts",
   "programs/converge.ts",
   "programs/hostAgent.ts",
   "programs/processLimits.ts",

@@ -3,7 +3,7 @@ import { balancerStatus } from "../../../lib/apps/balancer/control.ts";
 import { howOften, isCrashLooping } from "../../../lib/docker/restarts.ts";
 import { runHealthCommand } from "../../../lib/apps/healthCommand.ts";
 import { instanceState } from "../../../lib/apps/instances.ts";
-import { latestRecord, readRecord } from "../../../lib/apps/releaseRecord.ts";
+import { latestRecord, readRecord } from "../../../lib/apps/release/record.ts";
 import {
   mergeConnections,
   mergeServers,
@@ -17,7 +17,7 @@ import {
   readWorkload,
   type WorkloadState,
 } from "../../../lib/cluster/containers/workloadStates.ts";
-import { findStaleKey } from "../../../lib/cluster/membership/keyChange.ts";
+import { findStaleKey } from "../../../lib/cluster/keys/keyChange.ts";
 import {
   agentsAmong,
   type FoundContainer,

@@ -3,7 +3,7 @@
  * have changed since. The program's `Topology` is separate, because loading Pulumi's SDK would slow down every command.
  */
 import { recordedApps } from "../../../lib/apps/recorded.ts";
-import { type OpenReleases, openReleases, readMarks } from "../../../lib/apps/releaseMarks.ts";
+import { type OpenReleases, openReleases, readMarks } from "../../../lib/apps/release/marks.ts";
 import { readRecordedState, type RecordedState } from "../../../lib/cluster/state/recorded.ts";
 import type { FoundContainer } from "../../../lib/docker/found.ts";
 import { ignoreEngineError } from "../../../lib/docker/images/pull.ts";

@@ -1,8 +1,8 @@
 /** The versions of a stack's apps that a rollback can restore. */
 import { recordedApps } from "../../../lib/apps/recorded.ts";
-import { awaitRunningRelease } from "../../../lib/apps/releaseLock.ts";
-import { readMarks } from "../../../lib/apps/releaseMarks.ts";
-import { latestRecord } from "../../../lib/apps/releaseRecord.ts";
+import { awaitRunningRelease } from "../../../lib/apps/release/lock.ts";
+import { readMarks } from "../../../lib/apps/release/marks.ts";
+import { latestRecord } from "../../../lib/apps/release/record.ts";
 import { changedImages, lastWriters, takesOverData } from "../../../lib/apps/rollback.ts";
 import { type AppImage, type Version, versionOf } from "../../../lib/apps/versions.ts";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";

@@ -11,7 +11,7 @@ import { printNote } from "../../../lib/host/printable.ts";
 import { stackFileOf } from "../../../lib/host/projectFiles.ts";
 import type { AppGroup } from "../../../lib/settings/apps/groups.ts";
 import { configSizeError } from "../../../lib/settings/configSize.ts";
-import { maxExecBytes } from "../../../lib/settings/program.ts";
+import { maxExecBytes } from "../../../lib/settings/program/program.ts";
 import { providerEngine } from "../../../lib/settings/providerEngine.ts";
 import { readGroups } from "../../../lib/settings/readGroups.ts";
 import { configuredEngines, SettingsError } from "../../../lib/settings/settings.ts";

@@ -4,7 +4,7 @@ import type {
   OpenConnections,
 } from "../../../lib/apps/balancer/control.ts";
 import { unretiredWarning } from "../../../lib/apps/compose/containers.ts";
-import type { OpenReleases } from "../../../lib/apps/releaseMarks.ts";
+import type { OpenReleases } from "../../../lib/apps/release/marks.ts";
 import { isOverdue } from "../../../lib/apps/servers.ts";
 import { lateAddressAdvice } from "../../../lib/cluster/containers/lateAddress.ts";
 import { peerNotes, type PeerStatus } from "../../../lib/cluster/membership/peers.ts";

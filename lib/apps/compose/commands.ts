@@ -1,6 +1,6 @@
 /** Converts what a service runs: its program, the one-shot services before it, and its health check. */
 import { isDeepStrictEqual } from "node:util";
-import { noCheck } from "../../settings/commands.ts";
+import { noCheck } from "../../settings/program/commands.ts";
 import { restoreEnvCommand, shell } from "../entrypoint.ts";
 import { type Conversion, isStorable, type Service, type WrittenApp } from "./conversion.ts";
 import { pullAdvice, runsDefaultProgram } from "./images.ts";

@@ -8,7 +8,7 @@ import { parseAllDocuments } from "yaml";
 import { isMap } from "../../host/json.ts";
 import { expandHome, readText } from "../../host/localFiles.ts";
 import { realPath } from "../../host/secretFiles.ts";
-import { EnvFormatError, parseEnvFile } from "../../settings/envFormat.ts";
+import { EnvFormatError, parseEnvFile } from "../../settings/program/envFormat.ts";
 
 export interface Input {
   /** The file that refers to it. */

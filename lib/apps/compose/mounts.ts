@@ -2,7 +2,7 @@
 import { isTemporary } from "../../docker/mounts.ts";
 import { sizeOf } from "../../host/localFiles.ts";
 import { isWithin } from "../../host/secretFiles.ts";
-import { maxFolderFiles } from "../../settings/files.ts";
+import { maxFolderFiles } from "../../settings/program/files.ts";
 import {
   type BindKind,
   bindKind,

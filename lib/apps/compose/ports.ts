@@ -1,6 +1,6 @@
 /** Converts ports: the site's goes to the balancer, the other published ones to the setting `ports`. */
 import { dockerHostProxy } from "../../settings/apps/balancer.ts";
-import { parsePort } from "../../settings/publishedPorts.ts";
+import { parsePort } from "../../settings/program/publishedPorts.ts";
 import { hasHealthCheck } from "./commands.ts";
 import { best, type Conversion, type Service } from "./conversion.ts";
 import { databasePort, pullAdvice, runsDefaultProgram, shortName } from "./images.ts";

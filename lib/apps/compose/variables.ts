@@ -2,7 +2,7 @@
 import { basename } from "node:path/posix";
 import { isMap } from "../../host/json.ts";
 import { readText, sizeOf } from "../../host/localFiles.ts";
-import { isSecretName } from "../../settings/strings.ts";
+import { isSecretName } from "../../settings/secrets.ts";
 import { secretsFolder } from "../../docker/secrets.ts";
 import { type Conversion, isStorable, projectPath, type Service } from "./conversion.ts";
 import { servicesIn, variablesIn } from "./inputs.ts";

@@ -135,7 +135,7 @@ function planInstance(
 function planReleaseCommand(context: AppContext, groupApp: GroupApp): PlannedContainer {
   const { appState, nameOf, recordedApps } = context;
   const { group, app, instances } = groupApp;
-  const recorded = recordedApps.releases.get(group);
+  const recorded = recordedApps.migrations.get(group);
   const id = `${group}-release`;
   const observed = appState.releaseCommandGeneration(
     group,

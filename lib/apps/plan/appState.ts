@@ -10,7 +10,7 @@ import {
   roleLabel,
 } from "../../naming/labels.ts";
 import type { RecordedApps } from "../recorded.ts";
-import { newerRecord } from "../releaseRecord.ts";
+import { newerRecord } from "../release/record.ts";
 
 /** Compares what the state records of the apps with what the engines have. */
 export class AppState {
@@ -63,8 +63,8 @@ export class AppState {
    * and may have been removed.
    */
   releaseCommandGeneration(group: string, members: readonly string[]): string {
-    const { apps, releases } = this.recorded;
-    const recorded = releases.get(group);
+    const { apps, migrations } = this.recorded;
+    const recorded = migrations.get(group);
     const containers = this.#found.inventory?.containers ?? [];
     const isReleased = members.some((member) =>
       containers.some(({ id, isRunning }) => isRunning && id === apps.get(member)?.container),

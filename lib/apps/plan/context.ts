@@ -1,6 +1,6 @@
 import type { StackData } from "../../cluster/data/stackData.ts";
 import type { Agents, MemberPlanInput } from "../../cluster/plan/agents.ts";
-import type { BuildContext } from "../../cluster/changes/builds.ts";
+import type { BuildContext } from "../../cluster/builds/builds.ts";
 import type { RegistryLogin } from "../../docker/images/logins.ts";
 import type { OwnershipRecord } from "../../naming/labels.ts";
 import type { Settings } from "../../settings/types.ts";

@@ -3,7 +3,7 @@
  * version.
  */
 import { isDeepStrictEqual } from "node:util";
-import { planBuild, type PlannedBuild } from "../../cluster/changes/builds.ts";
+import { planBuild, type PlannedBuild } from "../../cluster/builds/builds.ts";
 import type { ImageBuild } from "../../docker/images/build.ts";
 import type { ImageSource } from "../../docker/images/buildContext.ts";
 import { loginFor, type RegistryLogin } from "../../docker/images/logins.ts";
@@ -13,7 +13,7 @@ import { ownPath } from "../../host/packageFolder.ts";
 import { engineLabel, groupLabel } from "../../naming/labels.ts";
 import { perEngineName } from "../../naming/names.ts";
 import type { App } from "../../settings/apps/app.ts";
-import { builtImage, userBuild } from "../../cluster/changes/builtImage.ts";
+import { builtImage, userBuild } from "../../cluster/builds/builtImage.ts";
 import type { ResolvedTag, TagLookup } from "../../docker/images/tags.ts";
 import type { RecordedInstance } from "../recorded.ts";
 import type { AppImage } from "../versions.ts";

@@ -1,7 +1,7 @@
 import type { SwarmObject } from "../../cluster/swarm/nameLimits.ts";
 import { appServiceName, type Names } from "../../naming/names.ts";
 import { secretType, serviceConfigType, serviceType } from "../../naming/resourceTypes.ts";
-import { secretsOf } from "../../settings/usedSecrets.ts";
+import { secretsOf } from "../../settings/program/usedSecrets.ts";
 import type { Settings } from "../../settings/types.ts";
 import { readUploads } from "../../cluster/files/uploads.ts";
 import { planAppServices, type PlannedAppService } from "./services.ts";

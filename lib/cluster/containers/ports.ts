@@ -1,7 +1,7 @@
 /** How the published ports of a container reach the provider. */
 import { isDeepStrictEqual } from "node:util";
 import { containerType, type RecordedResource } from "../../naming/resourceTypes.ts";
-import type { AppPort } from "../../settings/publishedPorts.ts";
+import type { AppPort } from "../../settings/program/publishedPorts.ts";
 
 export interface PortArgs {
   readonly internal: number;

@@ -15,8 +15,8 @@ import { type EngineImage, findImage } from "../../docker/images/pull.ts";
 import { inspect } from "../../docker/inventory.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { unknownString } from "../../naming/resourceTypes.ts";
-import type { Program } from "../../settings/program.ts";
-import { isAtOrBelow } from "../../settings/strings.ts";
+import type { Program } from "../../settings/program/program.ts";
+import { isAtOrBelow } from "../../settings/values/paths.ts";
 import { quote } from "../../settings/values/reader.ts";
 import {
   folderFlag,

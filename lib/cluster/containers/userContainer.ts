@@ -7,8 +7,8 @@ import { cpuPeriod, cpuQuota } from "../../docker/limits.ts";
 import { secretPath, secretsFolder } from "../../docker/secrets.ts";
 import { orUnknown, type Outputs } from "../../naming/resourceTypes.ts";
 import { logging } from "../../serf/config.ts";
-import type { Program } from "../../settings/program.ts";
-import { type SecretSettings, secretsOf } from "../../settings/usedSecrets.ts";
+import type { Program } from "../../settings/program/program.ts";
+import { type SecretSettings, secretsOf } from "../../settings/program/usedSecrets.ts";
 
 /** The part of a description that users' containers and agents' containers have in common. */
 export interface CommonDescription {

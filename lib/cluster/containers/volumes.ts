@@ -1,6 +1,6 @@
 import { dataAmong, type Mount } from "../../docker/mounts.ts";
 import type { Outputs } from "../../naming/resourceTypes.ts";
-import type { Program } from "../../settings/program.ts";
+import type { Program } from "../../settings/program/program.ts";
 import type { AgentMount } from "./description.ts";
 
 /** A volume that the settings of a user's container name. */

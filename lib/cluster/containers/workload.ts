@@ -3,7 +3,7 @@ import { secretPath } from "../../docker/secrets.ts";
 import { agentUser, dataFolder, rpcPort, runFolder } from "../../serf/config.ts";
 import type { Advertised } from "../../serf/start.ts";
 import { stopGrace } from "../../serf/stop.ts";
-import type { Workload } from "../../settings/workload.ts";
+import type { Workload } from "../../settings/program/workload.ts";
 import type { UploadedFile } from "../files/uploads.ts";
 import { type Dependency, waitTimeout } from "./dependencies.ts";
 import { describeUserContainer } from "./userContainer.ts";

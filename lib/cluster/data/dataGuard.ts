@@ -12,7 +12,7 @@ import {
   isTemporary,
   type Mount,
 } from "../../docker/mounts.ts";
-import type { Program } from "../../settings/program.ts";
+import type { Program } from "../../settings/program/program.ts";
 import { type GroupVolume, imageVolumeName } from "./groupVolumes.ts";
 
 interface PreviousMount extends Mount {

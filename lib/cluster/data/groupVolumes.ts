@@ -26,7 +26,7 @@ import {
 } from "../../naming/labels.ts";
 import { joinerName, namesOf } from "../../naming/names.ts";
 import { configFolder, eventsFolder } from "../../serf/config.ts";
-import type { Program } from "../../settings/program.ts";
+import type { Program } from "../../settings/program/program.ts";
 
 export interface StackGroups {
   /** The stack's labels. The state does not count: data outlives it. */

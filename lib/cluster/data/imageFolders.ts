@@ -5,7 +5,7 @@ import { findImage, ignoreEngineError } from "../../docker/images/pull.ts";
 import { isSameFolder, isTemporary } from "../../docker/mounts.ts";
 import { onOneLine } from "../../host/printable.ts";
 import { namePart } from "../../naming/names.ts";
-import { volumeName } from "../../settings/volumes.ts";
+import { volumeName } from "../../settings/program/volumes.ts";
 import { entryOf, type InstanceData } from "./dataGuard.ts";
 
 /** The folders in which an image keeps data; undefined if the engine does not have it. */

@@ -2,7 +2,7 @@
 import { constants, readFileSync, statSync } from "node:fs";
 import { join } from "node:path/posix";
 import { expandHome, filesBelow, sizeOf } from "../../host/localFiles.ts";
-import type { Program } from "../../settings/program.ts";
+import type { Program } from "../../settings/program/program.ts";
 
 /** A file that is copied into a container. The state stores its content, encrypted, and not its source path. */
 export interface UploadedFile {

@@ -28,7 +28,7 @@ import type { Member } from "../../serf/members.ts";
 import { logsOfExited, removeContainers } from "../containers/lifecycle.ts";
 import { listContainers, listOwnContainers } from "../../docker/inventory.ts";
 import { printNote } from "../../host/printable.ts";
-import type { Secrets } from "../membership/configurations.ts";
+import type { Secrets } from "../configuration/configurations.ts";
 import { recordDeclaredTags, reloadHostAgent } from "../membership/hostReload.ts";
 import { ownAddressAdvice } from "../membership/peers.ts";
 import { withAgent, type HostView, membersSeenBy } from "../membership/views.ts";

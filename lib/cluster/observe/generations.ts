@@ -8,7 +8,7 @@ import { sealedGeneration } from "../../serf/keyring.ts";
 import type { ExpectedMember } from "../../serf/members.ts";
 import type { Edit } from "../containers/edits.ts";
 import { compareMembers, findUnexpectedMembers } from "../membership/compare.ts";
-import type { Secrets } from "../membership/configurations.ts";
+import type { Secrets } from "../configuration/configurations.ts";
 import type { RecordedState } from "../state/recorded.ts";
 import { hasSecrets, type ObservedCluster } from "./observedCluster.ts";
 

@@ -6,7 +6,7 @@ import type { Member } from "../../serf/members.ts";
 import type { Edit } from "../containers/edits.ts";
 import type { Inventory } from "../../docker/found.ts";
 import type { OwnMember } from "../membership/own.ts";
-import type { Secrets } from "../membership/configurations.ts";
+import type { Secrets } from "../configuration/configurations.ts";
 
 /** The observed state of a cluster: its Docker objects, and what its agents report. */
 export interface ObservedCluster {

@@ -11,7 +11,7 @@ import { assignment } from "../../host/advice.ts";
 import { eventsVolume, memberSuffix } from "../../naming/names.ts";
 import { rpcPort } from "../../serf/config.ts";
 import { formatRange } from "../../settings/advertise.ts";
-import { publishedPorts } from "../../settings/publishedPorts.ts";
+import { publishedPorts } from "../../settings/program/publishedPorts.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import { type AgentContainer, describeContainer, hostNetwork } from "../containers/description.ts";
 

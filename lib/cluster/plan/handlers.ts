@@ -2,7 +2,7 @@ import type { Labels } from "../../naming/labels.ts";
 import { handlersOf } from "../../settings/groups.ts";
 import { isBuiltIn } from "../../settings/handlers.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
-import type { HandlerCheckInput } from "../membership/handlerCheck.ts";
+import type { HandlerCheckInput } from "../imageChecks/handlerCheck.ts";
 
 /**
  * The check of the user's handlers in the image of some groups; undefined if those groups have none.

@@ -8,7 +8,7 @@ import { runningAgents } from "../../serf/stackAgent.ts";
 import { formatRange } from "../../settings/advertise.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import { namesIn } from "../membership/failedMembers.ts";
-import { checkKeyChange } from "../membership/keyChange.ts";
+import { checkKeyChange } from "../keys/keyChange.ts";
 import { agentDrift, type ObservedCluster } from "../observe/observedCluster.ts";
 import { type AdvertisedPort, advertisedPorts } from "../plan/advertised.ts";
 import { type Agents, allContainers } from "../plan/agents.ts";

@@ -5,7 +5,7 @@ import { networkInterfaces } from "node:os";
 import { gossipPort } from "../../serf/config.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import type { EngineInfo } from "../../docker/engineInfo.ts";
-import type { publishedPorts } from "../../settings/publishedPorts.ts";
+import type { publishedPorts } from "../../settings/program/publishedPorts.ts";
 import { otherPortAdvice } from "../../settings/rules.ts";
 
 /** @returns the error's code, or undefined if the port is free. */

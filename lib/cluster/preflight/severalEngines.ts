@@ -18,7 +18,8 @@ import type { ClusterSettings } from "../../settings/types.ts";
 import { containersOf } from "../plan/agents.ts";
 import type { RecordedState } from "../state/recorded.ts";
 import { placementErrors } from "../swarm/plan.ts";
-import { foreignContainerErrors, subnetErrors, type DesiredStack } from "./singleEngine.ts";
+import { foreignContainerErrors, subnetErrors } from "./singleEngine.ts";
+import type { DesiredStack } from "../desiredStack.ts";
 import { foreignNetworks, nameConflicts, otherStateErrors } from "./takenNames.ts";
 
 /** Lists the preflight errors in the same form as `findSingleEngineErrors`. */

@@ -5,16 +5,14 @@ import { engineInfo, isEngineOnThisHost } from "../../docker/engineInfo.ts";
 import type { FoundContainer, FoundNetwork, Inventory } from "../../docker/found.ts";
 import { overlaps } from "../../docker/subnet.ts";
 import { assignment, byUsage } from "../../host/advice.ts";
-import { type Owner, owns } from "../../naming/labels.ts";
+import { owns } from "../../naming/labels.ts";
 import type { Names } from "../../naming/names.ts";
-import { publishedPorts } from "../../settings/publishedPorts.ts";
+import { publishedPorts } from "../../settings/program/publishedPorts.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import { blockingContainerErrors, type RemovedObjects } from "../containers/guests.ts";
+import type { DesiredStack } from "../desiredStack.ts";
 import { Generations } from "../observe/generations.ts";
-import { type Agents, containersOf, type MemberPlanInput } from "../plan/agents.ts";
-import type { WorkloadImage } from "../workloads/image.ts";
-import type { RecordedState } from "../state/recorded.ts";
-import type { PlannedService } from "../swarm/plan.ts";
+import { containersOf } from "../plan/agents.ts";
 import { advertisedAddressErrors } from "./advertised.ts";
 import { type AgentEngine, hostAgentErrors } from "./hostAgent.ts";
 import {
@@ -26,16 +24,6 @@ import {
   swarmPortUse,
 } from "./ports.ts";
 import { containerNames, otherStateErrors, takenNames } from "./takenNames.ts";
-
-/** A stack that is about to be deployed, with its recorded state. */
-export interface DesiredStack extends MemberPlanInput {
-  readonly workloadImages: ReadonlyMap<string, WorkloadImage>;
-  readonly owner: Owner;
-  readonly agents: Agents;
-  /** Empty unless the members are the tasks of Swarm services. */
-  readonly services: readonly PlannedService[];
-  readonly recorded: RecordedState;
-}
 
 /**
  * Lists the preflight errors as sentences that name the setting; empty if there are none. Names, subnets and ports that

@@ -3,11 +3,11 @@ import { specLabel } from "../../naming/labels.ts";
 import { runningHostAgent } from "../../serf/process.ts";
 import { startArguments } from "../../serf/start.ts";
 import { hasEngineList } from "../../settings/engines.ts";
-import type { Workload } from "../../settings/workload.ts";
+import type { Workload } from "../../settings/program/workload.ts";
 import { defaultMinUptime, readyTimeouts } from "../containers/readiness.ts";
 import type { Generations } from "../observe/generations.ts";
 import { type PlannedMember, specOf } from "../plan/agents.ts";
-import type { DesiredStack } from "../preflight/singleEngine.ts";
+import type { DesiredStack } from "../desiredStack.ts";
 import {
   type Graph,
   type GraphGroup,

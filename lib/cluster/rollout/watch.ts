@@ -19,7 +19,7 @@ import {
   type View,
   containerView,
 } from "../membership/views.ts";
-import type { DesiredStack } from "../preflight/singleEngine.ts";
+import type { DesiredStack } from "../desiredStack.ts";
 import { isMissingFrom, type MembersView, type PresentMember, type RolloutView } from "./health.ts";
 
 export interface WatchedCluster {

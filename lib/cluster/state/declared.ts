@@ -21,8 +21,8 @@ import type { ExpectedMember } from "../../serf/members.ts";
 import { endpointTag, roleTag } from "../../serf/tags.ts";
 import type { ExpectedContainer } from "../containers/edits.ts";
 import type { HostAgentInput } from "../hostAgent/hostAgent.ts";
-import type { ConfigurationsInput, Secrets } from "../membership/configurations.ts";
-import { configurationsIn } from "../membership/configurationVariables.ts";
+import type { ConfigurationsInput, Secrets } from "../configuration/configurations.ts";
+import { configurationsIn } from "../configuration/configurationVariables.ts";
 import type { ConvergenceInput, StoredConvergenceInput } from "../membership/convergence.ts";
 import { decodeSecret } from "./secrets.ts";
 

@@ -3,9 +3,9 @@ import type { Engine } from "../../docker/engine.ts";
 import { findImage } from "../../docker/images/pull.ts";
 import { onOneLine } from "../../host/printable.ts";
 import type { Labels } from "../../naming/labels.ts";
-import { forMembers, type Template } from "../../settings/templates.ts";
-import type { Workload } from "../../settings/workload.ts";
-import { runTrial, type Trial } from "../membership/trial.ts";
+import { forMembers, type Template } from "../../settings/program/templates.ts";
+import type { Workload } from "../../settings/program/workload.ts";
+import { runTrial, type Trial } from "../imageChecks/trial.ts";
 
 export interface TemplateCheckInput extends Trial {
   /** The workload's key, for example `groups.lb.workload`. */

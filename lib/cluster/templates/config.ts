@@ -1,5 +1,5 @@
 import type { TemplatesConfig } from "../../serf/config.ts";
-import { forMembers, restartsWorkload, type Template } from "../../settings/templates.ts";
+import { forMembers, restartsWorkload, type Template } from "../../settings/program/templates.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import { hashOf } from "../containers/description.ts";
 

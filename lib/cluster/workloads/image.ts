@@ -7,8 +7,8 @@ import { orUnknown } from "../../naming/resourceTypes.ts";
 import { buildContext, imageChoice, imageRef } from "../../serf/image.ts";
 import type { JoinerGroup } from "../../settings/groups.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
-import type { BuildSource } from "../changes/builds.ts";
-import { builtImage, type ImageNaming, userBuild } from "../changes/builtImage.ts";
+import type { BuildSource } from "../builds/builds.ts";
+import { builtImage, type ImageNaming, userBuild } from "../builds/builtImage.ts";
 import { hashOf } from "../containers/description.ts";
 
 export interface WorkloadImage {

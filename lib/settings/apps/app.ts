@@ -10,12 +10,14 @@ import {
   type Setting,
 } from "../values/kinds.ts";
 import { type Form, matching } from "../values/reader.ts";
-import { programSettings } from "../program.ts";
+import { shortName } from "../groups.ts";
+import { programSettings } from "../program/program.ts";
 import { scheduleSettings } from "./schedule.ts";
-import { argumentList } from "../commands.ts";
+import { argumentList } from "../program/commands.ts";
 import { containerOptionsSetting } from "./containerOptions.ts";
 import { mountSettings } from "./mounts.ts";
-import { absolutePath, newInstances, successors } from "../strings.ts";
+import { absolutePath } from "../values/paths.ts";
+import { newInstances, successors } from "../values/effects.ts";
 
 const hostPattern =
   /^(?=.{1,253}$)(\*\.)?[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$/i;
@@ -129,8 +131,7 @@ export const appSettings = {
     description:
       "The name of an isolated network, shared only with the balancer and other apps that specify the same name",
     meaning: "the cluster's, with all members and apps",
-    allowed: "up to 16 lower-case letters, digits and dashes, beginning with a letter",
-    parse: matching(/^[a-z][a-z0-9-]{0,15}$/),
+    ...shortName,
     change: `${newInstances}; a different network also replaces the balancer`,
   }),
   limits: programSettings.limits,

@@ -1,5 +1,5 @@
 /** What to write instead of a key of Docker Compose. */
-import { composeAdvice } from "../composeWords.ts";
+import { composeAdvice } from "../program/composeWords.ts";
 
 /** Compose's keys for which `containerOptions` has an option, with the provider's name of that option. */
 export const composeOptions = {

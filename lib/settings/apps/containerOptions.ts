@@ -1,7 +1,7 @@
 /** The setting `containerOptions` of an app: inputs of `docker.Container` that have no setting of their own. */
 import type { ContainerArgs } from "@pulumi/docker";
 import { isMap } from "../../host/json.ts";
-import { newInstances } from "../strings.ts";
+import { newInstances } from "../values/effects.ts";
 import { json } from "../values/kinds.ts";
 
 /** The provider reports a wrong type only when it creates the container, so the types are checked here. */

@@ -1,9 +1,9 @@
 import type { JoinerGroup } from "../groups.ts";
-import { programConflicts } from "../program.ts";
-import { isAtOrBelow } from "../strings.ts";
+import { programConflicts } from "../program/program.ts";
+import { isAtOrBelow } from "../values/paths.ts";
 import { readAll } from "../values/kinds.ts";
 import { SettingsReader } from "../values/reader.ts";
-import { duplicateFolderError } from "../volumes.ts";
+import { duplicateFolderError } from "../program/volumes.ts";
 import { type App, appSettings, hasInstances } from "./app.ts";
 import type { BalancedApp } from "./balancedApps.ts";
 import { insteadOfKey } from "./composeWords.ts";

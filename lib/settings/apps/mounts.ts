@@ -1,7 +1,9 @@
 /** The settings that mount something into an app's containers: volumes, and folders of the Docker host. */
-import { absolutePath, newInstances, stringMap } from "../strings.ts";
+import { absolutePath } from "../values/paths.ts";
+import { newInstances } from "../values/effects.ts";
+import { stringMap } from "../values/strings.ts";
 import { type Form, matching } from "../values/reader.ts";
-import { volumeMap, volumeName, volumeNamePattern, volumeSettings } from "../volumes.ts";
+import { volumeMap, volumeName, volumeNamePattern, volumeSettings } from "../program/volumes.ts";
 
 const sharedVolumeName: Form<string> = {
   allowed: `${volumeName.allowed}, or GROUP/NAME for another group's`,

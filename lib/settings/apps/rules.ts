@@ -5,8 +5,8 @@ import { assignment, byUsage, configCommand, unsetAdvice } from "../../host/advi
 import { joinerId } from "../../naming/names.ts";
 import { unknownString } from "../../naming/resourceTypes.ts";
 import { guestPattern } from "../../serf/guests.ts";
-import { programErrors } from "../program.ts";
-import { setSecret } from "../strings.ts";
+import { programErrors } from "../program/program.ts";
+import { setSecret } from "../secrets.ts";
 import { appTopologyErrors, balancerTopologyErrors, isMultiHost } from "../topologyRules.ts";
 import type { DeploymentFacts, Settings } from "../types.ts";
 import { hasInstances } from "./app.ts";
@@ -15,7 +15,7 @@ import type { BalancerTls } from "./balancer.ts";
 import { tmpfsWarnings, uploadErrors } from "./uploadRules.ts";
 import { type AppGroup, appTag, balancedApps, maxInstances } from "./groups.ts";
 import { wantedPorts } from "./ports.ts";
-import { publishedPorts } from "../publishedPorts.ts";
+import { publishedPorts } from "../program/publishedPorts.ts";
 import { sameNameNotes, sharedVolumeErrors } from "./volumeRules.ts";
 import { certifiedHosts, hostsOf, internalApps, isWildcard, routeErrors } from "./routes.ts";
 

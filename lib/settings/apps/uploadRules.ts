@@ -1,10 +1,10 @@
 /** Where an app's files and secrets cannot be: below a tmpfs, or, with some sizes, in a Swarm service. */
 import { join, normalize } from "node:path/posix";
 import { secretsFolder } from "../../docker/secrets.ts";
-import { filesErrors, type LocalFiles, type SourceFile } from "../fileRules.ts";
-import { isAtOrBelow } from "../strings.ts";
+import { filesErrors, type LocalFiles, type SourceFile } from "../program/fileRules.ts";
+import { isAtOrBelow } from "../values/paths.ts";
 import type { Settings } from "../types.ts";
-import { secretsOf } from "../usedSecrets.ts";
+import { secretsOf } from "../program/usedSecrets.ts";
 import type { App } from "./app.ts";
 import type { AppGroup } from "./groups.ts";
 

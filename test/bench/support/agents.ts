@@ -9,7 +9,7 @@ import {
   type ContainerDescription,
   describeContainer,
 } from "../../../lib/cluster/containers/description.ts";
-import { limitSettings } from "../../../lib/settings/parts.ts";
+import { limitSettings } from "../../../lib/settings/limits.ts";
 import { type Cluster, gossipPort, keptImage } from "./place.ts";
 
 /** An agent with a fixed address. */

@@ -12,7 +12,7 @@ import { temporaryFolder } from "../support/temporaryFolder.ts";
 
 // A group whose volumes are on several engines.
 
-vi.mock(import("../../../lib/apps/releaseLock.ts"), () => ({
+vi.mock(import("../../../lib/apps/release/lock.ts"), () => ({
   betweenChanges: <T>(_: unknown, work: () => Promise<T>) => work(),
 }));
 vi.mock(import("../../../cli/support/attributesImage.ts"), () => ({

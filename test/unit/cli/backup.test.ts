@@ -13,7 +13,7 @@ import { temporaryFolder } from "../support/temporaryFolder.ts";
 
 const lock = vi.hoisted(() => ({ isHeld: false }));
 
-vi.mock(import("../../../lib/apps/releaseLock.ts"), () => ({
+vi.mock(import("../../../lib/apps/release/lock.ts"), () => ({
   betweenChanges: <T>(_: unknown, work: () => Promise<T>) => {
     lock.isHeld = true;
     return work().finally(() => (lock.isHeld = false));

@@ -6,7 +6,7 @@ import {
   type AgentContainer,
   describeContainer,
 } from "../../../lib/cluster/containers/description.ts";
-import type { ConfigurationsInput } from "../../../lib/cluster/membership/configurations.ts";
+import type { ConfigurationsInput } from "../../../lib/cluster/configuration/configurations.ts";
 
 export const volumes = { config: "serf-test-config", data: "serf-test-data" };
 const limits = { memory: 128, cpus: 1 };

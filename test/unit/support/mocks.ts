@@ -3,8 +3,8 @@ import { MockMonitor } from "@pulumi/pulumi/runtime/mocks.js";
 import { afterAll } from "vitest";
 import { skipPromiseStacks } from "../../../lib/host/sdkPatches.mjs";
 import type { RecordedResource } from "../../../lib/naming/resourceTypes.ts";
-import type { ConfigurationsInput } from "../../../lib/cluster/membership/configurations.ts";
-import { configurationsIn as readVariables } from "../../../lib/cluster/membership/configurationVariables.ts";
+import type { ConfigurationsInput } from "../../../lib/cluster/configuration/configurations.ts";
+import { configurationsIn as readVariables } from "../../../lib/cluster/configuration/configurationVariables.ts";
 
 // Vitest translates each stack with source maps, which would be half of the time of the tests that declare a whole stack.
 skipPromiseStacks();

@@ -11,7 +11,7 @@ import {
   type HostAgentInput,
   startHostAgent,
 } from "../../../../lib/cluster/hostAgent/hostAgent.ts";
-import { updateConfigurations } from "../../../../lib/cluster/membership/configurations.ts";
+import { updateConfigurations } from "../../../../lib/cluster/configuration/configurations.ts";
 import { readyTimeouts } from "../../../../lib/cluster/containers/readiness.ts";
 import { waitForCluster } from "../../../../lib/cluster/membership/convergence.ts";
 import { closeViews, hostView, membersSeenBy } from "../../../../lib/cluster/membership/views.ts";

@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
-import { checkHandlers } from "../../../../lib/cluster/membership/handlerCheck.ts";
+import { checkHandlers } from "../../../../lib/cluster/imageChecks/handlerCheck.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { openInContainer } from "../../../../lib/serf/open.ts";

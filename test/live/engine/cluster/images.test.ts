@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { checkHandlers } from "../../../../lib/cluster/membership/handlerCheck.ts";
+import { checkHandlers } from "../../../../lib/cluster/imageChecks/handlerCheck.ts";
 import { buildKitClient } from "../../../../lib/docker/client.ts";
 import { listImages } from "../../../../lib/docker/inventory.ts";
 import { docker } from "../../../support/docker.ts";

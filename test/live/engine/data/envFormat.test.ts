@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { findCompose, readCompose } from "../../../../lib/apps/compose/read.ts";
-import { parseEnvFile } from "../../../../lib/settings/envFormat.ts";
+import { parseEnvFile } from "../../../../lib/settings/program/envFormat.ts";
 import { randomEnvFiles } from "../../../support/envFiles.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { temporaryFolder } from "../../support/stack.ts";

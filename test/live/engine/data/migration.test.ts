@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { runMigration } from "../../../../lib/apps/migration.ts";
-import type { AppRelease, ReleaseInput } from "../../../../lib/apps/releaseInput.ts";
+import { runMigration } from "../../../../lib/apps/release/migration.ts";
+import type { AppRelease, ReleaseInput } from "../../../../lib/apps/release/input.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { docker } from "../../../support/docker.ts";

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
 import { toolchain } from "../../../../cli/setup/toolchain.ts";
-import { drain } from "../../../../lib/apps/drain.ts";
+import { drain } from "../../../../lib/apps/release/drain.ts";
 import { checkProxyImage, proxyCapability, routeTo } from "../../../../lib/apps/groupProxy.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { buildImage } from "../../../../lib/docker/images/build.ts";

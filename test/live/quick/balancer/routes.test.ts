@@ -3,7 +3,7 @@ import { connect } from "node:http2";
 import { beforeAll, describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { customLineErrors } from "../../../../lib/apps/balancer/customLines.ts";
-import { validateCustomLines } from "../../../../lib/apps/balancing.ts";
+import { validateCustomLines } from "../../../../lib/apps/release/balancing.ts";
 import { haproxyLineErrors } from "../../../../lib/apps/preflight.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { containerLog } from "../../../../lib/docker/logs.ts";

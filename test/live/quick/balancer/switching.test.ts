@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { beforeAll, expect, test } from "vitest";
 import { queryBalancer } from "../../../../lib/apps/balancer/control.ts";
-import { drain } from "../../../../lib/apps/drain.ts";
+import { drain } from "../../../../lib/apps/release/drain.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { connectFrom, requestThroughTunnel } from "../../../../lib/docker/tunnel.ts";
 import type { BalancedInstance } from "../../../../lib/settings/apps/balancedApps.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { newerRecord, readRecord } from "../../../../lib/apps/releaseRecord.ts";
+import { newerRecord, readRecord } from "../../../../lib/apps/release/record.ts";
 import { previousImages } from "../../../../lib/apps/rollback.ts";
 import type { NamedEngine } from "../../../../lib/docker/host.ts";
 import { enginesFrom, storedEngines } from "../../../../lib/docker/storedEngines.ts";

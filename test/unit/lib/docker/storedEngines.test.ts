@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { type ReleaseInput, releaseInputFrom } from "../../../../lib/apps/releaseInput.ts";
+import { type ReleaseInput, releaseInputFrom } from "../../../../lib/apps/release/input.ts";
 import { convergenceInputFrom } from "../../../../lib/cluster/membership/convergence.ts";
 import { storedView } from "../../../../lib/cluster/membership/views.ts";
 import { teardownInputFrom } from "../../../../lib/cluster/teardown/teardown.ts";

@@ -7,12 +7,12 @@ import { isMap } from "../../../../lib/host/json.ts";
 import { markdownReview } from "../../../../lib/review/markdown.ts";
 import { appSettings } from "../../../../lib/settings/apps/app.ts";
 import { balancerSettings, tlsSettings } from "../../../../lib/settings/apps/balancer.ts";
-import { buildSettings } from "../../../../lib/settings/build.ts";
-import { limitSettings } from "../../../../lib/settings/parts.ts";
+import { buildSettings } from "../../../../lib/settings/program/build.ts";
+import { limitSettings } from "../../../../lib/settings/limits.ts";
 import { groupKeys } from "../../../../lib/settings/readGroups.ts";
 import { table } from "../../../../lib/settings/table.ts";
 import type { Setting } from "../../../../lib/settings/values/kinds.ts";
-import { workloadSettings } from "../../../../lib/settings/workload.ts";
+import { workloadSettings } from "../../../../lib/settings/program/workload.ts";
 import { type Config, deployed, type DeployedStack, previewOf } from "../../support/review.ts";
 
 const below = (prefix: string, settings: Readonly<Record<string, Setting<unknown> | undefined>>) =>

@@ -9,7 +9,7 @@ import { unfinishedMark } from "../../../../cli/support/stack/recovery.ts";
 import { runPulumi } from "../../../../cli/support/stack/stack.ts";
 import { readState } from "../../../../cli/support/stack/state.ts";
 import { bringUp } from "../../../../cli/support/up.ts";
-import { updateConfigurations } from "../../../../lib/cluster/membership/configurations.ts";
+import { updateConfigurations } from "../../../../lib/cluster/configuration/configurations.ts";
 import { observeCluster } from "../../../../lib/cluster/observe/observe.ts";
 import { sharedClusterErrors } from "../../../../lib/cluster/preflight/advertised.ts";
 import { listContainers } from "../../../../lib/docker/inventory.ts";

@@ -20,10 +20,10 @@ const container = (name: string, changes: object = {}) => ({
 
 function generations(...containers: Inventory["containers"]) {
   const apps = new Map([["web-1", { container: "new", generation: "1" } as never]]);
-  const releases = new Map([["web", { container: "migration", generation: "1" } as never]]);
+  const migrations = new Map([["web", { container: "migration", generation: "1" } as never]]);
   const observed = { inventory: { ...emptyInventory, containers } };
   const ofCluster = new Generations(readRecordedState([]), observed);
-  const state = new AppState({ ...recordedApps([]), apps, releases }, ofCluster, observed);
+  const state = new AppState({ ...recordedApps([]), apps, migrations }, ofCluster, observed);
   return [state.instanceGeneration("web-1"), state.releaseCommandGeneration("web", ["web-1"])];
 }
 

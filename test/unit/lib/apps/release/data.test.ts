@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { release } from "../../../../../lib/apps/release.ts";
+import { release } from "../../../../../lib/apps/release/release.ts";
 import { randomNumbers } from "../../../../support/random.ts";
 import { type App, type Apps, Model } from "./model.ts";
 

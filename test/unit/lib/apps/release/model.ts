@@ -4,7 +4,7 @@ import type {
   Refusal,
   ReleasedApp,
   Site,
-} from "../../../../../lib/apps/releaseSite.ts";
+} from "../../../../../lib/apps/release/site.ts";
 
 /** How a version behaves when it is started. */
 type Behaviour = "good" | "ends" | "hangs" | "needs the database" | "ends later";

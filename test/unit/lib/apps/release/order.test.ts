@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { release } from "../../../../../lib/apps/release.ts";
-import { inBatches } from "../../../../../lib/apps/releaseStartup.ts";
+import { release } from "../../../../../lib/apps/release/release.ts";
+import { inBatches } from "../../../../../lib/apps/release/startup.ts";
 
 test("an old container stops only after traffic has switched to the new one and its last request has finished", async () => {
   const did: string[] = [];

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { release } from "../../../../../lib/apps/release.ts";
-import type { Site } from "../../../../../lib/apps/releaseSite.ts";
+import { release } from "../../../../../lib/apps/release/release.ts";
+import type { Site } from "../../../../../lib/apps/release/site.ts";
 import { type App, type Apps, Model } from "./model.ts";
 
 // When a candidate that has exited gets another try, and what the error says if it does not.

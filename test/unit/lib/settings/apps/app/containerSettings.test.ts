@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { shellQuote } from "../../../../../../lib/host/shellQuote.ts";
-import { splitArguments } from "../../../../../../lib/settings/commands.ts";
-import { parsePort } from "../../../../../../lib/settings/publishedPorts.ts";
+import { splitArguments } from "../../../../../../lib/settings/program/commands.ts";
+import { parsePort } from "../../../../../../lib/settings/program/publishedPorts.ts";
 import { appNotes } from "../../../../../../lib/settings/apps/rules.ts";
 import { parseSettings } from "../../../../../../lib/settings/settings.ts";
 import { randomNumbers } from "../../../../../support/random.ts";

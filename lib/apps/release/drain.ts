@@ -1,0 +1,108 @@
+/** Waits until an instance that gets no new connections has finished those that it has. */
+import { EngineError } from "../../docker/api.ts";
+import type { Engine } from "../../docker/engine.ts";
+import { stateOf } from "../../docker/requests.ts";
+import { poll } from "../../host/poll.ts";
+import { queryBalancer } from "../balancer/control.ts";
+import { proxiedConnections } from "../groupProxy.ts";
+import { pollInterval } from "../health.ts";
+import type { InstanceContainer } from "../instances.ts";
+
+type Container = Pick<InstanceContainer, "container" | "engine">;
+
+/** What sends connections to an instance. */
+export interface Senders {
+  readonly balancers: readonly Container[];
+  readonly proxies: readonly Container[];
+  /** When the balancers switched to the new instances, in milliseconds; 0 if they have not. */
+  readonly switchedAt: number;
+}
+
+/** Milliseconds that a client has for the first request of a connection: HAProxy's `timeout http-request`. */
+const requestTime = 10_000;
+
+/**
+ * @param address the instance's IP address.
+ * @returns what is still open at the timeout, such as "2 open connections"; undefined if the instance is drained.
+ */
+export async function drain(
+  address: string,
+  seconds: number,
+  senders: Senders,
+): Promise<string | undefined> {
+  const read = () =>
+    connectionsTo(address, senders).catch((error: unknown) => {
+      if (error instanceof EngineError) return error;
+      throw error;
+    });
+  const found = await poll(read, {
+    until: (found) => !(found instanceof EngineError) && found.open === 0 && !found.mayGetMore,
+    timeout: seconds * 1000,
+    interval: pollInterval,
+  });
+  if (found instanceof EngineError)
+    return `an unknown number of open connections (${found.reason})`;
+  if (found.open === 0) return undefined;
+  return found.open === 1 ? "1 open connection" : `${found.open} open connections`;
+}
+
+async function connectionsTo(address: string, { balancers, proxies, switchedAt }: Senders) {
+  const [balanced, proxied] = await Promise.all([
+    queryRunning(balancers, balancerConnections),
+    queryRunning(proxies, proxyConnections),
+  ]);
+  const counts = [
+    ...balanced.map(({ peers }) => peers[address]),
+    ...proxied.map((peers) => peers.get(address)),
+  ];
+  return {
+    open: counts.reduce<number>((sum, count = 0) => sum + count, 0),
+    // A client that connected before the switch may send its first request now, and the previous HAProxy process routes it.
+    mayGetMore:
+      Date.now() < switchedAt + requestTime && balanced.some(({ hasOldWorker }) => hasOldWorker),
+  };
+}
+
+type Query<T> = (engine: Engine, container: string) => Promise<T>;
+
+const balancerConnections = shared((engine, balancer) =>
+  queryBalancer(engine, balancer, { command: "connections" }),
+);
+
+const proxyConnections = shared(proxiedConnections);
+
+/** All instances drain together, and each query is a process within the container's memory limit. */
+function shared<T>(query: Query<T>): Query<T> {
+  const pending = new Map<string, Promise<T>>();
+  return (engine, container) => {
+    const result =
+      pending.get(container) ?? query(engine, container).finally(() => pending.delete(container));
+    pending.set(container, result);
+    return result;
+  };
+}
+
+/**
+ * Leaves out the containers that are stopped or gone, since they have no connections.
+ *
+ * @throws EngineError if another one does not answer.
+ */
+async function queryRunning<T>(containers: readonly Container[], query: Query<T>): Promise<T[]> {
+  const results = containers.map(async ({ container, engine }) => {
+    try {
+      return [await query(engine, container)];
+    } catch (error) {
+      if (await hasStopped(engine, container)) return [];
+      throw error;
+    }
+  });
+  return (await Promise.all(results)).flat(1);
+}
+
+async function hasStopped(engine: Engine, container: string): Promise<boolean> {
+  try {
+    return !(await stateOf(engine, container)).isRunning;
+  } catch (error) {
+    return error instanceof EngineError && error.status === 404;
+  }
+}

@@ -1,0 +1,53 @@
+/** The paths that the stack itself uses in the container of a member with a workload. */
+import { secretsFolder } from "../../docker/secrets.ts";
+import { memberProgram } from "../../naming/names.ts";
+import { configFolder, dataFolder, runFolder } from "../../serf/config.ts";
+import type { SourceFile } from "./fileRules.ts";
+import { isAtOrBelow } from "../values/paths.ts";
+
+export const handlersPath = "/etc/serf/handlers";
+
+/** What docker/workload.Dockerfile adds to a workload's image, apart from the handlers. */
+export const addedPrograms = [
+  "/usr/local/libexec/serf",
+  memberProgram,
+  ...["serf", "member-address", "handle"].map((link) => `/usr/local/bin/${link}`),
+];
+
+const reservedPaths = [
+  ...addedPrograms,
+  ...["hosts", "load", "prune"].map((builtIn) => `${handlersPath}/${builtIn}`),
+  "/etc/serf/workload.json",
+  configFolder,
+  dataFolder,
+  // In most images /var/run is a link to /run.
+  ...[runFolder, secretsFolder].flatMap((path) => [path, `/var${path}`]),
+];
+
+/** The path of the stack's own that a file would be written to, or in place of whose folder it would be. */
+export function reservedPathAt(path: string): string | undefined {
+  return reservedPaths.find((other) => isAtOrBelow(path, other) || isAtOrBelow(other, path));
+}
+
+/** An error for each entry of `files` that has such a file. */
+export function reservedPathErrors(files: readonly SourceFile[]): string[] {
+  const errors = files.flatMap(({ subject, path }) => {
+    const reserved = reservedPathAt(path);
+    if (reserved === undefined) return [];
+    const advice = reserved.endsWith(secretsFolder) ? ", or use secrets" : "";
+    return `${subject}, but the stack itself uses ${reserved} in a member; choose another path${advice}`;
+  });
+  return [...new Set(errors)];
+}
+
+/** An error for each entry of `volumes` that would hide such a path or lie in one, without the workload's key. */
+export function reservedFolderErrors(volumes: Readonly<Record<string, string>>): string[] {
+  return Object.entries(volumes).flatMap(([key, folder]) => {
+    const taken = reservedPaths.find(
+      (path) => isAtOrBelow(path, folder) || isAtOrBelow(folder, path),
+    );
+    return taken === undefined
+      ? []
+      : `.volumes.${key} is ${folder}, but the stack needs ${taken} in each member; choose a folder that neither holds it nor lies in it`;
+  });
+}

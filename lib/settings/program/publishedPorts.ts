@@ -1,0 +1,59 @@
+/** The setting `ports` of an app or a workload: host ports that lead to it without the balancer. */
+import { isIPv4 } from "node:net";
+import { json } from "../values/kinds.ts";
+
+export interface AppPort {
+  readonly protocol: "tcp" | "udp";
+  /** The host's address. */
+  readonly address: string;
+  /** The host's port. */
+  readonly port: number;
+  /** The app's port. */
+  readonly internal: number;
+}
+
+const form = "[ADDRESS:]HOST_PORT:APP_PORT[/udp], for example 2222:22 or 0.0.0.0:53:53/udp";
+
+const replacesProxy =
+  "the group's proxy is replaced, and the app is unreachable by its name for some seconds";
+
+export const portsSetting = json<readonly AppPort[]>("array", {
+  argument: "readonly string[]",
+  description:
+    "Further TCP or UDP ports to publish on the Docker host, by default on 127.0.0.1. They bypass the balancer",
+  allowed: `a list of ${form}`,
+  change: replacesProxy,
+  read: (reader, key) => reader.readEach(key, form, parsePort),
+});
+
+export function parsePort(text: string): AppPort | undefined {
+  const [, address = "127.0.0.1", port, internal, protocol = "tcp"] =
+    /^(?:([\d.]+):)?(\d+):(\d+)(?:\/(tcp|udp))?$/.exec(text) ?? [];
+  const isPort = (digits: string | undefined) => Number(digits) >= 1 && Number(digits) <= 65_535;
+  if (!isIPv4(address) || !isPort(port) || !isPort(internal)) return undefined;
+  return {
+    protocol: protocol as AppPort["protocol"],
+    address,
+    port: Number(port),
+    internal: Number(internal),
+  };
+}
+
+type Kind = "app" | "workload";
+
+/** The published ports of all groups' apps or workloads, or both, each with its setting. */
+export function publishedPorts(
+  groups: readonly ({ readonly name: string } & {
+    readonly [K in Kind]?: { readonly ports: readonly AppPort[] };
+  })[],
+  kinds: readonly Kind[] = ["app", "workload"],
+): (AppPort & { readonly setting: string })[] {
+  return groups.flatMap((group) =>
+    kinds.flatMap((kind) =>
+      (group[kind]?.ports ?? []).map((port, index) => ({
+        ...port,
+        setting: `groups.${group.name}.${kind}.ports[${index}]`,
+      })),
+    ),
+  );
+}

@@ -1,0 +1,193 @@
+/** The setting `workload` of a group: the user's program that runs in each member's own container. */
+import { isDeepStrictEqual } from "node:util";
+import { gossipPort, rpcPort } from "../../serf/config.ts";
+import { imageCheck, noCheck, shellCommand } from "./commands.ts";
+import { filesErrors } from "./fileRules.ts";
+import { reservedFolderErrors, reservedPathErrors } from "./memberPaths.ts";
+import {
+  type ProgramContext,
+  programConflicts,
+  programErrors,
+  programSettings,
+} from "./program.ts";
+import { templatesSetting } from "./templates.ts";
+import {
+  flag,
+  optionalText,
+  readAll,
+  type Setting,
+  type Values,
+  wholeNumber,
+} from "../values/kinds.ts";
+import type { SettingsReader } from "../values/reader.ts";
+import { duplicateFolderError, workloadVolumes } from "./volumes.ts";
+
+type Wording = Partial<Pick<Setting<unknown>, "description" | "meaning" | "change">>;
+
+const replacesMembers = "the group's members are replaced";
+
+function reworded<T>(setting: Setting<T>, wording: Wording = {}): Setting<T> {
+  return { ...setting, change: replacesMembers, ...wording };
+}
+
+const { image, build, command, environment, secretEnvironment, user, port, ports, limits } =
+  programSettings;
+
+export const workloadSettings = {
+  image: reworded(image, { meaning: "none; then build must be set" }),
+  build: reworded(build, { meaning: "none; then image must be set" }),
+  command: reworded(command),
+  environment: reworded(environment),
+  secretEnvironment: reworded(secretEnvironment),
+  user: reworded(user, {
+    description: "The user and group that the workload, the agent and the handlers run as",
+  }),
+  port: reworded(port, {
+    description:
+      "The TCP port that the workload listens on. Without joinFirst, the member joins once that port accepts connections",
+    meaning: "none; then the member joins after one second",
+  }),
+  ports: reworded(ports, {
+    description:
+      "TCP or UDP ports to publish on the Docker host, by default on 127.0.0.1, for a group of one member",
+  }),
+  limits: reworded(limits, {
+    description:
+      "The memory and CPU limits of each member, for the workload and the agent together",
+  }),
+  entrypoint: reworded(programSettings.entrypoint),
+  envFile: reworded(programSettings.envFile),
+  secrets: reworded(programSettings.secrets),
+  files: reworded(programSettings.files),
+  templates: templatesSetting,
+  volumes: workloadVolumes,
+  detachedVolumes: {
+    ...programSettings.detachedVolumes,
+    description:
+      "Previous entries of volumes whose data the workload may start without. The volumes remain on the Docker engine",
+  },
+  joinFirst: flag(false, {
+    description: "Whether the member joins the cluster before its workload starts",
+    change: replacesMembers,
+  }),
+  check: reworded(programSettings.check, {
+    description:
+      "The health check path at port, which must return a status below 400 when the workload is ready",
+  }),
+  checkCommand: reworded(
+    shellCommand(
+      {
+        description:
+          "A command that runs in the container, and exits with 0 when the workload is ready. The value image stands for the image's HEALTHCHECK",
+        meaning: "none",
+      },
+      [imageCheck, noCheck],
+    ),
+  ),
+  minUptime: reworded(programSettings.minUptime, {
+    description:
+      "Seconds for which a workload must run and pass its health checks before it is ready",
+    meaning: "5",
+  }),
+  startTimeout: optionalText({
+    ...wholeNumber(1, 3600),
+    description: "Seconds to wait for a new member's workload to become ready",
+    meaning: "convergenceTimeout",
+    change: "takes effect with the next change",
+  }),
+  stopTimeout: reworded(programSettings.stopTimeout, {
+    description: "Seconds to wait for the workload to exit after its stop signal",
+  }),
+  after: reworded(programSettings.after, {
+    description: "The groups whose apps or workloads must be ready before this workload starts",
+  }),
+};
+
+export type Workload = Values<typeof workloadSettings>;
+
+/** Whether its members have the tag `ready`. */
+export function hasReadyTag({ check, checkCommand, joinFirst }: Workload): boolean {
+  return check !== undefined || checkCommand.length > 0 || joinFirst;
+}
+
+/** The variables that the stack sets in a workload's container; see `lib/cluster/containers/workload.ts`. */
+const managedVariable = /^SERF_(WORKLOAD|DATA|RUN|SELF_NAME|RPC_ADDR|RPC_AUTH)$/;
+
+/** @param subject the setting or the file that has these variables. */
+export function managedVariableErrors(subject: string, names: readonly string[]): string[] {
+  return names
+    .filter((name) => managedVariable.test(name))
+    .map((name) => `${subject} has ${name}, which the stack sets for the agent; remove it`);
+}
+
+/** @param adviceFor returns what to do about a key that a workload does not have. */
+export function readWorkload(
+  group: SettingsReader,
+  adviceFor: (key: string) => string | undefined,
+): Workload {
+  const reader = group.within("workload", "a map with image or build, and others");
+  const workload = readAll(workloadSettings, reader);
+  reader.refuseOthers(Object.keys(workloadSettings), adviceFor);
+  // A rejected setting would be reported again as missing.
+  const conflicts = reader.errors.length === 0 ? combinationErrors(workload) : [];
+  for (const error of conflicts) group.report(`${group.prefix}workload${error}`);
+  // The image's HEALTHCHECK, which `none` turns off, counts for a workload only on request.
+  const hasNoCheck = isDeepStrictEqual(workload.checkCommand, [noCheck]);
+  return hasNoCheck ? { ...workload, checkCommand: [] } : workload;
+}
+
+/** Errors for conflicting settings, without the workload's key. */
+function combinationErrors(workload: Workload): string[] {
+  const { image, build, environment, secretEnvironment, port, ports } = workload;
+  const agentPorts = [gossipPort, rpcPort];
+  const isOfAgent = (number: number | undefined) => agentPorts.includes(number ?? 0);
+  const taken = `but the agent has the ports ${agentPorts.join(" and ")} in the same container; choose another`;
+  return [
+    image === undefined &&
+      build === undefined &&
+      " has neither image nor build; set one of them, for example image: nginx:1.29",
+    image !== undefined &&
+      build !== undefined &&
+      `.image is ${image}, and build is ${build.context}, but a workload has one of them; remove the other`,
+    ...programConflicts("workload", workload),
+    ...managedVariableErrors(".environment", Object.keys(environment)),
+    ...managedVariableErrors(".secretEnvironment", Object.keys(secretEnvironment)),
+    duplicateFolderError(Object.values(workload.volumes)),
+    ...reservedFolderErrors(workload.volumes),
+    isOfAgent(port) && `.port is ${port!}, ${taken}`,
+    ...ports.map(
+      ({ internal }, index) =>
+        isOfAgent(internal) && `.ports[${index}] leads to port ${internal}, ${taken}`,
+    ),
+  ].filter((error) => typeof error === "string");
+}
+
+interface WorkloadGroup {
+  readonly name: string;
+  readonly count: number;
+  readonly workload?: Workload;
+}
+
+/** Errors for workloads that conflict with the rest of the configuration. */
+export function workloadErrors(
+  { groups, swarm }: { readonly groups: readonly WorkloadGroup[]; readonly swarm: string },
+  context: ProgramContext,
+): string[] {
+  return groups.flatMap(({ name, count, workload }) => {
+    if (workload === undefined) return [];
+    const setting = `groups.${name}.workload`;
+    return [
+      swarm === "services" &&
+        `${setting} is set, but swarm is services, and Swarm would neither wait for a workload to start nor let its ` +
+          "member leave first; list the nodes in engines instead, or use `app`",
+      count > 1 &&
+        workload.ports.length > 0 &&
+        `${setting}.ports is set, but groups.${name}.count is ${count}, and only one container can publish a port of the ` +
+          "host; set count to 1, or use `app`, whose ports lead to all instances",
+      ...programErrors(setting, workload, context),
+      ...filesErrors(workload.files, context, reservedPathErrors).map(
+        (error) => `${setting}.${error}`,
+      ),
+    ].filter((error) => error !== false);
+  });
+}

@@ -1,0 +1,39 @@
+import { byUsage, configCommand } from "../host/advice.ts";
+import { isMap, parseJson } from "../host/json.ts";
+import type { SettingsReader } from "./values/reader.ts";
+import { plainText } from "./values/strings.ts";
+
+/** Reads the `secrets` setting. Error messages never contain its values. */
+export function readSecrets(reader: SettingsReader, key: string): Readonly<Record<string, string>> {
+  const values = parseJson(reader.textOf(key) ?? "{}");
+  if (!isMap(values)) {
+    reader.report(`${key} is not a map; set each value with ${setSecret("NAME")}`);
+    return {};
+  }
+  return Object.fromEntries(
+    Object.entries(values).flatMap(([name, value]) => {
+      if (!isSecretName(name)) {
+        reader.report(
+          `${key} has the name ${JSON.stringify(name)}, but a name must be made of letters, digits, dots, dashes and underscores`,
+        );
+      } else if (plainText(value) === undefined) {
+        reader.report(`${key}.${name} is not a string; set it with ${setSecret(name)}`);
+      } else {
+        return [[name, plainText(value)!]];
+      }
+      return [];
+    }),
+  );
+}
+
+export function isSecretName(text: string): boolean {
+  return /^[\w.-]+$/.test(text);
+}
+
+/** The command that sets a secret. It reads standard input, because other users can see a process's arguments. */
+export function setSecret(name: string): string {
+  return byUsage(
+    `\`${configCommand("set", `--secret --path secrets.${name}`)}\``,
+    `\`secrets.${name}\``,
+  );
+}

@@ -1,0 +1,140 @@
+import { beforeEach, expect, test } from "vitest";
+import { sealedGeneration } from "../../../../../lib/serf/keyring.ts";
+import { updateConfigurations } from "../../../../../lib/cluster/configuration/configurations.ts";
+import { retiredKeyWarnings } from "../../../../../lib/cluster/keys/retiredKeys.ts";
+import { FakeEngine } from "../../../support/fakeEngine.ts";
+
+const place = {
+  image: "serf-test:1",
+  volumes: { config: "config", data: "data" },
+  labels: { "serf.project": "serf", "serf.stack": "test" },
+  generation: "1",
+};
+const secrets = { gossipKey: "key", rpcToken: "token" };
+const fleet = (group: string, join = "10.9.0.2") => ({ group, tags: {}, join: [join] });
+const update = (part: "members" | "joiners", join?: string) => {
+  const fleets = [fleet(part === "members" ? "seed" : "joiner", join)];
+  return updateConfigurations(engine, { ...place, part, fleets }, secrets);
+};
+
+let engine: FakeEngine;
+
+beforeEach(() => {
+  engine = new FakeEngine();
+});
+
+function runs(group: string): void {
+  engine.addContainer(group, {
+    labels: { ...place.labels, "serf.role": group, "serf.group": group },
+  });
+}
+
+const files = () =>
+  new Map([...engine.addVolume("config").files].map(([name, { content }]) => [name, content]));
+const writeCount = () => engine.requests.filter((request) => request.startsWith("PUT ")).length;
+const reloaded = () =>
+  engine.requests.flatMap((request) => /\/(\w+)\/kill\?signal=SIGUSR2$/.exec(request)?.[1] ?? []);
+
+test("the files of a new stack are written by one request for each part", async () => {
+  expect(await update("members")).toBe(1);
+  const ofMembers = ["seed.json", "rpc-token", "keyring", "stack-id", "seal-members"];
+  expect([writeCount(), [...files().keys()]]).toEqual([1, ofMembers]);
+  runs("seed");
+  expect(await update("joiners")).toBe(1);
+  expect([writeCount(), [...files().keys()]]).toEqual([
+    2,
+    [...ofMembers, "joiner.json", "seal-joiners"],
+  ]);
+  expect(sealedGeneration(files())).toBe("1");
+});
+
+test("only a new volume gets an ID, which makes members forget the cluster in their data", async () => {
+  await update("members");
+  const id = files().get("stack-id");
+  await update("members");
+  expect(files().get("stack-id")).toBe(id);
+  engine.addVolume("config").files.delete("stack-id");
+  await update("members");
+  expect(files().has("stack-id")).toBe(false);
+  engine.addVolume("config").files.clear();
+  await update("members");
+  expect([id, undefined]).not.toContain(files().get("stack-id"));
+});
+
+test("later, only agents whose configuration has changed reload it", async () => {
+  await update("members");
+  await update("joiners");
+  runs("joiner");
+  expect(await update("joiners")).toBe(0);
+  expect(reloaded()).toEqual([]);
+  expect(await update("joiners", "10.9.0.3")).toBe(1);
+  expect(reloaded()).toEqual(["joiner"]);
+  expect(sealedGeneration(files())).toBe("1");
+});
+
+test("agents that run without their files get them and are reloaded", async () => {
+  runs("joiner");
+  expect(await update("joiners")).toBe(1);
+  expect(reloaded()).toEqual(["joiner"]);
+});
+
+test("templates stay out of the file that members of 0.3.0 give to Serf, and their file is emptied with them", async () => {
+  await update("members");
+  await update("joiners");
+  runs("joiner");
+  const plain = files().get("joiner.json");
+  const added = { files: [], revision: "a", startTimeout: 1 };
+  const fleets = [{ ...fleet("joiner"), templates: added, workloadPorts: { web: 80 } }];
+  await updateConfigurations(engine, { ...place, part: "joiners", fleets }, secrets);
+  expect(files().get("joiner.json")).toBe(plain);
+  expect(JSON.parse(files().get("joiner.templates")!)).toEqual({
+    ...added,
+    workloadPorts: { web: 80 },
+  });
+  expect([await update("joiners"), await update("joiners")]).toEqual([1, 0]);
+  expect(files().get("joiner.templates")).toBe("{}");
+  expect(reloaded()).toEqual(["joiner", "joiner"]);
+  expect(sealedGeneration(files())).toBe("1");
+});
+
+test("a group's count is written without a reload", async () => {
+  await update("members");
+  await update("joiners");
+  runs("joiner");
+  const fleets = [{ ...fleet("joiner"), count: 5 }];
+  await updateConfigurations(engine, { ...place, part: "joiners", fleets }, secrets);
+  expect([files().get("joiner.count"), reloaded()]).toEqual(["5\n", []]);
+});
+
+async function declare(...roster: string[]): Promise<Record<string, string>> {
+  const fleets = [{ ...fleet("seed"), roster }];
+  await updateConfigurations(engine, { ...place, part: "members", fleets }, secrets);
+  return JSON.parse(files().get("roster")!) as Record<string, string>;
+}
+
+test("a member keeps its ID for exactly as long as it is declared", async () => {
+  const first = await declare("a", "b");
+  expect(await declare("a")).toEqual({ a: first["a"] });
+  expect([first["b"], "", undefined]).not.toContain((await declare("a", "b"))["b"]);
+  expect(await declare()).toEqual({});
+});
+
+test("the members of an upgraded stack keep the positions that they have without an ID", async () => {
+  await update("members");
+  await declare("a");
+  expect(await declare("a", "b")).toEqual({ a: "", b: expect.stringMatching(/./) as string });
+});
+
+test("only a return to a retired key gets a warning, and the volume does not keep that key", async () => {
+  const warnings = [];
+  for (const gossipKey of ["first", "second", "third", "first", "first"]) {
+    warnings.push(retiredKeyWarnings(gossipKey, files()).length);
+    await updateConfigurations(
+      engine,
+      { ...place, part: "members", fleets: [] },
+      { ...secrets, gossipKey },
+    );
+  }
+  expect(warnings).toEqual([0, 0, 0, 1, 0]);
+  expect([...files().values()].join()).not.toContain("second");
+});
