@@ -44,7 +44,7 @@ export function starterStack(): string {
     web:
       count: 1
       app:
-        ${dockerfile === undefined ? "image: nginx:1.29" : "build: ."}
+        ${dockerfile === undefined ? "image: nginx:1.30" : "build: ."}
         port: ${exposed ?? 80} # the port on which the app listens
         check: / # answers when the app can take requests
   serf:balancer:

@@ -241,7 +241,7 @@ export interface SerfEngineArgs {
 export interface SerfWorkloadArgs {
   /**
    * The image to run, either from a registry or already on the Docker engine: an image reference, for example
-   * nginx:1.29. Default: none; then build must be set.
+   * nginx:1.30. Default: none; then build must be set.
    */
   readonly image?: pulumi.Input<string>;
   /**
@@ -366,7 +366,7 @@ export interface SerfTemplateArgs {
 export interface SerfAppArgs {
   /**
    * The image to run, either from a registry or already on the Docker engine: an image reference, for example
-   * nginx:1.29. Default: none; then build or container must be set.
+   * nginx:1.30. Default: none; then build or container must be set.
    */
   readonly image?: pulumi.Input<string>;
   /**

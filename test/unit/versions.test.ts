@@ -124,6 +124,18 @@ describe("the update bot", () => {
     expect(tags).toHaveLength(count);
     expect(found(file)).toEqual(tags.map(([, tag]) => tag));
   });
+
+  test("finds nginx wherever it is suggested, at one version", () => {
+    const args = ["grep", "--files-with-matches", "nginx:1\\.[0-9]", "--", ":!test"];
+    const files = execFileSync("git", args, { encoding: "utf8" }).trim().split("\n");
+    const [version] = found("cli/support/newProject.ts");
+    for (const file of files) {
+      for (const [, tag] of read(file).matchAll(/nginx:(1\.\d+(-alpine)?)/g)) {
+        expect(found(file), file).toContain(tag);
+        expect([version, `${version}-alpine`], file).toContain(tag);
+      }
+    }
+  });
 });
 
 test("a release tag of this commit has the version of package.json", () => {

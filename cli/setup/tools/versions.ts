@@ -11,9 +11,9 @@ export const oldestGo = "1.26.6";
 
 /** The Go toolchain for machines without a recent enough Go, with its module checksums. */
 export const goToolchain = {
-  version: "1.26.8",
+  version: "1.26.12",
   sums: {
-    "linux-amd64": "h1:ZOmGe1OnfREDMIdb1Qi4G9JSuDPBLGExZMQ4nis1RXM=",
-    "linux-arm64": "h1:sYL/O6MqS68ML0kjsQ36WoYIpJqkw60TxizWUYUKQMc=",
+    "linux-amd64": "h1:DGj9VgRtxSoBNckjJQmoctYbmusXkz8GuaKZn0ZfnNo=",
+    "linux-arm64": "h1:DIDTFwAR4kL7baUTQREhcsf1QBeQIqe74G0Y21WEph0=",
   },
 } as const;

@@ -120,7 +120,7 @@ function combinationErrors(app: App, keys: readonly string[]): string[] {
       externalRoute &&
       `.internal is true, but ${externalRoute}, which is for requests from outside; remove one`,
     source === undefined &&
-      " has no image, build or container; set one of them, for example image: nginx:1.29",
+      " has no image, build or container; set one of them, for example image: nginx:1.30",
     secondSource &&
       `.${source!}, and ${secondSource}, but an app has one of them; remove the other`,
     duplicateFolderError(folders),

@@ -26,7 +26,7 @@ export const programSettings = {
     argument: "pulumi.Input<string>",
     description: "The image to run, either from a registry or already on the Docker engine",
     meaning: "none; then build or container must be set",
-    allowed: "an image reference, for example nginx:1.29",
+    allowed: "an image reference, for example nginx:1.30",
     parse: matching(/^[a-z0-9][\w./:@-]*$/),
     change: newInstances,
   }),

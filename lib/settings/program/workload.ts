@@ -145,7 +145,7 @@ function combinationErrors(workload: Workload): string[] {
   return [
     image === undefined &&
       build === undefined &&
-      " has neither image nor build; set one of them, for example image: nginx:1.29",
+      " has neither image nor build; set one of them, for example image: nginx:1.30",
     image !== undefined &&
       build !== undefined &&
       `.image is ${image}, and build is ${build.context}, but a workload has one of them; remove the other`,

@@ -1,6 +1,6 @@
 # The base images are named only here, pinned by digest. Override these build arguments for mirrors, and on hosts
 # that reach no image registry.
-ARG BUILDER_IMAGE=golang:1.26-alpine@sha256:0178a641fbb4858c5f1b48e34bdaabe0350a330a1b1149aabd498d0699ff5fb2
+ARG BUILDER_IMAGE=golang:1.26-alpine@sha256:ecb67f987aa1a57794c91d19ade7ae0209f2f0f5496aaef9e6ae85ddf92d02ab
 ARG HAPROXY_IMAGE=haproxy:3.2-alpine@sha256:33352aef838797d2fd09bd676caaa54e4b79cc1328d9235d4119c4d6d77a82a6
 # The stack's image with the agent, built from the folder docker.
 ARG SERF_IMAGE

@@ -1,5 +1,5 @@
 # The same image as in docker/Dockerfile.
-ARG BUILDER_IMAGE=golang:1.26-alpine@sha256:0178a641fbb4858c5f1b48e34bdaabe0350a330a1b1149aabd498d0699ff5fb2
+ARG BUILDER_IMAGE=golang:1.26-alpine@sha256:ecb67f987aa1a57794c91d19ade7ae0209f2f0f5496aaef9e6ae85ddf92d02ab
 
 FROM ${BUILDER_IMAGE} AS build
 ENV CGO_ENABLED=0 GOTOOLCHAIN=local

@@ -37,7 +37,7 @@ test("the commands work, and print what the document shows", async () => {
   const text = readFileSync("docs/apps.md", "utf8")
     .replaceAll("hello", stack)
     .replaceAll("8080", String(port))
-    .replace("FROM nginx:1.29", `FROM ${nginx}`);
+    .replace(/FROM nginx:[\d.]+/, `FROM ${nginx}`);
   const env = Object.fromEntries(
     Object.entries(process.env).filter(([name]) => !name.startsWith("PULUMI_")),
   );
