@@ -55,7 +55,7 @@ export async function refuseMisplaced(
     [...stackFileErrors(file), ...stackFileWarnings(file)].length > 0;
   if (!configFiles().some(hasFindings)) return;
   const file = stackFileOf(await stackOf(args, env));
-  const errors = stackFileErrors(file).filter((error) => !isOverwritten(error, args));
+  const errors = stackFileErrors(file, overwrittenSetting(args));
   if (errors.length > 0) throw new SettingsError(errors);
   for (const warning of stackFileWarnings(file)) printNote(`warning: ${warning}`);
 }
@@ -74,12 +74,10 @@ async function stackOf(args: readonly string[], env: NodeJS.ProcessEnv): Promise
   return parse(args).stack ?? (await selected()).trim();
 }
 
-/** Whether an error is about the value that the command sets or removes, which is how a user corrects it. */
-export function isOverwritten(error: string, args: readonly string[]): boolean {
+/** The setting that the command sets or removes. */
+export function overwrittenSetting(args: readonly string[]): string | undefined {
   const { command, key } = parse(args);
-  if (key === undefined || !["config set", "config rm"].includes(command)) return false;
-  const setting = key.replace(/^serf:/, "");
-  return error.startsWith(`${setting} has `) || error.startsWith(`${setting}.`);
+  return ["config set", "config rm"].includes(command) ? key?.replace(/^serf:/, "") : undefined;
 }
 
 /** Parses the Pulumi arguments that matter to this project. */

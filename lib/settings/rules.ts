@@ -71,9 +71,6 @@ export function contradictions(
         `${groups.length > 1 ? "joiners and groups have" : "joiners is"} ${joiners}, but subnet ${subnet.cidr} ` +
           `has room for ${subnet.capacity - hosts}; choose a subnet of /${prefixFor(joiners + hosts)} or larger`,
     ...tagErrors(settings.tags, groups),
-    ...secretSourceErrors(settings, facts.secretFileIn),
-    ...afterErrors(groups),
-    ...appErrors(settings, facts),
     ...autonamingErrors(settings, facts.autonaming),
     settings.join === "gateway" &&
       !hostAgent &&
@@ -103,6 +100,15 @@ export function contradictions(
       `gossipPort and hostAgentPort are both ${gossipPort}, but publishAddress is ${publishAddress}, ` +
         `which includes the host agent at ${subnet.gateway}; ${otherPortAdvice("hostAgentPort", gossipPort)}`,
   ].filter((error) => typeof error === "string");
+}
+
+/** The rules for apps, workloads and the balancer. */
+export function groupContradictions(settings: Settings, facts: DeploymentFacts): string[] {
+  return [
+    ...secretSourceErrors(settings, facts.secretFileIn),
+    ...afterErrors(settings.groups),
+    ...appErrors(settings, facts),
+  ];
 }
 
 /** Why the host agent cannot be a process, as a part of a sentence. */

@@ -17,7 +17,7 @@ import { publishedPorts } from "./program/publishedPorts.ts";
 import type { EngineSetting } from "./engines.ts";
 import { defaultGroup } from "./groups.ts";
 import { groupHandlerErrors, parseHandlers } from "./handlers.ts";
-import { contradictions } from "./rules.ts";
+import { contradictions, groupContradictions } from "./rules.ts";
 import { table } from "./table.ts";
 import { withTemplateTexts } from "./program/templates.ts";
 import { topologyErrors } from "./topologyRules.ts";
@@ -60,19 +60,18 @@ export function parseSettings(
   const handlers = parseHandlers(configured.handlers, facts.handlerFiles, reader.report, folder);
   const isLocal = isEngineOnThisHost(configured, facts);
   const settings = { ...resolveSettings(configured, facts, isLocal), handlers };
+  const isRejected = (...keys: (keyof typeof table)[]) =>
+    reader.errors.length > 0 && !keys.every((key) => isValid(values, key));
   const errors = [
     ...(facts.fileErrors ?? []),
     ...reader.errors,
     ...configured.groups.flatMap((group) =>
       groupHandlerErrors(group, group.workload !== undefined, facts.handlerFiles, folder),
     ),
-    ...contradictions(settings, facts, isLocal).filter(
-      (error) => !followsFrom(reader.errors, error),
-    ),
-    // A rejected address would be reported again as missing.
-    ...(reader.errors.some((error) => error.startsWith("advertise "))
-      ? []
-      : advertiseErrors(settings, facts.hasUnknownKey)),
+    ...contradictions(settings, facts, isLocal),
+    // A rejected setting falls back to its default, so its rules would report errors that the user has not made.
+    ...(isRejected("groups", "balancer", "secrets") ? [] : groupContradictions(settings, facts)),
+    ...(isRejected("advertise") ? [] : advertiseErrors(settings, facts.hasUnknownKey)),
     ...workloadErrors(settings, { ...facts, secrets: settings.secrets }),
     ...topologyErrors(settings, values, facts.isSecret),
   ];
@@ -87,16 +86,10 @@ function adviceOnUnknownKey(): string {
   );
 }
 
-/**
- * Whether a contradiction may be a side effect of a rejected setting, which falls back to its default. That is assumed
- * if the contradiction names the setting or one of its parents.
- */
-function followsFrom(readErrors: readonly string[], contradiction: string): boolean {
-  const mentionedKeys = contradiction.split(" ").filter((word) => word.includes("."));
-  const rejectedKeys = readErrors.map((error) => error.slice(0, error.indexOf(" ")));
-  return rejectedKeys.some((key) =>
-    mentionedKeys.some((name) => key === name || key.startsWith(`${name}.`)),
-  );
+function isValid(values: Readonly<Record<string, string>>, key: keyof typeof table): boolean {
+  const reader = new SettingsReader(values);
+  table[key].read(reader, key);
+  return reader.errors.length === 0;
 }
 
 function isEngineOnThisHost({ dockerHost }: Configured, facts: DeploymentFacts): boolean {

@@ -8,9 +8,12 @@ import { table } from "./table.ts";
 import { readAll } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";
 
-/** @throws UserError when the file is not in UTF-8. */
-export function stackFileErrors(file: string): string[] {
-  return existsSync(file) ? errorsIn(file, readYaml(file)) : [];
+/**
+ * @param overwritten a setting that is about to be set or removed, which is how a user corrects it.
+ * @throws UserError when the file is not in UTF-8.
+ */
+export function stackFileErrors(file: string, overwritten?: string): string[] {
+  return existsSync(file) ? errorsIn(file, readYaml(file), overwritten) : [];
 }
 
 /** Warnings about values that Pulumi spells differently, but that mean the same. Throws like {@link stackFileErrors}. */
@@ -21,7 +24,7 @@ export function stackFileWarnings(file: string): string[] {
 }
 
 /** Other top-level keys are allowed: they may be the user's own, for example a map that `config` merges. */
-export function errorsIn(file: string, text: string): string[] {
+export function errorsIn(file: string, text: string, overwritten?: string): string[] {
   const misplaced = topLevelKeys(text)
     .filter((key) => key.includes(":") || key in table)
     .map(
@@ -29,7 +32,9 @@ export function errorsIn(file: string, text: string): string[] {
         `${file} has ${key} outside of its section config, where Pulumi ignores it; move it, indented, below the ` +
         "line `config:`",
     );
-  const changed = respellingsIn(text).filter(({ changesMeaning }) => changesMeaning);
+  const changed = respellingsIn(text)
+    .filter(({ changesMeaning }) => changesMeaning)
+    .filter(({ setting }) => !overwritten || !`${setting}.`.startsWith(`${overwritten}.`));
   return [...misplaced, ...changed.map(({ message }) => message)];
 }
 
@@ -44,7 +49,7 @@ function topLevelKeys(text: string): string[] {
 }
 
 interface Respelling {
-  /** Begins with the setting's key. */
+  readonly setting: string;
   readonly message: string;
   readonly changesMeaning: boolean;
 }
@@ -78,9 +83,10 @@ export function respellingsIn(text: string): Respelling[] {
     scalar.value = value;
     const isAccepted = quoted.errors.every((error) => unquoted.errors.includes(error));
     if (!isAccepted || isDeepStrictEqual(quoted.values, unquoted.values)) return [];
-    const entry = keys.join(".").replace(/^config\.(serf:)?/, "");
+    const setting = keys.join(".").replace(/^config\.(serf:)?/, "");
     return {
-      message: `${entry} has ${source}, which YAML turns into ${String(value)}; quote it`,
+      setting,
+      message: `${setting} has ${source}, which YAML turns into ${String(value)}; quote it`,
       changesMeaning: !harmlessSpelling.test(source),
     };
   });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import {
   flagsFor,
-  isOverwritten,
+  overwrittenSetting,
   parse,
   secretArgumentWarnings,
   takesValueFromInput,
@@ -76,6 +76,7 @@ test.each([
   ["config set joiners 1", false],
   ["config get --path tags.id", false],
 ])("whether `%s` may run on a file with an unquoted tag", (command, mayRun) => {
-  const [error] = errorsIn("file", "config:\n  serf:tags: { id: 9007199254740993 }\n");
-  expect(isOverwritten(error!, command.split(" "))).toBe(mayRun);
+  const text = "config:\n  serf:tags: { id: 9007199254740993 }\n";
+  const errors = errorsIn("file", text, overwrittenSetting(command.split(" ")));
+  expect(errors).toHaveLength(mayRun ? 0 : 1);
 });
