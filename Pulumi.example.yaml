@@ -1,4 +1,4 @@
-# Three web servers behind a balancer; docs/apps.md explains it.
+# Three web servers behind a balancer; docs/sites/first-site.md explains it.
 config:
   serf:groups:
     web:

@@ -1,4 +1,4 @@
-# What a pull request would change, for each stack that it concerns; docs/reviews.md describes the set-up.
+# What a pull request would change, for each stack that it concerns; docs/teams/pull-requests.md describes the set-up.
 #
 # A change of this repository's own branches is compared with the deployed state. Whoever may push a branch may also
 # change this file in it, so its secrets are those of environments named preview-STACK, which reach no engine. A fork's

@@ -12,7 +12,7 @@ import { pause } from "../../lib/host/run.ts";
 import { main } from "../setup/main.ts";
 import { startBrowser } from "./browser.ts";
 
-const picture = "docs/cluster.png";
+const picture = "docs/cluster/status.png";
 
 const stack = "shop";
 const port = 18_300;

@@ -16,7 +16,7 @@ import { packageSchema } from "./packageSchema.ts";
 /** Paths relative to the project's folder, with the function that updates the file's text. */
 export const settingsFiles: Readonly<Record<string, (text: string) => string>> = {
   "Pulumi.yaml": withSchema,
-  "docs/configuration.md": withTopics,
+  "docs/reference/settings.md": withTopics,
   "components/package/serfClusterArgs.ts": argumentTypes,
   "plugin/schema.json": packageSchema,
 };
@@ -120,23 +120,23 @@ const topics: readonly Topic[] = [
     title: "Workloads",
     note:
       "These settings go under `groups.NAME.workload`. `build` takes the same keys as that of an app. See " +
-      "[workloads.md](workloads.md) for how a workload runs.",
+      "[workloads.md](../cluster/workloads.md) for how a workload runs.",
     settings: [...Object.entries(workloadSettings), ...within("templates.PATH", templateSettings)],
   },
   {
     title: "Apps",
     note:
-      "These settings go under `groups.NAME.app`. The [guides](apps.md#guides) have examples. " +
-      "Deployments work differently [on a Swarm](apps/swarm.md).",
+      "These settings go under `groups.NAME.app`. The [guides](../sites/first-site.md#guides) have examples. " +
+      "Deployments work differently [on a Swarm](../sites/swarm.md).",
     settings: [...Object.entries(appSettings), ...within("build", buildSettings)],
   },
   {
     title: "Balancer",
     note:
       "Replacing the balancer's container causes a few seconds of downtime, unless there are " +
-      "[two balancers](apps/balancer.md#two-balancers). The container is also replaced when " +
+      "[two balancers](../sites/balancer.md#two-balancers). The container is also replaced when " +
       "`tls` or `tls.email` is added or removed, and when the agent image changes. " +
-      "[On a Swarm](apps/swarm.md), every change replaces the balancers node by node.",
+      "[On a Swarm](../sites/swarm.md), every change replaces the balancers node by node.",
     settings: [
       ...named("balancer"),
       ...within("balancer", balancerSettings),
@@ -148,7 +148,7 @@ const topics: readonly Topic[] = [
   { title: "Network", settings: named("subnet", "join", "gossipPort", "publishAddress") },
   {
     title: "Across machines",
-    note: "See [peers.md](peers.md).",
+    note: "See [peers.md](../teams/peers.md).",
     settings: named("advertise", "advertisePorts", "peers", "encryptGossip"),
   },
   {
@@ -160,7 +160,7 @@ const topics: readonly Topic[] = [
   { title: "Docker engine", settings: named("dockerHost", "dockerCertPath") },
   {
     title: "Several hosts",
-    note: "See [scale.md](scale.md) for the requirements and for how multi-host stacks differ.",
+    note: "See [swarm.md](../teams/swarm.md) for the requirements and for how multi-host stacks differ.",
     settings: [
       ...named("engines", "startAfterPowerLoss", "swarm"),
       ...named("registry", "registryUser", "registryPassword", "registryInsecure"),

@@ -1,4 +1,4 @@
-/** The containers that give each group a stable address; decision 16 in docs/decisions.md says why. */
+/** The containers that give each group a stable address; decision 16 in docs/contributing/decisions.md says why. */
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { proxyCapability, type ProxyCheckInput } from "../../lib/apps/groupProxy.ts";

@@ -1,4 +1,4 @@
-/** Rejects the resource options that would harm a cluster in another program. docs/programs.md lists all options. */
+/** Rejects the resource options that would harm a cluster in another program. docs/teams/component.md lists all options. */
 import * as pulumi from "@pulumi/pulumi";
 import { namePart } from "../../lib/naming/names.ts";
 import { nameFromUrn, type RecordedResource } from "../../lib/naming/resourceTypes.ts";

@@ -36,7 +36,7 @@ export function seedOutput(seed: MemberAddress, endpoint: string) {
   return { ...memberOutput(seed), endpoint };
 }
 
-/** The outputs of a stack, wherever its members run. docs/pulumi.md describes them for users. */
+/** The outputs of a stack, wherever its members run. docs/reference/pulumi.md describes them for users. */
 export interface StackOutputs {
   /** The ID of the image on the engine that built it. */
   readonly image: pulumi.Output<string>;

@@ -102,7 +102,7 @@ func TestARestartBringsBackNoCoalescedEventAndDropsNoNewOne(t *testing.T) {
 
 func TestTheManualsHandlerIgnoresAnOlderEvent(t *testing.T) {
 	inSandbox(t)
-	manual, err := os.ReadFile("../../docs/serf.md")
+	manual, err := os.ReadFile("../../docs/cluster/events.md")
 	expect.NoError(t, err)
 	c := newContainer(t)
 	c.write(container.HandlerFolder+"/deploy", string(regexp.MustCompile("#!/bin/sh\n[^`]*SERF_USER_LTIME[^`]*").Find(manual)), 0o755)

@@ -1,4 +1,4 @@
-# Containers on three engines of a Swarm; docs/scale.md explains it.
+# Containers on three engines of a Swarm; docs/teams/swarm.md explains it.
 config:
   serf:registry: registry.example:5000/serf
   serf:joiners: 6

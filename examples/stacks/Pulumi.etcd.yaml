@@ -1,4 +1,4 @@
-# An etcd cluster whose members find each other through Serf; docs/workloads/etcd.md explains it.
+# An etcd cluster whose members find each other through Serf; docs/cluster/etcd.md explains it.
 config:
   serf:groups:
     etcd:

@@ -1,4 +1,4 @@
-# Web servers, and a load balancer that learns of them from Serf alone; docs/templates.md explains it.
+# Web servers, and a load balancer that learns of them from Serf alone; docs/cluster/templates.md explains it.
 config:
   serf:groups:
     web:

@@ -1,4 +1,4 @@
-# A hundred members and more as services of a Swarm; docs/scale.md explains it.
+# A hundred members and more as services of a Swarm; docs/teams/swarm.md explains it.
 config:
   serf:swarm: services
   serf:registry: registry.example:5000/serf

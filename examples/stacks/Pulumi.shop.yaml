@@ -1,4 +1,4 @@
-# A shop with a database, a worker and a report at night; docs/apps/server.md explains it.
+# A shop with a database, a worker and a report at night; docs/sites/server.md explains it.
 config:
   serf:groups:
     db:

@@ -81,7 +81,7 @@ export function parseSettings(
 
 function adviceOnUnknownKey(): string {
   return byUsage(
-    'see docs/configuration.md, or declare a key of your own below `config:` in Pulumi.yaml, as `KEY: { default: "" }`',
+    'see docs/reference/settings.md, or declare a key of your own below `config:` in Pulumi.yaml, as `KEY: { default: "" }`',
     "see the type SerfClusterArgs",
   );
 }

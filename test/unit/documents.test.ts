@@ -1,5 +1,4 @@
 import { existsSync, globSync, readFileSync } from "node:fs";
-import { dirname } from "node:path";
 import { describe, expect, test } from "vitest";
 import {
   commandErrors,
@@ -48,8 +47,8 @@ describe("README.md", () => {
     expect(readme.trimEnd().split("\n").length).toBeLessThanOrEqual(120);
   });
 
-  test("links to every document in docs", () => {
-    expect(linkedFiles("README.md", readme)).toEqual(expect.arrayContaining(globSync("docs/*.md")));
+  test("links to the index of the manual", () => {
+    expect(linkedFiles("README.md", readme)).toContain("docs/README.md");
   });
 
   test("says how the tests are run, as CI runs them", () => {
@@ -58,13 +57,11 @@ describe("README.md", () => {
   });
 });
 
-test.each(globSync("docs/*/**/*.md"))(
-  "%s is linked from the page named after its folder",
-  (file) => {
-    const index = `${dirname(file)}.md`;
-    expect(linkedFiles(index, read(index))).toContain(file);
-  },
-);
+test("the index of the manual links to every page", () => {
+  const index = "docs/README.md";
+  const linked = [index, ...linkedFiles(index, read(index))];
+  expect(globSync("docs/**/*.md").filter((page) => !linked.includes(page))).toEqual([]);
+});
 
 test("the documents and headings that messages and comments name exist", () => {
   const sources = globSync([

@@ -6,9 +6,11 @@ test("the documents describe each output that the program returns", async () => 
   const names = Object.keys((await deploy()).outputs);
   expect(names).toContain("members");
   for (const name of names) {
-    expect(readFileSync("docs/how-it-works.md", "utf8")).toMatch(
+    expect(readFileSync("docs/start/concepts.md", "utf8")).toMatch(
       new RegExp(`outputs are [^.]*\`${name}\``),
     );
-    expect(readFileSync("docs/pulumi.md", "utf8")).toMatch(new RegExp(`^\\| \`${name}\``, "m"));
+    expect(readFileSync("docs/reference/pulumi.md", "utf8")).toMatch(
+      new RegExp(`^\\| \`${name}\``, "m"),
+    );
   }
 });

@@ -20,7 +20,7 @@ const dependencies = Object.fromEntries(
   ]),
 );
 
-/** How many minor versions Pulumi's command line and SDK may differ; docs/contributing.md says why. */
+/** How many minor versions Pulumi's command line and SDK may differ; docs/contributing/README.md says why. */
 const mostMinorsApart = 0;
 
 /** @param index 0 for the major version, 1 for the minor. */

@@ -137,7 +137,7 @@ export function leftBehindWarnings(
     .map(
       ({ path, name, group }) =>
         `groups.${instance.group}.${instance.kind} starts with an empty ${path}. The volume ${name} has the data that the removed group ` +
-        `${group} had there; if you have renamed that group, copy the data as docs/apps/data.md shows.`,
+        `${group} had there; if you have renamed that group, copy the data as docs/containers/data.md shows.`,
     );
 }
 
@@ -272,7 +272,7 @@ function describeLoss(
       ? `in the volume ${name}. To keep the data, ${restore ?? setEntry}`
       : `in the volume ${name} on the engine ${leftEngine}. To keep the data, leave the group there`;
   return (
-    `${loss} ${keep}, or copy it as docs/apps/data.md shows. To start without it, add \`detachedVolumes: ${entry}\`; ` +
+    `${loss} ${keep}, or copy it as docs/containers/data.md shows. To start without it, add \`detachedVolumes: ${entry}\`; ` +
     "the volume stays on the engine."
   );
 }

@@ -247,7 +247,7 @@ export function membersWithWrongTags(states: readonly ViewState[]): string[] {
 
 /** What to do if the agents may be too many to answer each other in time; empty for a smaller cluster. */
 export function adviceOnLargeCluster(members: number, profile: Profile): string {
-  // 100 agents can form a cluster with Serf's default profile on 2 cores; docs/performance.md has the figures.
+  // 100 agents can form a cluster with Serf's default profile on 2 cores; docs/reference/performance.md has the figures.
   if (members < 100 || profile === "wan") return "";
   return (
     `\n${members} agents on one host may be too busy to answer each other in time. ` +

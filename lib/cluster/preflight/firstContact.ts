@@ -25,6 +25,6 @@ export function firstContactWarnings(
   return [
     `peers adds ${summarizeNames(added)}. If the two sides have never met, this stack's handlers ${handlers}. Plain agents ` +
       "may run past events, and an event that is sent in the seconds of the contact may be lost; " +
-      'see "The first contact" in docs/peers.md.',
+      'see "The first contact" in docs/teams/peers.md.',
   ];
 }

@@ -1,6 +1,6 @@
 /**
  * Answers "who may go now?". It knows neither Pulumi nor Docker: `driver.ts` feeds it in an `up`, and `simulate.ts` for a
- * review. Times are in seconds. docs/changes.md has the rules for users.
+ * review. Times are in seconds. docs/cluster/changes.md has the rules for users.
  *
  * - **Budget.** A running member goes only with a permit, which returns when the member and its witnesses are up.
  * - **Containment.** A member that fails keeps its permit, so its version reaches no further member.

@@ -2,7 +2,7 @@ import { afterEach, beforeAll, expect, test } from "vitest";
 import { docker } from "../../support/docker.ts";
 import { packedPackage, programFor } from "../support/installedProgram.ts";
 
-// How Pulumi's options affect a cluster; docs/programs.md lists them in a table.
+// How Pulumi's options affect a cluster; docs/teams/component.md lists them in a table.
 
 const program = programFor("options");
 const part = (name: string) => `options-test-app-${name}`;

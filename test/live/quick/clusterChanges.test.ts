@@ -62,7 +62,7 @@ test("an invalid configuration is refused with all errors, and nothing changes",
   const output = await project.refuse("start", "--stack", stack);
   expect(output).toContain('joiners must be a whole number from 0 to 1000, but is "many"');
   expect(output).toContain('convergenceTimeout must be a whole number from 1 to 3600, but is "0"');
-  expect(output).toContain("colour is not a setting; see docs/configuration.md");
+  expect(output).toContain("colour is not a setting; see docs/reference/settings.md");
   expect(await containersOf(stack)).toEqual(before);
 });
 

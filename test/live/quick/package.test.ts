@@ -221,10 +221,10 @@ test("another workspace package may depend on it, and a destroy without packages
   expect(await program.remains()).toEqual([]);
 });
 
-test("the unit test in docs/programs.md passes on the program there, without an engine", async () => {
+test("the unit test in docs/teams/component.md passes on the program there, without an engine", async () => {
   const [, , , , program] = programs;
   await program.install(file);
-  const text = readFileSync("docs/programs.md", "utf8");
+  const text = readFileSync("docs/teams/component.md", "utf8");
   const codes = [...text.matchAll(/^```ts\n(.*?)^```/gms)].map(([, code]) => code!);
   program.write("package.json", '{ "type": "module", "main": "index.ts" }');
   program.write(

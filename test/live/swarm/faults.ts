@@ -1,6 +1,6 @@
 import type { Fault } from "../long/failures/faults.ts";
 
-// Each limit is several times the value in docs/reliability.md, to allow for a machine busy with other tests.
+// Each limit is several times the value in docs/reference/reliability.md, to allow for a machine busy with other tests.
 
 /** The failures of whole hosts, by their keys in the recorded results. */
 export const hostFaults = {

@@ -6,7 +6,7 @@ import { whyHostsUnavailable } from "../../support/hosts/site.ts";
 
 // test/live/long/peers/reachability.test.ts sends packets through these rules.
 
-const [script] = /(?<=```sh\n)machines=[^`]+/.exec(readFileSync("docs/peers.md", "utf8"))!;
+const [script] = /(?<=```sh\n)machines=[^`]+/.exec(readFileSync("docs/teams/peers.md", "utf8"))!;
 
 function rulesAfter(...scripts: string[]): Promise<string> {
   const commands = 'for script; do sh -c "$script"; done; iptables -t mangle -S; iptables -S';

@@ -9,7 +9,7 @@ import { fieldOf, membersIn } from "../../support/inspect.ts";
 import { temporaryFolder } from "../../support/stack.ts";
 import { ClusterBed } from "./bed.ts";
 
-// Prints the figures of the section "Templates" in docs/performance.md. The tests run in order.
+// Prints the figures of the section "Templates" in docs/reference/performance.md. The tests run in order.
 
 const stack = "e2e-template-cost";
 const [releasedImage, crowd] = [`serf-${stack}-released:latest`, `serf-${stack}-crowd`];

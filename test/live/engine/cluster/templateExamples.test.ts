@@ -9,7 +9,7 @@ import { haproxyImage } from "../../support/baseImages.ts";
 import { temporaryFolder } from "../../support/stack.ts";
 import { ClusterBed } from "./bed.ts";
 
-// The load balancers of docs/templates.md. The tests run in order.
+// The load balancers of docs/cluster/templates.md. The tests run in order.
 
 const image = "serf-e2e-template-examples-nginx:1";
 afterAll(() => docker(["image", "rm", "--force", image]));
@@ -18,7 +18,7 @@ const place = { subnet: "172.31.201.0/24", gossipPort: 19_201, hostAgent: false 
 const bed = new ClusterBed("e2e-template-examples", place, { isUp: false });
 
 const [, included] = /```yaml\n(workload:[^`]*)```/.exec(
-  readFileSync("docs/templates.md", "utf8"),
+  readFileSync("docs/cluster/templates.md", "utf8"),
 )!;
 const source = "examples/nginx/web.conf.tmpl";
 

@@ -1,4 +1,4 @@
-// One stack, used as docs/pulumi.md describes.
+// One stack, used as docs/reference/pulumi.md describes.
 import { readFileSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
@@ -15,7 +15,7 @@ const project = projectWith(
 const pulumi = new PlainPulumi(project, stack);
 
 beforeAll(async () => {
-  const [, section] = readFileSync("docs/pulumi.md", "utf8").split("## Editing index.ts");
+  const [, section] = readFileSync("docs/reference/pulumi.md", "utf8").split("## Editing index.ts");
   const [key, imports, body] = codeBlocksIn(section!).map(({ text }) => text);
   project.write("Pulumi.yaml", project.read("Pulumi.yaml").replace("\nconfig:\n", `$&  ${key!}\n`));
   project.write(

@@ -8,7 +8,7 @@ import { remainsOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { debian, provideDebian } from "../workloads/debian.ts";
 
-// The first site of docs/apps.md, followed literally, but with another stack name, port and base image.
+// The first site of docs/sites/first-site.md, followed literally, but with another stack name, port and base image.
 
 const stack = "e2e-first-site";
 const port = 18_830;
@@ -34,7 +34,7 @@ CMD ["nginx", "-g", "daemon off;"]`;
 afterAll(() => docker(["rmi", nginx]));
 
 test("the commands work, and print what the document shows", async () => {
-  const text = readFileSync("docs/apps.md", "utf8")
+  const text = readFileSync("docs/sites/first-site.md", "utf8")
     .replaceAll("hello", stack)
     .replaceAll("8080", String(port))
     .replace(/FROM nginx:[\d.]+/, `FROM ${nginx}`);

@@ -11,7 +11,7 @@ export interface Fault {
   readonly bound: number;
 }
 
-// Each limit is several times the value in docs/reliability.md, to allow for a machine busy with other tests.
+// Each limit is several times the value in docs/reference/reliability.md, to allow for a machine busy with other tests.
 
 // Agents that come back find the others within a second or two.
 const byItself = 15;

@@ -11,7 +11,7 @@ import { makeSshKeys } from "../engines/credentials.ts";
 import { BootedMachine } from "./bootedMachine.ts";
 import { FreshRoot, whyRootsUnavailable } from "./freshRoot.ts";
 
-// The guide in docs/apps/server.md: a machine with nothing but SSH gets a site with HTTPS.
+// The guide in docs/sites/server.md: a machine with nothing but SSH gets a site with HTTPS.
 
 const skipReason = await whyRootsUnavailable();
 const stack = "e2e-server";

@@ -12,12 +12,12 @@ import { makeSshKeys } from "../engines/credentials.ts";
 import { dockerBy, startSshServer } from "../engines/secondEngine.ts";
 import { census, type Machine, machines } from "./machines.ts";
 
-// This machine is the laptop of docs/peers.md. It types that page's commands, and those that the messages name. The tests run in order.
+// This machine is the laptop of docs/teams/peers.md. It types that page's commands, and those that the messages name. The tests run in order.
 
 describeUnless(whyHostsUnavailable(), "a stack for each machine, deployed from a laptop", () => {
   const { north, south } = machines(5, { userlandProxy: { north: true, south: true } });
   const stacks = Object.entries({ north, south });
-  const blocks = codeBlocksIn(readFileSync("docs/peers.md", "utf8")).map(({ text }) => text);
+  const blocks = codeBlocksIn(readFileSync("docs/teams/peers.md", "utf8")).map(({ text }) => text);
   const soon = { timeout: 60_000, interval: 500 };
   let laptop: Project;
 

@@ -11,7 +11,7 @@ import { census, dockerVersion, machines, stack } from "./machines.ts";
 
 // What keeps a machine's members reachable, and what `status` says when they are not. The tests run in order.
 
-const page = readFileSync("docs/peers.md", "utf8");
+const page = readFileSync("docs/teams/peers.md", "utf8");
 
 /** Whether this machine, which is not in the cluster, can connect to a port. */
 async function isOpen(host: string, port: number): Promise<boolean> {

@@ -45,9 +45,9 @@ describeUnless(skipReason, "a site's own repository", () => {
   const serf = (line: string) => sh(`npx serf-cluster ${line}`);
   const get = async (route = "") => await (await fetch(url + route)).text();
 
-  /** The first code block after a heading of docs/backups.md, which the tests run as it is written. */
+  /** The first code block after a heading of docs/containers/backups.md, which the tests run as it is written. */
   function documented(heading: string, pattern: RegExp): string {
-    const text = readFileSync("docs/backups.md", "utf8");
+    const text = readFileSync("docs/containers/backups.md", "utf8");
     return pattern.exec(text.slice(text.indexOf(`# ${heading}\n`)))![1]!;
   }
   const documentedCommands = (heading: string) => documented(heading, /\n\n((?: {4}\S.*\n)+)/);

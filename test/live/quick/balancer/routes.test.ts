@@ -16,7 +16,7 @@ import { place } from "../../../unit/support/settings.ts";
 import { ask } from "../../support/ask.ts";
 import { balancerWith, Bed } from "./bed.ts";
 
-// The routing settings, and the custom HAProxy lines that docs/apps/routing.md shows.
+// The routing settings, and the custom HAProxy lines that docs/sites/routing.md shows.
 
 const port = 18_488;
 const name = "serf-e2e-routes";
@@ -25,7 +25,7 @@ const read = (values: object) => balancerWith({ port, ...values });
 
 /** The example from the documentation. */
 const documented = (() => {
-  const text = readFileSync("docs/apps/routing.md", "utf8");
+  const text = readFileSync("docs/sites/routing.md", "utf8");
   const [, example] = /## HAProxy's own settings[^]*?```yaml\n([^]*?)```/.exec(text)!;
   return parse(example!) as {
     "serf:groups": Record<string, { app: { haproxy: string } }>;

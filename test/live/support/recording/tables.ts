@@ -6,17 +6,17 @@ import type { PublishedTable } from "./record.ts";
 /** The tables that `--record` generates, by the names of their markers and result files. */
 export const tables = {
   failures: {
-    document: "docs/reliability.md",
+    document: "docs/reference/reliability.md",
     command: "npm run test:failures -- --record",
     ...recoveryTimes(faults),
   },
   hosts: {
-    document: "docs/reliability.md",
+    document: "docs/reference/reliability.md",
     command: "npm run test:swarm -- --record",
     ...recoveryTimes(hostFaults),
   },
   scale: {
-    document: "docs/scale.md",
+    document: "docs/teams/swarm.md",
     command: "npm run test:swarm -- --record",
     heading: ["", "as services", "containers on several engines"],
     rows: Object.entries<ScaleRow>(scaleRows).map(([key, { what, unit = "s" }]) => [

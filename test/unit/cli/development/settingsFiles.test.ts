@@ -28,13 +28,13 @@ test("generated text is replaced, and the rest is kept", () => {
     "before <!-- settings: made by `npm run generate` -->",
     "what was there <!-- end of settings --> after",
   ];
-  const document = settingsFiles["docs/configuration.md"]!(marks.join("\n"));
+  const document = settingsFiles["docs/reference/settings.md"]!(marks.join("\n"));
   expect(document).toMatch(/^before [^]* after$/);
   expect(document).not.toContain("what was there");
 });
 
 test("a file without the marks is refused", () => {
-  for (const path of ["Pulumi.yaml", "docs/configuration.md"]) {
+  for (const path of ["Pulumi.yaml", "docs/reference/settings.md"]) {
     expect(() => settingsFiles[path]!("nothing")).toThrow("has no");
   }
 });

@@ -6,7 +6,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import type { SerfClusterArgs, SerfMember } from "../../../../components/package/serfCluster.ts";
 
-// A unit test of a user's program that follows Pulumi's guide, as shown in docs/programs.md, without our own mocks.
+// A unit test of a user's program that follows Pulumi's guide, as shown in docs/teams/component.md, without our own mocks.
 
 const folder = mkdtempSync(join(tmpdir(), "serf-unit-"));
 let calls = 0;

@@ -26,7 +26,7 @@ test("names that no stack can have are left out", () => {
 test.each([
   [["Pulumi.prod.yaml"], ["prod"]],
   [
-    ["Pulumi.prod.yaml", "docs/operations.md", "Pulumi.dev.yaml"],
+    ["Pulumi.prod.yaml", "docs/cluster/operations.md", "Pulumi.dev.yaml"],
     ["dev", "prod"],
   ],
   [["Pulumi.dev.yaml", "lib/cluster/plan/agents.ts"], all],

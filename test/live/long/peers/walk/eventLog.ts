@@ -3,7 +3,7 @@ import { expect } from "vitest";
 import { pause } from "../../../../../lib/host/run.ts";
 import { members, type WalkedStack } from "./walkedStack.ts";
 
-/** Milliseconds before a first contact in which an event may still reach the other side; see docs/peers.md. */
+/** Milliseconds before a first contact in which an event may still reach the other side; see docs/teams/peers.md. */
 const contactTime = 10_000;
 
 /** A stack that was destroyed and created again is a new side. */

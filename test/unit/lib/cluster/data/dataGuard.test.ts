@@ -26,7 +26,7 @@ test("a refusal names the data and both remedies", () => {
   const declared = mountsOf({ data: "/var/lib/mysql" });
   expect(dataLosses({ ...instance, previous, declared })).toEqual([
     "groups.db.app would start without its data in /var/lib/mysql, which is in the volume serf-dev-db-1-db. To keep the data, set " +
-      "`volumes: { db: /var/lib/mysql }`, or copy it as docs/apps/data.md shows. To start without it, add " +
+      "`volumes: { db: /var/lib/mysql }`, or copy it as docs/containers/data.md shows. To start without it, add " +
       "`detachedVolumes: { db: /var/lib/mysql }`; the volume stays on the engine.",
   ]);
 });
