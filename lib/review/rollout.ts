@@ -1,5 +1,5 @@
 /** Asks the scheduler of `up` in which steps the members change. A preview takes the running members to be up. */
-import { type Graph, inStages, leavingSteps } from "../cluster/rollout/graph.ts";
+import { type Graph, leavingSteps } from "../cluster/rollout/graph.ts";
 import type { Health } from "../cluster/rollout/member.ts";
 import { simulate } from "../cluster/rollout/simulate.ts";
 import { compareNames } from "../serf/members.ts";
@@ -14,19 +14,19 @@ const healthBefore: Partial<Record<MemberChange["outcome"], Health>> = {
 /**
  * Each step has the members that change at the same time.
  *
- * @param graph as the program has planned it.
+ * @param graph as the program has planned it. Without one, no order is promised.
  */
 export function rolloutSteps(
   changes: readonly MemberChange[],
   maxUnavailable: number | undefined,
-  graph: Graph = graphOf(changes, maxUnavailable),
+  graph: Graph | undefined,
 ): MemberChange[][] {
-  const paused = graph.groups.flatMap(({ members }) =>
+  const paused = graph?.groups.flatMap(({ members }) =>
     members.filter(({ wasPaused }) => wasPaused),
   );
   const changed = new Map<string, Health>();
   for (const { name, outcome, isSilent, hasEditedTemplates } of changes) {
-    const isUnready = isSilent || paused.some((member) => member.name === name);
+    const isUnready = isSilent || paused?.some((member) => member.name === name);
     const health = hasEditedTemplates ? "up" : healthBefore[outcome];
     if (health !== undefined) changed.set(name, isUnready ? "unready" : health);
   }
@@ -34,23 +34,11 @@ export function rolloutSteps(
   const leaving = changes
     .filter(({ outcome }) => outcome === "leaves")
     .sort((a, b) => compareNames(b.name, a.name));
+  const steps = graph ? simulate(graph, changed) : [[...changed.keys()]];
   return [
-    ...simulate(graph, changed).map((step) => step.map((name) => byName.get(name)!)),
+    ...steps
+      .filter(({ length }) => length > 0)
+      .map((step) => step.map((name) => byName.get(name)!)),
     ...leavingSteps(leaving, maxUnavailable),
   ];
-}
-
-/** For a preview without the program's facts: the groups as Pulumi's steps show them. */
-function graphOf(changes: readonly MemberChange[], maxUnavailable: number | undefined): Graph {
-  const declared = changes.filter(({ outcome }) => outcome !== "leaves");
-  const seeds = declared.filter(({ role }) => role === "seed").map(({ group }) => group);
-  const groups = [...Map.groupBy(declared, ({ group }) => group)].map(([name, members]) => ({
-    name,
-    members: members.map(({ name, outcome }) => ({ name, isExpected: outcome in healthBefore })),
-    hasWorkload: members.some(({ hasWorkload }) => hasWorkload),
-    isSerial: members.some(({ isSerial }) => isSerial),
-    after: name === "seed" || maxUnavailable !== undefined ? [] : seeds,
-    timeout: 60,
-  }));
-  return { maxUnavailable, groups: inStages(groups, false), tasks: [] };
 }

@@ -8,6 +8,7 @@ import {
   textReview,
 } from "../../../../lib/review/markdown.ts";
 import { parsePreview, type PreviewStep, reasonOf } from "../../../../lib/review/preview.ts";
+import { withGraph } from "./graph.ts";
 
 /** Shortened previews of the recorded stacks; `test/live/quick/released/recordPreviews.ts` makes them. */
 const folder = join(import.meta.dirname, "previews");
@@ -19,9 +20,10 @@ const names = readdirSync(folder).map((file) => file.replace(/\.json$/, ""));
 
 test.each(names.filter((name) => name !== "fault"))("%s", async (name) => {
   const of = { stack: "cap", maxUnavailable: name === "rolling" ? 2 : undefined };
-  const review = markdownReview(previewOf(name), of);
+  const preview = withGraph(previewOf(name), of.maxUnavailable);
+  const review = markdownReview(preview, of);
   await expect(review).toMatchFileSnapshot(`reviews/${name}.md`);
-  const [verdict = ""] = textReview(previewOf(name), of).split("\n");
+  const [verdict = ""] = textReview(preview, of).split("\n");
   expect(review).toContain(`**${verdict}**`);
   expect(review).not.toContain("SERF_CONFIGURATIONS");
 });
@@ -51,7 +53,7 @@ describe("whatever the size", () => {
   });
 
   test("a review has fewer characters than a comment may have", () => {
-    const review = markdownReview({ steps }, { stack: "cap", maxUnavailable: 5 });
+    const review = markdownReview(withGraph({ steps }, 5), { stack: "cap", maxUnavailable: 5 });
     expect(review.length).toBeLessThanOrEqual(maxCharacters);
     expect(review.split("\n")[2]).toBe(
       "**2000 members are replaced; at most 5 of 2000 are down at a time.**",

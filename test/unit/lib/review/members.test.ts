@@ -3,6 +3,7 @@ import { labelList } from "../../../../lib/naming/labels.ts";
 import { agentDrift } from "../../../../lib/cluster/observe/observedCluster.ts";
 import { textReview } from "../../../../lib/review/markdown.ts";
 import type { PreviewStep } from "../../../../lib/review/preview.ts";
+import { withGraph } from "./graph.ts";
 
 const urn = (path: string) => `urn:pulumi:test::serf::${path}`;
 
@@ -49,7 +50,9 @@ test("repairs give a reason, and members that are down come first", () => {
     ),
     facts,
   };
-  expect(textReview(preview, { stack: "test", maxUnavailable: 1 }).split("\n")).toEqual([
+  expect(
+    textReview(withGraph(preview, 1), { stack: "test", maxUnavailable: 1 }).split("\n"),
+  ).toEqual([
     "3 members that are down are recreated, 1 member is replaced; at most 1 of 4 is down at a time.",
     "MEMBER  WHAT HAPPENS  WHEN    WHY",
     "a       is recreated  step 1  not running",
@@ -62,10 +65,10 @@ test("repairs give a reason, and members that are down come first", () => {
 
 test("several balancers are never down together, whatever maxUnavailable says", () => {
   const steps = ["a", "b"].map((name) => replaced(name, { "serf.group": "balancer" }));
-  const [verdict, , , ...rows] = textReview(
-    { steps },
-    { stack: "test", maxUnavailable: undefined },
-  ).split("\n");
+  const [verdict, , , ...rows] = textReview(withGraph({ steps }), {
+    stack: "test",
+    maxUnavailable: undefined,
+  }).split("\n");
   expect(verdict).toBe("2 members are replaced; at most 1 of 2 is down at a time.");
   expect(rows.slice(0, 2).map((row) => row.match(/^.*step \d/)?.[0])).toEqual([
     "a       is replaced   step 1",

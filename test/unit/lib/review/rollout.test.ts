@@ -3,6 +3,7 @@ import type { MemberChange } from "../../../../lib/review/members.ts";
 import { rolloutSteps } from "../../../../lib/review/rollout.ts";
 import { memberSummary } from "../../../../lib/review/verdict.ts";
 import { deployed, previewOf } from "../../support/review.ts";
+import { graphOf } from "./graph.ts";
 
 const change = (name: string, outcome: MemberChange["outcome"]): MemberChange => ({
   name,
@@ -25,13 +26,19 @@ const changes = [
 ];
 
 const namesIn = (maxUnavailable?: number) =>
-  rolloutSteps(changes, maxUnavailable).map((members) => members.map(({ name }) => name));
+  rolloutSteps(changes, maxUnavailable, graphOf(changes, maxUnavailable)).map((members) =>
+    members.map(({ name }) => name),
+  );
 
 test("all at once, but leaving members go last", () => {
   expect(namesIn()).toEqual([
     ["seed", "joiner-1", "joiner-2", "joiner-4", "host"],
     ["joiner-10", "joiner-9"],
   ]);
+});
+
+test("without the program's graph, a review promises no order", () => {
+  expect(rolloutSteps(changes, 1, undefined)[0]).toHaveLength(5);
 });
 
 test("a few at a time: new members, joiners, the seed, the host agent, and leaving members", () => {
@@ -55,7 +62,8 @@ test("workloads follow the other members, group by group", () => {
     group: name.split("-")[0]!,
     isSerial: name.startsWith("db"),
   }));
-  const steps = rolloutSteps([change("seed", "restarts"), ...workloads], 2);
+  const all = [change("seed", "restarts"), ...workloads];
+  const steps = rolloutSteps(all, 2, graphOf(all, 2));
   expect(steps.map((members) => members.map(({ name }) => name).join())).toEqual([
     "seed",
     "db-1",

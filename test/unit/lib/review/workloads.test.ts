@@ -6,6 +6,7 @@ import { memberSummary } from "../../../../lib/review/verdict.ts";
 import { upgradeNotes, workloadSummary } from "../../../../lib/review/workloads.ts";
 import { configFolder } from "../../../../lib/serf/config.ts";
 import { imageLayout } from "../../../../lib/serf/image.ts";
+import { withGraph } from "./graph.ts";
 
 function member(op: string, group: string, inputs: object = {}) {
   const labels = labelList({
@@ -76,7 +77,7 @@ test("a review says which data of a workload is kept, and which is left behind",
     ...replacedBy("data"),
     urn: `${replacedBy().urn}-${index}`,
   }));
-  const { warnings, table } = memberSummary({ steps: both }, undefined);
+  const { warnings, table } = memberSummary(withGraph({ steps: both }), undefined);
   expect(warnings).toEqual([]);
   expect(table.map(([, , when]) => when)).toEqual(["when", "step 1", "step 2"]);
   expect(abandonedDataWarnings(replacedBy("data", "logs"))).toEqual([]);

@@ -1,0 +1,30 @@
+import { type Graph, inStages } from "../../../../lib/cluster/rollout/graph.ts";
+import { type MemberChange, memberChanges } from "../../../../lib/review/members.ts";
+import type { Preview } from "../../../../lib/review/preview.ts";
+
+/** Adds the fact that the program records, to a preview that no program has made. */
+export function withGraph(preview: Preview, maxUnavailable?: number): Preview {
+  const graph = graphOf(memberChanges(preview.steps ?? [], new Map(), []), maxUnavailable);
+  return { ...preview, facts: [...(preview.facts ?? []), { kind: "rollout", graph }] };
+}
+
+/** The groups as Pulumi's steps show them. */
+export function graphOf(
+  changes: readonly MemberChange[],
+  maxUnavailable: number | undefined,
+): Graph {
+  const declared = changes.filter(({ outcome }) => outcome !== "leaves");
+  const seeds = declared.filter(({ role }) => role === "seed").map(({ group }) => group);
+  const groups = [...Map.groupBy(declared, ({ group }) => group)].map(([name, members]) => ({
+    name,
+    members: members.map(({ name, outcome }) => ({
+      name,
+      isExpected: !["stays", "reloads"].includes(outcome),
+    })),
+    hasWorkload: members.some(({ hasWorkload }) => hasWorkload),
+    isSerial: members.some(({ isSerial }) => isSerial),
+    after: name === "seed" || maxUnavailable !== undefined ? [] : seeds,
+    timeout: 60,
+  }));
+  return { maxUnavailable, groups: inStages(groups, false), tasks: [] };
+}
