@@ -17,11 +17,8 @@ const extraUnitFiles = [
 /** Files that restart the engine, change a setting of the machine, or measure times. */
 const exclusiveFiles = "test/live/**/*.exclusive.test.ts";
 
-/** Files that take long by nature. */
+/** Files that take long by nature, the random walks with Pulumi, and the upgrades from before 0.3.0. */
 const soakFiles = "test/live/**/*.soak.test.ts";
-
-/** Random walks, which the soak runs again at their full length. */
-const walkFiles = "test/live/**/*[wW]alk{,.exclusive}.test.ts";
 
 /** Without these, a mistake in a unit test would reach the containers of this machine's engine. */
 const noEngine = {
@@ -68,7 +65,7 @@ const projects: TestUserConfig[] = [
   { ...parallel("long"), ...timeouts(20) },
   { ...parallel("swarm"), ...timeouts(20) },
   { ...sequential("exclusive", 1, exclusiveFiles), ...timeouts(20) },
-  { ...sequential("soak", 2, soakFiles, walkFiles), env: { SERF_SOAK: "1" }, ...timeouts(60) },
+  { ...sequential("soak", 2, soakFiles), ...timeouts(60) },
 ];
 
 export default defineConfig({

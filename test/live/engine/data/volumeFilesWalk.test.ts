@@ -91,7 +91,7 @@ test(`the volume has the declared files and what the app wrote (seed ${seed})`, 
   const paths = ["a", "-b c", "d/e", "d/f/ü"];
   const declared: Record<Group, Files> = { web: {}, worker: {} };
   const expected = new Map<string, string>();
-  for (let step = 0; step < walkSteps(12, 25); step++) {
+  for (let step = 0; step < walkSteps(25); step++) {
     const action = pick(["release", "release", "release", "rollback", "write"]);
     const [group, other] = pick([
       ["web", "worker"],

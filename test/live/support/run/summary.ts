@@ -1,4 +1,4 @@
-/** A reporter for vitest. It ends a run with the commit, the machine, and every file that has not fully passed. */
+/** A reporter for vitest. It ends a run with the commit, the machine, every file that has not fully passed, and the slowest. */
 import { execFileSync } from "node:child_process";
 import { writeSync } from "node:fs";
 import { availableParallelism, cpus } from "node:os";
@@ -14,7 +14,6 @@ import type {
 
 /** What became of a test file. */
 interface FileResult {
-  /** With its project, since the soak runs some files again. */
   readonly name: string;
   readonly outcome: "passed" | "failed" | "skipped" | "not run";
   /** Which tests have failed, or why some were skipped. */
@@ -61,6 +60,10 @@ export default class Summary implements Reporter {
     );
     if (results.some(({ outcome }) => outcome === "not run")) process.exitCode = 1;
     logger.log(summarize(this.#title(), results, errors.length));
+    const slowest = describeSlowest(
+      modules.map((module) => ({ name: nameOf(module), duration: module.diagnostic().duration })),
+    );
+    if (slowest !== undefined) logger.log(slowest);
     // The matching tests may be in another shard.
     if (config.testNamePattern && !config.shard && results.length === 0) {
       logger.log(`error: No test matches ${String(config.testNamePattern)}.`);
@@ -111,6 +114,18 @@ function summarize(title: string, results: readonly FileResult[], errorCount: nu
     ...(errorCount > 0 ? [`  errors outside the tests: ${errorCount}`] : []),
     `Files: ${outcomes.map((outcome) => `${withOutcome(outcome).length} ${outcome}`).join(", ")}`,
   ].join("\n");
+}
+
+/** The five slowest of the files that took over a minute. Durations are in milliseconds. */
+export function describeSlowest(
+  files: readonly { readonly name: string; readonly duration: number }[],
+): string | undefined {
+  const lines = files
+    .filter(({ duration }) => duration > 60_000)
+    .sort((a, b) => b.duration - a.duration)
+    .slice(0, 5)
+    .map(({ name, duration }) => `  ${(duration / 60_000).toFixed(1)} min: ${name}`);
+  return lines.length > 0 ? ["Slowest files:", ...lines].join("\n") : undefined;
 }
 
 function nameOf({ project, moduleId }: Pick<TestModule, "project" | "moduleId">): string {

@@ -3,6 +3,7 @@ import { mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { describeSlowest } from "../../../live/support/run/summary.ts";
 
 // The reporter in a real run of vitest, in a repository with three small test files.
 
@@ -116,4 +117,16 @@ test.each(["SIGINT", "SIGTERM"])("names the files that are left after %s", (sign
   expect(stdout).toContain(
     "interrupted:\n  not run: stopped.test.js (stopped)\nFiles: 1 passed, 0 failed, 0 skipped, 1 not run",
   );
+});
+
+test("names the five slowest files, if any has taken over a minute", () => {
+  const files = [0.5, 2, 7, 3, 6, 4, 5].map((minutes) => ({
+    name: `file-${minutes}`,
+    duration: minutes * 60_000,
+  }));
+  expect(describeSlowest(files)?.split("\n")).toEqual([
+    "Slowest files:",
+    ...[7, 6, 5, 4, 3].map((minutes) => `  ${minutes}.0 min: file-${minutes}`),
+  ]);
+  expect(describeSlowest(files.slice(0, 1))).toBeUndefined();
 });

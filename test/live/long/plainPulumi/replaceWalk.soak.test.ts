@@ -17,7 +17,7 @@ import { scriptedGroup, ScriptedStack, serve } from "../apps/scripted.ts";
 // test/unit/index.replacements.test.ts has the refusals for all resources. The tests run in order.
 
 const seed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
-const steps = walkSteps(3, 60);
+const steps = walkSteps(60);
 
 const stack = "e2e-plain-replace";
 const port = 18_167;

@@ -11,7 +11,7 @@ import { walkSteps } from "../../support/walks.ts";
 // - a preview shows no changes.
 
 const randomSeed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
-const steps = walkSteps(3, 12);
+const steps = walkSteps(12);
 const random = randomNumbers(randomSeed);
 const pick = <T>(items: readonly T[]) => items[Math.floor(random() * items.length)]!;
 

@@ -15,7 +15,7 @@ const stack = "e2e-kept-versions";
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 const site = new ScriptedStack(project, stack);
 const seed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
-const steps = walkSteps(1, 8);
+const steps = walkSteps(8);
 
 const base = `${stack}-base`;
 /** Each base image keeps a tag of its own, so that all can be removed. */

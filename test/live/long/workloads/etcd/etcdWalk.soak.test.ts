@@ -10,7 +10,7 @@ const randomSeed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
 const random = randomNumbers(randomSeed);
 const names = Object.keys(steps) as Step[];
 const walk = Array.from(
-  { length: walkSteps(3, 20) },
+  { length: walkSteps(20) },
   () => names[Math.floor(random() * names.length)]!,
 );
 

@@ -10,7 +10,7 @@ import { walkSteps } from "../../support/walks.ts";
 
 const stack = "e2e-own-tags";
 const seed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
-const steps = walkSteps(2, 6);
+const steps = walkSteps(6);
 
 const project = projectWith({ [stack]: {} }, { isUp: false });
 const pulumi = new PlainPulumi(project, stack);

@@ -244,7 +244,7 @@ function* shuffledKinds(): Generator<string, never> {
   }
 }
 
-const length = walkSteps(3, Object.keys(changes).length);
+const length = walkSteps(Object.keys(changes).length);
 const kinds = shuffledKinds();
 const steps = Array.from({ length }, (_, index) => [index + 1, kinds.next().value] as const);
 

@@ -22,7 +22,7 @@ import { type Group, groups, Site, type Versions } from "./site.ts";
 // - the review has not crashed, and has named the apps that the `up` then changed.
 
 const seed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
-const steps = walkSteps(5, 30);
+const steps = walkSteps(30);
 const random = randomNumbers(seed);
 const pick = <T>(items: readonly T[]) => items[Math.floor(random() * items.length)]!;
 

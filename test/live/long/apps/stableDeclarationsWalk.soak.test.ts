@@ -9,7 +9,7 @@ import { idle, scriptedGroup, ScriptedStack } from "./scripted.ts";
 // reorders lists and fills in defaults.
 
 const seed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
-const rounds = walkSteps(1, 2);
+const rounds = walkSteps(2);
 const stack = "e2e-stable-apps";
 const groups = ["a", "b", "c", "d", "e", "f"];
 /** Each group has four ports. */

@@ -7,7 +7,7 @@ import { randomNumbers } from "../../../support/random.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { walkSteps } from "../../support/walks.ts";
 
-const kills = walkSteps(3, 10);
+const kills = walkSteps(10);
 
 /** Every this many kills, the `up` creates the stack from nothing; the others change an existing one. */
 const untilNothing = 4;

@@ -14,7 +14,7 @@ import { generate, passwords, privateFiles, type Probe, user } from "./scenario.
 // Whatever the probes then report differently, the import must have printed. The tests of a seed run in order.
 
 const firstSeed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
-const seeds = Array.from({ length: walkSteps(1, 2) }, (_, index) => firstSeed + index);
+const seeds = Array.from({ length: walkSteps(2) }, (_, index) => firstSeed + index);
 
 const stackFile = `Pulumi.${stack}.yaml`;
 const unretired = "Containers of the imported Compose project";

@@ -14,7 +14,7 @@ import { containerOf, members, WalkedStack } from "./walk/walkedStack.ts";
 // up until a healing, after which the steps that the messages name restore the cluster.
 
 const seed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
-const steps = walkSteps(4, 34);
+const steps = walkSteps(34);
 const random = randomNumbers(seed);
 
 const changes = [

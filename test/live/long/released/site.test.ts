@@ -1,0 +1,5 @@
+import { describe } from "vitest";
+import { releasedWithTemplates } from "../../support/released.ts";
+import { testSiteUpgrade } from "./siteUpgrade.ts";
+
+describe("a site of 0.4.0", () => testSiteUpgrade(releasedWithTemplates));
