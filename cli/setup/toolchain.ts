@@ -92,6 +92,8 @@ async function provideTools(...sequences: readonly (readonly Provider[])[]) {
   const parts = partsBySequence.flat();
   const folders = [...parts.flatMap(({ path = [] }) => path), process.env["PATH"]];
   const env: NodeJS.ProcessEnv = {
+    // Pulumi otherwise compares one resource at a time with the state.
+    PULUMI_PARALLEL_DIFF: "true",
     ...process.env,
     ...Object.fromEntries(parts.flatMap(({ env = {} }) => Object.entries(env))),
     ...(await backendEnv(ownFolder)),
