@@ -39,7 +39,7 @@ describe("a cluster of 0.3.0 with a workload and an app", () => {
     project.configure(stack, { maxUnavailable: 1, groups: { web, own } });
   }, 900_000);
 
-  test("gets a template and new members one at a time, and keeps every other container, its data, key and addresses", async () => {
+  test("gets a template and new members one at a time, and keeps its app, data, key and addresses", async () => {
     const [kept, before] = [await keptOf(stack), await containersOf(stack)];
     expectRollingUpgrade(await command("start"), 5);
     const isOwn = ({ name }: { name: string }) => name.includes("-own-");
@@ -59,7 +59,9 @@ describe("a cluster of 0.3.0 with a workload and an app", () => {
       (name) => after[name] !== before[name],
     );
     expect(changed.toSorted()).toEqual(
-      ["own-1", "own-2", "seed", "web-1"].map((name) => `serf-${stack}-${name}`),
+      ["own-1", "own-2", "seed", "my_web-proxy", "web-1", "web-proxy"]
+        .toSorted()
+        .map((name) => `serf-${stack}-${name}`),
     );
     await project.expectNoChange(stack);
   });

@@ -48,7 +48,7 @@ async function failuresDuring(work: () => Promise<unknown>): Promise<Failure[]> 
 }
 
 /** The tests run in order. */
-export function testSiteUpgrade(commit: string): void {
+export function testSiteUpgrade(commit: string, { replacesPortProxy = false } = {}): void {
   beforeAll(() => installReleasedTools(commit), installTimeout);
 
   const project = projectWith({ [stack]: config }, { isUp: false, timeout: 850_000 });
@@ -72,7 +72,7 @@ export function testSiteUpgrade(commit: string): void {
     expect(review).toContain("6 members are replaced; at most 1 of 6 is down at a time");
     expect(review).toContain("replaces every member once");
     expect(review).toContain("The proxy of web is replaced");
-    expect(review).toContain("The ports of the balancers are reopened");
+    expect(review.includes("The ports of the balancers are reopened")).toBe(replacesPortProxy);
   });
 
   test("gets new members one at a time, and keeps its app, data, key and addresses", async () => {
@@ -86,13 +86,14 @@ export function testSiteUpgrade(commit: string): void {
       await startOf(portProxy),
     ];
     const isAllowed = ({ time }: Failure) =>
-      time > lastBalancer && Math.abs(time - reopened) < 10_000;
+      replacesPortProxy && time > lastBalancer && Math.abs(time - reopened) < 10_000;
     expect(failures.filter((failure) => !isAllowed(failure))).toEqual([]);
     expectRollingUpgrade(output, 6);
     expect(await keptOf(stack)).toEqual(before);
     const after = await containersOf(stack);
-    for (const name of [seed, `serf-${stack}-web-proxy`, portProxy])
+    for (const name of [seed, `serf-${stack}-web-proxy`])
       expect(after[name]).not.toBe(containers[name]);
+    expect(after[portProxy] !== containers[portProxy]).toBe(replacesPortProxy);
     for (const name of ["web", "my_web"]) {
       expect(await docker(["exec", seed, "wget", "-qO-", `http://${name}:8000`])).toContain(
         "web-1",

@@ -54,10 +54,17 @@ const newImage = [
   "update seed ()",
 ];
 
-const newWorkloadImage = (group: string) => [
-  `replace ${group}-workload (name)`,
-  `replace ${group}-workload-removal (stdin, triggers[0])`,
-  `update ${group}-workload-build (stdin)`,
+const rebuilt = (image: string) => [
+  `replace ${image} (name)`,
+  `replace ${image}-removal (stdin, triggers[0])`,
+  `update ${image}-build (stdin)`,
+];
+
+const newWorkloadImage = (group: string) => rebuilt(`${group}-workload`);
+const newScheduler = [...rebuilt("clock-image"), "replace clock (image)"];
+const newProxies = [
+  ...rebuilt("group.proxy-image"),
+  ...["api", "db", "my_api", "web"].map((name) => `replace ${name}-proxy (image)`),
 ];
 
 /** The changes that a stack's preview shows. No existing app, job, volume, key or address is among them. */
@@ -77,10 +84,7 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "replace balancer-image-removal (stdin, triggers[0])",
     "replace balancer-port-18137 (labels[3])",
     "replace balancer-port-18138 (labels[3])",
-    "replace clock (image)",
-    "replace clock-image (name)",
-    "replace clock-image-removal (stdin, triggers[0])",
-    "update clock-image-build (stdin)",
+    ...newScheduler,
     "update release (stdin)",
   ],
   // So do the group proxies. Each alias gets a proxy of its own.
@@ -92,10 +96,9 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     `replace balancer-image (${buildDefaults}, name)`,
     "replace balancer-image-removal (stdin, triggers[0])",
     "replace db-proxy (destroyGraceSeconds, image, mustRun, networksAdvanced, start)",
-    "replace group.proxy-image (name)",
-    "replace group.proxy-image-removal (stdin, triggers[0])",
+    ...rebuilt("group.proxy-image"),
+    ...newScheduler,
     "replace web-proxy (destroyGraceSeconds, image, mustRun, networksAdvanced, start)",
-    "update group.proxy-image-build (stdin)",
     "update release (stdin)",
   ],
   // Every member is replaced, for its image. With `advertise` it also gets the new volume for its position in the events.
@@ -113,6 +116,8 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
   ],
   "released-site-030": [
     ...newImage,
+    ...newProxies,
+    ...newScheduler,
     ...["seed", "host", "api-1", "balancer-1", "db-1", "report-1", "web-1"].map(
       (member) => `replace ${member} (image, labels[4], labels[5])`,
     ),
@@ -136,6 +141,8 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
   ],
   "released-site-040": [
     ...newImage,
+    ...newProxies,
+    ...newScheduler,
     ...["seed", "api-1", "balancer-1", "balancer-2", "db-1", "report-1", "web-1"].map(
       (member) => `replace ${member} (image, labels[4], labels[5])`,
     ),
@@ -187,4 +194,7 @@ test.concurrent.for(recordedStacks)("%s changes only as listed", async (stack, {
   const review = textReview(preview, { stack, maxUnavailable: upgrade.maxUnavailable });
   expect(review).toContain(upgrade.verdict);
   expect(review).toContain("the upgrade replaces every member once");
+  if (!stack.includes("site")) return;
+  expect(review).toContain("The proxy of web is replaced");
+  expect(review).toContain("The scheduler is replaced");
 });
