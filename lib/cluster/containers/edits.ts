@@ -15,6 +15,10 @@ export interface Edit {
 export interface ExpectedContainer extends ContainerInputs {
   /** The ID of the container that Pulumi has created. Default: unknown. */
   readonly id?: string | undefined;
+  /** Only a transform sets these. */
+  readonly memoryReservation?: number | undefined;
+  readonly cpuShares?: number | undefined;
+  readonly cpuSet?: string | undefined;
 }
 
 /** Docker cannot change these in an existing container. In one that Pulumi has created, a difference is a transform's. */
@@ -22,7 +26,7 @@ const fixedAtCreation = ["image", "command", "environment", "privileges", "ports
 
 /**
  * Adds what a transform may have changed, for the program, which sees only the outputs in its state. A refresh also records
- * an edit by hand there. Pulumi then undoes that itself, but only if a value is declared, so no other is taken over.
+ * an edit by hand there. Pulumi then undoes that itself, but only if a value is declared, so a planned limit that is unset stays so.
  */
 export function asRecorded(
   planned: ContainerInputs,
@@ -40,6 +44,10 @@ export function asRecorded(
     ...Object.fromEntries(values),
     ...(networks && { networksAdvanced: [...networks, ...added] }),
     id: outputs.id,
+    // Never planned. If a transform's values counted as drift, every `up` would recreate every member.
+    memoryReservation: outputs.memoryReservation,
+    cpuShares: outputs.cpuShares,
+    cpuSet: outputs.cpuSet,
   };
 }
 
@@ -75,14 +83,18 @@ export function findContainerDrift(
     ["environment", sortedList(envs), sortedList((Config.Env ?? []).filter(isDeclared))],
     ["memory", memoryText(memory * 2 ** 20), memoryText(HostConfig.Memory)],
     ["memory with swap", memoryText(memorySwap * 2 ** 20), memoryText(HostConfig.MemorySwap)],
-    ["memory reservation", "none", memoryText(HostConfig.MemoryReservation)],
+    [
+      "memory reservation",
+      memoryText((inputs.memoryReservation ?? 0) * 2 ** 20),
+      memoryText(HostConfig.MemoryReservation),
+    ],
     [
       "processors",
       cpusText({ NanoCpus: 0, CpuPeriod: cpuPeriod, CpuQuota: cpuQuota }),
       cpusText(HostConfig),
     ],
-    ["CPU shares", "none", String(HostConfig.CpuShares || "none")],
-    ["CPU set", "any", HostConfig.CpusetCpus || "any"],
+    ["CPU shares", String(inputs.cpuShares || "none"), String(HostConfig.CpuShares || "none")],
+    ["CPU set", inputs.cpuSet || "any", HostConfig.CpusetCpus || "any"],
     ["block I/O weight", "none", String(HostConfig.BlkioWeight || "none")],
     // A workload's limit is the engine's default.
     [

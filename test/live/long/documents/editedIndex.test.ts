@@ -51,7 +51,7 @@ test.each([
 test("what a transform changes is no drift, and an edit by hand is undone even after a refresh", async () => {
   const transform = `pulumi.runtime.registerResourceTransform(({ type, name, props, opts }) => {
     if (!type.endsWith(":Container") || name === "hello") return undefined;
-    const more = { envs: [...props.envs, "TZ=UTC"], memory: 96, memorySwap: 96, restart: "unless-stopped" };
+    const more = { envs: [...props.envs, "TZ=UTC"], memory: 96, memorySwap: 96, cpuShares: 512, memoryReservation: 32, restart: "unless-stopped" };
     return { props: { ...props, ...more }, opts };
   });\n`;
   project.write("index.ts", project.read("index.ts").replace("export default", `${transform}$&`));

@@ -189,3 +189,10 @@ test("what a transform has declared is no drift, unlike a later edit", () => {
     expect(driftOf({ ...transformed, Id: "another" })).toContain("privileges");
   }
 });
+
+test("limits that only a transform sets are no drift", () => {
+  const state = { ...created, memoryReservation: 16, cpuShares: 512, cpuSet: "0" };
+  const limited = withHost({ MemoryReservation: 16 * 2 ** 20, CpuShares: 512, CpusetCpus: "0" });
+  expect(findContainerDrift(asRecorded(created, state), limited)).toEqual([]);
+  expect(findContainerDrift(asRecorded(created, state), found)).toHaveLength(3);
+});
