@@ -28,7 +28,10 @@ describeUnless(program ? undefined : "Docker Compose is not installed", "a secon
     run("sh", ["-c", line.replace(` ${copyImage} `, ` ${image} `)], { timeout: 120_000 });
   const compose = (args: string) =>
     sh(`${program!.join(" ")} -f ${project.path("site/compose.yaml")} ${args}`);
-  const commands = () => printed.match(/(?<=^ {4})docker.*/gm)!;
+  // The volume with options stays where it is, so its copy command is skipped.
+  const commands = () =>
+    printed.match(/(?<=^ {4})docker.*/gm)!.filter((line) => !line.includes("front-1-nas"));
+  const driverOptions = () => ({ type: "none", o: "bind", device: project.path("nas") });
   const inApp = async (group: string, line: string) =>
     sh(`docker exec ${(await containersWith(stack, { role: "app", group }))[0]!} ${line}`);
 
@@ -54,10 +57,21 @@ describeUnless(program ? undefined : "Docker Compose is not installed", "a secon
         env_file: ".env",
         volumes: ["./data:/data", "www:/www", "./key.pem:/www/key.pem:ro"],
       },
-      front: { ...common, command: ["sleep", "1d"], volumes: ["www:/www:ro"] },
+      front: {
+        ...common,
+        image: `${stack}-front`,
+        build: "front",
+        command: ["sleep", "1d"],
+        volumes: ["www:/www:ro", "nas:/nas"],
+      },
     };
-    project.write("site/compose.yaml", stringify({ name: stack, services, volumes: { www: {} } }));
-    await compose("up --detach");
+    mkdirSync(driverOptions().device);
+    const volumes = { www: {}, nas: { driver_opts: driverOptions() } };
+    project.write("site/compose.yaml", stringify({ name: stack, services, volumes }));
+    mkdirSync(project.path("site/front"));
+    project.write("site/front/Dockerfile", `FROM ${image}\nRUN touch /rebuilt\n`);
+    await sh(`docker tag ${image} ${stack}-front`);
+    await compose("up --detach --no-build");
     await sh(
       `docker create --name ${stack}-backup -v ${stack}_www:/a:ro -v ${project.dir}:/b:ro ${image} true`,
     );
@@ -68,14 +82,20 @@ describeUnless(program ? undefined : "Docker Compose is not installed", "a secon
       `docker rm ${stack}-backup; docker ps -aq -f label=serf.stack=${stack} | xargs -r docker rm -f`,
     );
     await compose("down --volumes");
-    await sh(`docker volume rm -f serf-${stack}-web-0-www serf-${stack}-web-1-data`);
-    await sh(`docker rmi ${/docker tag \w+ (\S+)/.exec(printed)?.[1] ?? ""} || true`);
+    await sh(
+      `docker volume rm -f serf-${stack}-web-0-www serf-${stack}-web-1-data serf-${stack}-front-1-nas`,
+    );
+    const tags = printed.match(/(?<=docker tag \w+ )[^\s`]+/g) ?? [];
+    await sh(`docker rmi ${stack}-front ${tags.join(" ")} || true`);
   });
 
   test("the import names the backup tool for both sources", async () => {
     printed = await importFile(2);
     expect(printed.match(new RegExp(`mounted by .*${stack}-backup`, "g"))).toHaveLength(2);
     for (const line of commands()) await sh(line);
+    const [, kept] = /keep it there: create (\S+) with the same ones/.exec(printed)!;
+    const options = Object.entries(driverOptions()).map(([key, value]) => `--opt ${key}=${value}`);
+    await sh(`docker volume create ${options.join(" ")} ${kept!}`);
   });
 
   test("after Compose has run again, the preview warns, and passes with the advised edits", async () => {
@@ -83,6 +103,10 @@ describeUnless(program ? undefined : "Docker Compose is not installed", "a secon
     await sh(/(?<=`)docker update .*(?=`)/.exec(printed)![0]);
     await compose("exec -T web touch /www/late");
     edit((groups) => followEdits(printed, groups));
+    const [, tagging, group, entry] =
+      /that ran, run `(.+?)`, and replace groups\.(\w+)\.app\.build by `(.+?)`/.exec(printed)!;
+    await sh(tagging!);
+    edit((groups) => void Object.assign(groups[group!]!.app, { build: undefined }, parse(entry!)));
     await sh(/undo that with `(.+?)`/.exec(printed)![1]!);
     project.write(`policy/config/${stack}.json`, JSON.stringify(relaxedPolicies(printed)));
     project.write("site/.env", "DB_PASSWORD=second-value\nMODE=plain\n");
@@ -100,6 +124,16 @@ describeUnless(program ? undefined : "Docker Compose is not installed", "a secon
     expect(await serf(0, "start")).not.toContain("These volumes");
     expect(await inApp("front", "cat /www/late /www/key.pem")).toBe("");
     expect(await inApp("web", "cat /www/key.pem")).toBe("private");
+  });
+
+  test("a volume that was created with the same options keeps its data where it was", async () => {
+    await inApp("front", "sh -c 'echo kept > /nas/file'");
+    expect(project.read("nas/file")).toBe("kept\n");
+    await serf(0, "pulumi", "preview", "--refresh", "--expect-no-changes");
+  });
+
+  test("an app that Compose has built keeps the image that ran", async () => {
+    expect(await inApp("front", "ls /")).not.toContain("rebuilt");
   });
 
   test("two versions never write to the kept folder together", async () => {

@@ -1,6 +1,8 @@
 // An alternative that the import prints, followed word for word, gives valid settings that protect the data.
 import { resolve } from "node:path";
 import { beforeEach, expect, test } from "vitest";
+import { parse } from "yaml";
+import { maxFolderFiles } from "../../../../../lib/settings/program/files.ts";
 import { followEdits, type Groups } from "../../../../support/importAdvice.ts";
 import { settingsErrorsOf } from "../../../support/settings.ts";
 import { bind, convert, enterEmptyFolder, image, published, volume, write } from "./converted.ts";
@@ -60,5 +62,16 @@ test("a port of another protocol can leave the balancer", () => {
   )!;
   apps[group!]!["ports"] = [port];
   expect(port).toBe("127.0.0.1:7777:7000");
+  expect(settingsErrorsOf({ groups: JSON.stringify(settings["groups"]) })).toEqual([]);
+});
+
+test("a folder with too many files to copy can be mounted, and stays read-only", () => {
+  for (let index = 0; index <= maxFolderFiles; index++) write(`photos/${index}`);
+  const { settings, apps, decisions } = convert({
+    web: { image, volumes: [bind("photos", "/www", true)] },
+  });
+  const [, entry, group] = /or add `(.+?)` to groups\.(\w+)\.app\.hostFolders/.exec(decisions)!;
+  apps[group!]!["hostFolders"] = parse(entry!);
+  expect(apps["web"]).toEqual({ image, hostFolders: { "/www": `${resolve("photos")}:ro` } });
   expect(settingsErrorsOf({ groups: JSON.stringify(settings["groups"]) })).toEqual([]);
 });
