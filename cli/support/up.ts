@@ -8,7 +8,7 @@ import { runningAgentContainers } from "../../lib/docker/found.ts";
 import { engineEnvironment } from "../../lib/docker/host.ts";
 import { listContainers, listNetworks } from "../../lib/docker/inventory.ts";
 import { listSwarmObjects, requireLeader } from "../../lib/docker/swarm.ts";
-import { isMap, parseJson } from "../../lib/host/json.ts";
+import { UserError } from "../../lib/host/errors.ts";
 import { print, printHighlighted } from "../../lib/host/printable.ts";
 import { groupLabel, labelsOf } from "../../lib/naming/labels.ts";
 import { project } from "../../lib/naming/names.ts";
@@ -22,15 +22,16 @@ import {
   serviceConfigType,
 } from "../../lib/naming/resourceTypes.ts";
 import { formatMembers } from "../../lib/serf/members.ts";
-import { parseBalancer } from "../../lib/settings/apps/balancer.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
+import { withAutoPorts } from "../../lib/settings/autoPorts.ts";
+import { readConfigured } from "../../lib/settings/settings.ts";
 import { throughAgent } from "./agents.ts";
 import { queryContainers } from "./drift/health.ts";
 import { applyPlan } from "./plan.ts";
 import { announceMissedLeaves } from "./removedMembers.ts";
 import { begin, finish } from "./stack/recovery.ts";
 import { deploy } from "./stack/stack.ts";
-import { editDeployment, type Stack } from "./stack/state.ts";
+import { editDeployment, noState, readState, type Stack } from "./stack/state.ts";
 
 /** @param plan the file of a saved plan that constrains the update. */
 export async function bringUp(target: Stack, plan?: string): Promise<number> {
@@ -46,30 +47,36 @@ export async function bringUp(target: Stack, plan?: string): Promise<number> {
   });
   print("");
   printHighlighted(formatMembers(members));
-  await finishSite(target);
+  const addresses = (await finishSite(target)).join("\n");
+  if (addresses !== "") print(`\n${addresses}`);
   return 0;
 }
 
 /**
- * Prints the site's address if the stack has a balancer. Retries certificate orders, since the user may have fixed the
- * cause of a failure.
+ * Retries certificate orders, since the user may have fixed the cause of a failure.
+ *
+ * @returns lines with the ports that were chosen, and with the site's address if the stack has a balancer.
  */
-async function finishSite({ stack, settings, engines }: Stack): Promise<void> {
-  const setting = parseJson(settings.value("balancer") ?? "");
-  // The `up` has already validated the setting.
-  const balancer = isMap(setting) ? parseBalancer(setting, () => undefined) : undefined;
-  if (balancer === undefined) return;
+async function finishSite({ stack, env, settings, engines }: Stack): Promise<string[]> {
+  const configured = readConfigured({
+    balancer: settings.value("balancer"),
+    groups: settings.value("groups"),
+  });
+  const hasAutoPorts = Object.keys(withAutoPorts(configured, stack).autoPorts).length > 0;
+  const { resources, stateError } = hasAutoPorts ? await readState(stack, env, false) : noState;
+  if (stateError !== undefined) throw new UserError(stateError);
+  const { autoPorts = {} } = readRecordedState(resources).allocation;
+  const lines = Object.entries(autoPorts).map(([key, port]) => `${key} is published on ${port}`);
+  const { balancer } = withAutoPorts(configured, stack, autoPorts);
+  if (balancer === undefined) return lines;
   const labels = { ...labelsOf(project, stack), [groupLabel]: balancerGroup };
   const containers = await listOnEach(engines, (engine) => listContainers(engine, labels));
   if (balancer.tls?.authority)
     await queryContainers(runningAgentContainers(containers), ({ id, engine }) =>
       queryBalancer(engine, id, { command: "retryOrders" }),
     );
-  const url = balancerAddress(
-    { balancer },
-    (containers[0]?.engine ?? engines[0]).address.host,
-  )?.url;
-  if (url !== undefined) print(`\nThe site is at ${url}`);
+  const { host } = (containers[0]?.engine ?? engines[0]).address;
+  return [...lines, `The site is at ${balancerAddress({ balancer }, host)!.url}`];
 }
 
 /**

@@ -274,7 +274,7 @@ export interface SerfWorkloadArgs {
   readonly port?: number;
   /**
    * TCP or UDP ports to publish on the Docker host, by default on 127.0.0.1, for a group of one member: a list of
-   * [ADDRESS:]HOST_PORT:APP_PORT[/udp], for example 2222:22 or 0.0.0.0:53:53/udp. Default: none.
+   * [ADDRESS:]HOST_PORT:APP_PORT[/udp], for example 2222:22, auto:22 or 0.0.0.0:53:53/udp. Default: none.
    */
   readonly ports?: readonly string[];
   /**
@@ -411,11 +411,14 @@ export interface SerfAppArgs {
   readonly stripPath?: boolean;
   /** Custom HAProxy configuration lines for requests to this app: lines that HAProxy accepts. Default: none. */
   readonly haproxy?: string;
-  /** The balancer's TCP port for a non-HTTP app: a whole number from 1 to 65535. Default: none; then it speaks HTTP. */
-  readonly tcp?: number;
+  /**
+   * The balancer's TCP port for a non-HTTP app: a whole number from 1 to 65535, or auto for a free one from 26000 to
+   * 26999. Default: none; then it speaks HTTP.
+   */
+  readonly tcp?: number | "auto";
   /**
    * Further TCP or UDP ports to publish on the Docker host, by default on 127.0.0.1. They bypass the balancer: a list
-   * of [ADDRESS:]HOST_PORT:APP_PORT[/udp], for example 2222:22 or 0.0.0.0:53:53/udp. Default: none.
+   * of [ADDRESS:]HOST_PORT:APP_PORT[/udp], for example 2222:22, auto:22 or 0.0.0.0:53:53/udp. Default: none.
    */
   readonly ports?: readonly string[];
   /** Whether the app is reachable only by other apps, even though it has a health check. Default: false. */
@@ -573,8 +576,11 @@ export interface SerfBuildArgs {
 }
 
 export interface SerfBalancerArgs {
-  /** The host port for HTTP: a whole number from 1 to 65535. Default: 8080. */
-  readonly port?: number;
+  /**
+   * The host port for HTTP: a whole number from 1 to 65535, or auto for a free one from 26000 to 26999. Default:
+   * 8080.
+   */
+  readonly port?: number | "auto";
   /**
    * The host address on which the balancer's ports are published: an address of the host, 0.0.0.0 for all IPv4
    * addresses, or :: for those of IPv6 as well. Default: 127.0.0.1.
@@ -629,8 +635,11 @@ export interface SerfBalancerArgs {
 }
 
 export interface SerfTlsArgs {
-  /** The host port for HTTPS: a whole number from 1 to 65535. Default: 8443. */
-  readonly port?: number;
+  /**
+   * The host port for HTTPS: a whole number from 1 to 65535, or auto for a free one from 26000 to 26999. Default:
+   * 8443.
+   */
+  readonly port?: number | "auto";
   /**
    * The entry of the secrets setting that contains the certificates and the private key in PEM format: the name of an
    * entry of secrets. Default: none; then email must be set.

@@ -7,6 +7,7 @@ import { UserError } from "../../lib/host/errors.ts";
 import { buildContext } from "../../lib/serf/image.ts";
 import { advertiseWarnings } from "../../lib/settings/advertiseRules.ts";
 import { type Allocation, auto, type UsedAddresses } from "../../lib/settings/allocate.ts";
+import { withAutoPorts } from "../../lib/settings/autoPorts.ts";
 import { findHandlers } from "../../lib/settings/handlers.ts";
 import {
   localFileFacts,
@@ -14,7 +15,7 @@ import {
   secretMountWarnings,
 } from "../../lib/settings/localSources.ts";
 import { memberListWarnings } from "../../lib/settings/memberListWarnings.ts";
-import { parseSettings, SettingsError } from "../../lib/settings/settings.ts";
+import { parseSettings, readConfigured, SettingsError } from "../../lib/settings/settings.ts";
 import type { DeploymentFacts, Settings } from "../../lib/settings/types.ts";
 import type { Cluster } from "./cluster.ts";
 import { isEngineReachable } from "./observe.ts";
@@ -38,9 +39,11 @@ export async function loadSettings(
 ): Promise<SettingsSource> {
   const { values, warnings = [] } = cluster.configuration;
   const { isReachable, facts } = await readFacts(cluster, recorded).catch(throwForUser);
-  const hasUnallocated = allocated.some(
-    (key) => (values[key] || auto) === auto && recorded.allocation[key] === undefined,
-  );
+  const { allocation } = recorded;
+  const { autoPorts } = withAutoPorts(readConfigured(values), cluster.stack);
+  const hasUnallocated =
+    allocated.some((key) => (values[key] || auto) === auto && allocation[key] === undefined) ||
+    Object.keys(autoPorts).some((key) => allocation.autoPorts?.[key] === undefined);
   const parse = (taken?: UsedAddresses) => {
     try {
       return parseSettings(values, { ...facts, taken });

@@ -171,6 +171,7 @@ function completePlan(
       backend: backendToRecord(owner, recorded),
       ttl: settings.ttl,
       ports: [settings.gossipPort, ...(settings.hostAgent ? [settings.rpcPort] : [])],
+      ...(Object.keys(settings.autoPorts).length > 0 && { autoPorts: settings.autoPorts }),
     },
     recordedCommands: new Set([...recorded.commands].map(nameOf)),
     change: new Change({ ...wanted, generations }),

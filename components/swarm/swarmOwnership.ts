@@ -18,8 +18,8 @@ export interface SwarmOwnershipArgs {
 /** Records who owns the stack in a Swarm config, which every manager has. A volume would stay on one manager. */
 export class SwarmOwnership extends pulumi.ComponentResource {
   constructor(name: string, args: SwarmOwnershipArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { owner, backend, ttl } = args.record;
-    const record = { owner, backend, ttl };
+    const { owner, backend, ttl, autoPorts } = args.record;
+    const record = { owner, backend, ttl, autoPorts };
     super(swarmOwnershipType, name, record, opts);
 
     // Swarm refuses an empty config.

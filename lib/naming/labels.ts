@@ -106,6 +106,7 @@ export const ownerLabel = "serf.owner";
 export const backendLabel = "serf.backend";
 export const ttlLabel = "serf.ttl";
 export const portsLabel = "serf.ports";
+export const autoPortsLabel = "serf.auto-ports";
 
 /** Converts labels to the list format of Pulumi's container and network resources. */
 export function labelList(labels: Readonly<Record<string, string>>) {
@@ -177,6 +178,8 @@ export interface OwnershipRecord {
   readonly ttl: string | undefined;
   /** Default: none. */
   readonly ports?: readonly number[];
+  /** The published ports that were chosen for `auto`. Default: none. */
+  readonly autoPorts?: Readonly<Record<string, number>> | undefined;
 }
 
 /** The labels that identify a data volume's owner, even after the state and the ownership record are gone. */
@@ -186,7 +189,7 @@ export function originLabels({ owner, backend }: OwnershipRecord): Record<string
 
 export function ownershipLabels(
   labels: Labels,
-  { owner, backend, ttl, ports }: OwnershipRecord,
+  { owner, backend, ttl, ports, autoPorts }: OwnershipRecord,
 ): Record<string, string> {
   return {
     ...labels,
@@ -194,5 +197,6 @@ export function ownershipLabels(
     ...(backend !== undefined && { [backendLabel]: backend }),
     ...(ttl !== undefined && { [ttlLabel]: ttl }),
     ...(ports && { [portsLabel]: ports.join(",") }),
+    ...(autoPorts && { [autoPortsLabel]: JSON.stringify(autoPorts) }),
   };
 }

@@ -1,6 +1,7 @@
 /** Chooses the subnet and the ports of a stack where its settings are `auto`. */
 import { createHash } from "node:crypto";
 import { overlaps, planSubnet, prefixFor, type SubnetPlan, subnetsIn } from "../docker/subnet.ts";
+import { wholeNumber } from "./values/kinds.ts";
 
 /** Leaves the choice of a setting's value to this project. */
 export const auto = "auto";
@@ -14,12 +15,16 @@ export interface Allocation {
 
 export type Wanted = { readonly [Key in keyof Allocation]: Allocation[Key] | typeof auto };
 
+/** The published ports that were chosen for `auto`, by their purpose, for example `balancer.port`. */
+export type AutoPorts = Readonly<Record<string, number>>;
+
 /** The values that the last deployment recorded in the state. */
 export interface RecordedAllocation {
   /** In CIDR notation. */
   readonly subnet?: string | undefined;
   readonly gossipPort?: number | undefined;
   readonly rpcPort?: number | undefined;
+  readonly autoPorts?: AutoPorts | undefined;
 }
 
 /** Subnets and ports that are already in use. */
@@ -55,21 +60,16 @@ interface AllocationInput {
  */
 export function allocate(wanted: Wanted, input: AllocationInput): Allocation {
   const { stack, joiners, instances, recorded, taken } = input;
-  const slot = createHash("sha256").update(stack).digest().readUInt32BE() % poolSize;
-  const choose = <T>(pool: readonly T[], isTaken: (candidate: T) => boolean): T => {
-    const start = Math.floor((slot * pool.length) / poolSize);
-    const candidates = [...pool.slice(start), ...pool.slice(0, start)];
-    return candidates.find((candidate) => !isTaken(candidate)) ?? candidates[0]!;
-  };
-  const port = (key: keyof typeof portPools) =>
+  const port = (key: "gossipPort" | "rpcPort") =>
     wanted[key] === auto
-      ? (recorded[key] ?? choose(portPools[key], (candidate) => taken.ports.has(candidate)))
+      ? (recorded[key] ??
+        chooseFree(stack, portPools[key], (candidate) => taken.ports.has(candidate)))
       : wanted[key];
   const subnet = () => {
     const prefix = Math.min(defaultPrefix, prefixFor(joiners, instances));
     const isTaken = (candidate: string) =>
       taken.subnets.some((other) => overlaps(candidate, other));
-    return planSubnet(choose(subnetsIn(subnetPool, prefix), isTaken))!;
+    return planSubnet(chooseFree(stack, subnetsIn(subnetPool, prefix), isTaken))!;
   };
   return {
     subnet:
@@ -77,6 +77,13 @@ export function allocate(wanted: Wanted, input: AllocationInput): Allocation {
     gossipPort: port("gossipPort"),
     rpcPort: port("rpcPort"),
   };
+}
+
+export function chooseFree<T>(stack: string, pool: readonly T[], isTaken: (item: T) => boolean): T {
+  const slot = createHash("sha256").update(stack).digest().readUInt32BE() % poolSize;
+  const start = Math.floor((slot * pool.length) / poolSize);
+  const candidates = [...pool.slice(start), ...pool.slice(0, start)];
+  return candidates.find((candidate) => !isTaken(candidate)) ?? candidates[0]!;
 }
 
 /**
@@ -89,19 +96,32 @@ export const subnetPool = "10.83.0.0/16";
 /** The prefix of a subnet from the pool, unless the stack has more members or apps than fit. */
 const defaultPrefix = 24;
 
-/** The number of default-size subnets in the pool, and of ports in each port pool. */
+/** The number of default-size subnets in the pool, and of ports in the agents' pools. */
 const poolSize = 256;
 
 /** The port pools. They are below the ephemeral range of Linux and Docker, which starts at 32768. */
 export const portPools = {
   gossipPort: portsFrom(23_000),
   rpcPort: portsFrom(24_000),
+  published: portsFrom(26_000, 1000),
 };
 
-function portsFrom(first: number): readonly number[] {
-  return Array.from({ length: poolSize }, (_, index) => first + index);
+function portsFrom(first: number, length = poolSize): readonly number[] {
+  return Array.from({ length }, (_, index) => first + index);
 }
 
 export function rangeOf(pool: readonly number[]): string {
   return `${pool[0]!} to ${pool.at(-1)!}`;
 }
+
+/** What `auto` is read as, until `withAutoPorts` replaces it. */
+export const unchosenPort = 0;
+
+const fixedPort = wholeNumber(1, 65_535);
+
+/** A port of the Docker host that leads to the balancer, an app or a workload. */
+export const hostPort = {
+  argument: `number | "${auto}"`,
+  allowed: `${fixedPort.allowed}, or ${auto} for a free one from ${rangeOf(portPools.published)}`,
+  parse: (received: string) => (received === auto ? unchosenPort : fixedPort.parse(received)),
+};

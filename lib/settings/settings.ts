@@ -10,6 +10,7 @@ import {
   mergeUsedAddresses,
   type UsedAddresses,
 } from "./allocate.ts";
+import { withAutoPorts } from "./autoPorts.ts";
 import { withEnvFiles } from "./program/envFiles.ts";
 import { balancedApps, balancerGroup, maxInstances } from "./apps/groups.ts";
 import { wantedPorts } from "./apps/ports.ts";
@@ -105,7 +106,15 @@ function resolveSettings(
   facts: DeploymentFacts,
   isLocal: boolean,
 ): Omit<Settings, "handlers"> {
-  const { groups, hostAgentIn, maxUnavailable } = configured;
+  const { stack, recorded = {} } = facts;
+  const taken = withConfiguredPorts(configured, facts.taken);
+  const { groups, ...published } = withAutoPorts(
+    configured,
+    stack,
+    recorded.autoPorts,
+    taken.ports,
+  );
+  const { hostAgentIn, maxUnavailable } = configured;
   const joiners = configured.joiners ?? (groups.length > 0 ? 0 : 3);
   const groupDefaults = { tags: {}, image: {}, on: {} };
   const allGroups = [
@@ -115,15 +124,15 @@ function resolveSettings(
       ? [{ ...groupDefaults, name: balancerGroup, count: configured.balancer.count ?? 1 }]
       : []),
   ];
-  const { stack, recorded = {}, taken } = facts;
   return {
     ...configured,
+    ...published,
     ...allocate(configured, {
       stack,
       joiners: allGroups.reduce((sum, { count }) => sum + count, configured.engines.length),
       instances: maxInstances(groups),
       recorded,
-      taken: withConfiguredPorts(configured, taken),
+      taken,
     }),
     joiners,
     groups: allGroups,
@@ -158,16 +167,21 @@ function withConfiguredPorts(
   });
 }
 
+/** The settings before they are validated. An invalid one has its default. */
+export function readConfigured(values: Readonly<Record<string, unknown>>): Configured {
+  return readAll(table, new SettingsReader(values));
+}
+
 /** The valid entries of the `engines` setting. */
 export function configuredEngines(
   values: Readonly<Record<string, string>>,
 ): readonly EngineSetting[] {
-  return readAll(table, new SettingsReader(values)).engines;
+  return readConfigured(values).engines;
 }
 
 /** The engine in a stack's configuration, if it is valid. It is needed before the configuration is validated. */
 function configuredEngine(values: Readonly<Record<string, string>>): EngineHost | undefined {
-  const configured = readAll(table, new SettingsReader(values));
+  const configured = readConfigured(values);
   const { engines, dockerHost: host, dockerCertPath: certPath } = configured;
   return engines[0] ?? (host === undefined ? undefined : { host, certPath });
 }

@@ -1,5 +1,5 @@
 import type { EngineHost } from "../docker/host.ts";
-import type { Allocation, RecordedAllocation, UsedAddresses } from "./allocate.ts";
+import type { Allocation, AutoPorts, RecordedAllocation, UsedAddresses } from "./allocate.ts";
 import type { AppGroup } from "./apps/groups.ts";
 import type { LocalFiles } from "./program/fileRules.ts";
 import type { JoinerGroup } from "./groups.ts";
@@ -25,6 +25,7 @@ export interface Settings
   readonly joiners: number;
   /** All groups of joiners. The first is the group of the `joiners` setting; the balancer's group, if any, is last. */
   readonly groups: readonly AppGroup[];
+  readonly autoPorts: AutoPorts;
   readonly handlers: readonly Handler[];
   readonly hostAgentIn: HostAgentKind;
   /** How many members a change may take down at once; undefined means all. */

@@ -3,7 +3,13 @@ import { access, constants, mkdir, readdir, readFile, rm, writeFile } from "node
 import { homedir } from "node:os";
 import { join } from "node:path";
 import type { Engine } from "../../docker/engine.ts";
-import { portsLabel, type Labelled, type Owner, owns } from "../../naming/labels.ts";
+import {
+  autoPortsLabel,
+  portsLabel,
+  type Labelled,
+  type Owner,
+  owns,
+} from "../../naming/labels.ts";
 import { prefixOf } from "../../docker/subnet.ts";
 import { isEngineOnThisHost } from "../../docker/engineInfo.ts";
 import type { Inventory } from "../../docker/found.ts";
@@ -16,6 +22,7 @@ import {
   type UsedAddresses,
   subnetPool,
   type Allocation,
+  type AutoPorts,
   mergeUsedAddresses,
 } from "../../settings/allocate.ts";
 import { readProcNet } from "../../host/procNet.ts";
@@ -43,7 +50,10 @@ export function usedAddressesIn(
   // Only the ownership records reveal the ports of stopped stacks, and ports on the loopback address of another host.
   const recordedPorts = found.volumes
     .filter(({ name, labels }) => isForeign({ id: name, labels }))
-    .flatMap(({ labels }) => labels[portsLabel] ?? []);
+    .flatMap(({ labels }) => [
+      ...(labels[portsLabel]?.split(",") ?? []),
+      ...(labels[autoPortsLabel]?.match(/(?<=:)\d+/g) ?? []),
+    ]);
   return {
     subnets: [
       ...found.networks.filter(isForeign).flatMap(({ subnets }) => subnets),
@@ -52,7 +62,7 @@ export function usedAddressesIn(
     ],
     ports: new Set([
       ...published.map((binding) => Number(/:(\d+)\/\w+$/.exec(binding)?.[1])),
-      ...recordedPorts.flatMap((ports) => ports.split(",").map(Number)),
+      ...recordedPorts.map(Number),
       ...found.host.ports,
     ]),
   };
@@ -74,7 +84,7 @@ interface Reservation {
 }
 
 /** Calls `choose` with the existing reservations and reserves its result. Only one process chooses at a time. */
-export async function reserve<Choice extends Allocation>(
+export async function reserve<Choice extends Allocation & { readonly autoPorts?: AutoPorts }>(
   choose: (reserved: UsedAddresses) => Promise<Choice>,
   folder = join(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), reservationsPath),
 ): Promise<Choice> {
@@ -89,9 +99,10 @@ export async function reserve<Choice extends Allocation>(
     join(folder, "lock"),
     async () => {
       const choice = await choose(await readReservations(folder));
-      const { subnet, gossipPort, rpcPort } = choice;
+      const { subnet, gossipPort, rpcPort, autoPorts = {} } = choice;
+      const ports = [gossipPort, rpcPort, ...Object.values(autoPorts)];
       const born = startTimeOf(process.pid);
-      const reservation: Reservation = { born, subnet: subnet.cidr, ports: [gossipPort, rpcPort] };
+      const reservation: Reservation = { born, subnet: subnet.cidr, ports };
       await writeFile(
         join(folder, `${process.pid}-${++reservationCount}.json`),
         JSON.stringify(reservation),

@@ -1,14 +1,15 @@
 /** The addresses and ports in a stack's state. */
 import type { types } from "@pulumi/docker";
 import { gossipPort } from "../../serf/config.ts";
-import type { RecordedAllocation } from "../../settings/allocate.ts";
-import { appRole, portsLabel, roleLabel, stackLabel } from "../../naming/labels.ts";
+import type { AutoPorts, RecordedAllocation } from "../../settings/allocate.ts";
+import { appRole, autoPortsLabel, portsLabel, roleLabel, stackLabel } from "../../naming/labels.ts";
 import {
   containerType,
   hostAgentType,
   labelIn,
   networkType,
   type Outputs,
+  serviceConfigType,
   serviceType,
   volumeType,
 } from "../../naming/resourceTypes.ts";
@@ -61,7 +62,11 @@ export function allocationIn(ofType: (type: string) => readonly Outputs[]): Reco
     .flatMap(({ ports = [] }) => ports)
     .find(({ internal, external }) => internal === gossipPort && external);
   const [unusedGossipPort, unusedRpcPort] = published ? [] : unusedPorts(ofType);
+  const autoPorts = [...ofType(volumeType), ...ofType(serviceConfigType)]
+    .map((outputs) => labelIn(outputs, autoPortsLabel))
+    .find(Boolean);
   return {
+    autoPorts: autoPorts === undefined ? undefined : (JSON.parse(autoPorts) as AutoPorts),
     subnet: ipamConfigs?.[0]?.subnet ?? ofType(serviceType).map(subnetOfTasks).find(Boolean),
     gossipPort: published?.external ?? unusedGossipPort,
     rpcPort: rpcPortIn(hostContainer?.envs ?? []) ?? hostProcess?.rpcPort ?? unusedRpcPort,

@@ -1,14 +1,7 @@
 /** The setting `app` of a group: the user's container that runs beside each member. */
+import { hostPort } from "../allocate.ts";
 import { haproxyLines } from "./balancer.ts";
-import {
-  flag,
-  integer,
-  json,
-  optionalText,
-  type Values,
-  wholeNumber,
-  type Setting,
-} from "../values/kinds.ts";
+import { flag, integer, json, optionalText, type Values, type Setting } from "../values/kinds.ts";
 import { type Form, matching } from "../values/reader.ts";
 import { shortName } from "../groups.ts";
 import { programSettings } from "../program/program.ts";
@@ -33,8 +26,6 @@ const alias = {
 };
 
 const reloadsBalancer = "the balancer reloads without downtime";
-
-const port = wholeNumber(1, 65535);
 
 export const appSettings = {
   image: programSettings.image,
@@ -83,7 +74,7 @@ export const appSettings = {
   }),
   haproxy: haproxyLines("requests to this app", reloadsBalancer),
   tcp: optionalText({
-    ...port,
+    ...hostPort,
     description: "The balancer's TCP port for a non-HTTP app",
     meaning: "none; then it speaks HTTP",
     change: "the balancer's container is replaced, unless there are two balancers",

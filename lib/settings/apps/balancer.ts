@@ -3,6 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import type { ContainerLimits } from "../../docker/limits.ts";
 import { isAddress } from "../../docker/subnet.ts";
+import { hostPort } from "../allocate.ts";
 import {
   baseImage,
   flag,
@@ -27,7 +28,8 @@ export const dockerHostProxy = "host";
 
 /** The settings of the balancer, apart from `tls`. */
 export const balancerSettings = {
-  port: integer(ports, {
+  port: text({
+    ...hostPort,
     description: "The host port for HTTP",
     default: "8080",
     change: changesContainer,
@@ -128,7 +130,8 @@ function ranges({ acceptsHost = false, ...texts }: RangesOptions) {
 }
 
 export const tlsSettings = {
-  port: integer(ports, {
+  port: text({
+    ...hostPort,
     description: "The host port for HTTPS",
     default: "8443",
     change: changesContainer,

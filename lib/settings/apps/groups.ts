@@ -1,3 +1,4 @@
+import { auto, unchosenPort } from "../allocate.ts";
 import type { JoinerGroup } from "../groups.ts";
 import { programConflicts } from "../program/program.ts";
 import { isAtOrBelow } from "../values/paths.ts";
@@ -89,7 +90,8 @@ const nonJobKeys = [
 
 /** Errors for conflicting settings, without the app's key prefix. `keys` lists the settings that are set. */
 function combinationErrors(app: App, keys: readonly string[]): string[] {
-  const { image, container, check, host, path, tcp, schedule } = app;
+  const { image, container, check, host, path, schedule } = app;
+  const tcp = app.tcp === unchosenPort ? auto : app.tcp;
   const [build, haproxy] = [app.build?.context, app.haproxy && "set"];
   const shown = { image, build, container, check, host, path, tcp, haproxy };
   const describeSet = (...settings: (keyof typeof shown)[]) =>

@@ -1,5 +1,6 @@
 /** The setting `ports` of an app or a workload: host ports that lead to it without the balancer. */
 import { isIPv4 } from "node:net";
+import { hostPort } from "../allocate.ts";
 import { json } from "../values/kinds.ts";
 
 export interface AppPort {
@@ -12,7 +13,8 @@ export interface AppPort {
   readonly internal: number;
 }
 
-const form = "[ADDRESS:]HOST_PORT:APP_PORT[/udp], for example 2222:22 or 0.0.0.0:53:53/udp";
+const form =
+  "[ADDRESS:]HOST_PORT:APP_PORT[/udp], for example 2222:22, auto:22 or 0.0.0.0:53:53/udp";
 
 const replacesProxy =
   "the group's proxy is replaced, and the app is unreachable by its name for some seconds";
@@ -27,16 +29,12 @@ export const portsSetting = json<readonly AppPort[]>("array", {
 });
 
 export function parsePort(text: string): AppPort | undefined {
-  const [, address = "127.0.0.1", port, internal, protocol = "tcp"] =
-    /^(?:([\d.]+):)?(\d+):(\d+)(?:\/(tcp|udp))?$/.exec(text) ?? [];
-  const isPort = (digits: string | undefined) => Number(digits) >= 1 && Number(digits) <= 65_535;
-  if (!isIPv4(address) || !isPort(port) || !isPort(internal)) return undefined;
-  return {
-    protocol: protocol as AppPort["protocol"],
-    address,
-    port: Number(port),
-    internal: Number(internal),
-  };
+  const [, address = "127.0.0.1", written = "", internal, protocol = "tcp"] =
+    /^(?:([\d.]+):)?(\w+):(\d+)(?:\/(tcp|udp))?$/.exec(text) ?? [];
+  const port = hostPort.parse(written);
+  const isInRange = Number(internal) >= 1 && Number(internal) <= 65_535;
+  if (!isIPv4(address) || port === undefined || !isInRange) return undefined;
+  return { protocol: protocol as AppPort["protocol"], address, port, internal: Number(internal) };
 }
 
 type Kind = "app" | "workload";

@@ -56,7 +56,10 @@ test.each<[Values, object?]>([
 });
 
 test.each<[string, Values]>([
-  [`balancer.port must be a whole number from 1 to 65535, but is "0"`, { port: 0 }],
+  [
+    `balancer.port must be a whole number from 1 to 65535, or auto for a free one from 26000 to 26999, but is "0"`,
+    { port: 0 },
+  ],
   [
     `balancer.address must be an address of the host, 0.0.0.0 for all IPv4 addresses, or :: for those of IPv6 as well, but is "localhost"`,
     { address: "localhost" },
