@@ -10,7 +10,6 @@ import {
   unknown,
   valuesOf,
 } from "./figures.ts";
-import { goals, judge } from "./goals.ts";
 import {
   type ContenderName,
   contenderNames,
@@ -45,11 +44,7 @@ export function renderMarkdown(results: Results): string {
     "All contenders use the same image. It was built once at the beginning and kept under a tag of the " +
       "bench, so our own `up` finds all layers of its build in the engine's cache.",
     ...(absent.length > 0 ? [absent.join("\n")] : []),
-    "## Goals",
-    markdownTable([
-      ["goal", "at most", "measured", ""],
-      ...goals.map((goal) => judge(goal, results)),
-    ]),
+    ...ratioPart(results),
     "![Seconds of up by the number of joiners](up.svg)",
     ...sizes.flatMap((joiners) => sizePart(results, joiners)),
     "## What is measured",
@@ -66,6 +61,30 @@ export function renderMarkdown(results: Results): string {
 
 export function machinePart({ machine, versions }: Setting): string[] {
   return ["## Machine", markdownTable([["", ""], ...Object.entries({ ...machine, ...versions })])];
+}
+
+function ratioPart(results: Results): string[] {
+  const compared = ["up", "plan", "destroy"] as const;
+  const rows = (["plain Pulumi", "patched Pulumi", "terraform", "compose"] as const).flatMap(
+    (other) =>
+      results.sizes.map((joiners) => [
+        other,
+        String(joiners),
+        ...compared.map((metric) =>
+          formatRatio(
+            ratio(
+              medianOf(results, "ours", joiners, metric),
+              medianOf(results, other, joiners, metric),
+            ),
+          ),
+        ),
+      ]),
+  );
+  return [
+    "## Ratios",
+    "Our median time divided by the other contender's in the same run. Below 1, this project is faster.",
+    markdownTable([["compared with", "joiners", ...compared], ...rows]),
+  ];
 }
 
 function sizePart(results: Results, joiners: number): string[] {

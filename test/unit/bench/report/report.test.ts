@@ -36,9 +36,9 @@ describe("a report also has", () => {
     );
   });
 
-  test("goals and axes without any measurement", () => {
+  test("ratios and axes without any measurement", () => {
     const none = { ...results, measurements: [] };
-    expect(renderMarkdown(none)).toContain("| – | not measured |");
+    expect(renderMarkdown(none)).toContain("| plain Pulumi | 3 | – | – | – |");
     expect(renderSvg(none)).not.toContain("NaN");
   });
 });
