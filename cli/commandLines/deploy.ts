@@ -37,11 +37,7 @@ export const deployCommands = {
     example: "--stack staging",
     options: {
       volumes: { help: "also removes the data of apps and workloads, unless retainData is true" },
-      yes: {
-        help:
-          "does not ask before it removes the Docker objects of a lost state of this backend, or empties a state whose " +
-          "Docker objects are gone",
-      },
+      yes: { help: "does not ask before it cleans up after a lost or outdated state" },
       state: {
         value: "ID",
         multiple: true,

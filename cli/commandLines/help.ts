@@ -44,7 +44,7 @@ export function help(line: CommandLine, commonOptions: Options = {}): string {
   ].join("\n\n");
 }
 
-function formatOptions(options: Options): string {
+export function formatOptions(options: Options): string {
   const rows = Object.entries(options).map(([name, option]) => [
     formatFlag(name, option),
     option.help + (option.multiple ? "; may be repeated" : ""),

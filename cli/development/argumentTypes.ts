@@ -161,7 +161,7 @@ function comment(text: string): string[] {
   return ["  /**", ...linesOf(text.split(" "), width).map((line) => `   * ${line}`), "   */"];
 }
 
-export function linesOf(words: readonly string[], width: number): string[] {
+function linesOf(words: readonly string[], width: number): string[] {
   const lines: string[] = [];
   for (const word of words) {
     const line = `${lines.at(-1) ?? ""} ${word}`.trimStart();

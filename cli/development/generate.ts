@@ -1,11 +1,13 @@
 /** `npm run generate`: writes the files that are generated. With `--check` it only lists those that are out of date. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { main } from "../setup/main.ts";
+import { withCommands } from "./commandReference.ts";
 import { settingsFiles } from "./settingsFiles.ts";
 
 await main(() => {
   const isCheck = process.argv.includes("--check");
-  const stale = Object.entries(settingsFiles).filter(([path, generate]) => {
+  const files = { ...settingsFiles, "docs/reference/commands.md": withCommands };
+  const stale = Object.entries(files).filter(([path, generate]) => {
     const text = readFileSync(path, "utf8");
     const wanted = generate(text);
     if (wanted !== text && !isCheck) writeFileSync(path, wanted);

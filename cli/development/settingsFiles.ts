@@ -10,7 +10,8 @@ import { table } from "../../lib/settings/table.ts";
 import type { Setting } from "../../lib/settings/values/kinds.ts";
 import { templateSettings } from "../../lib/settings/program/templates.ts";
 import { workloadSettings } from "../../lib/settings/program/workload.ts";
-import { argumentTypes, linesOf } from "./argumentTypes.ts";
+import { argumentTypes } from "./argumentTypes.ts";
+import { code, tableOf, withParagraphs } from "./markdown.ts";
 import { packageSchema } from "./packageSchema.ts";
 
 /** Paths relative to the project's folder, with the function that updates the file's text. */
@@ -56,47 +57,23 @@ function withSchema(text: string): string {
 }
 
 function withTopics(text: string): string {
-  const contents = topics.map(({ title, settings }) => {
-    const anchor = title.toLowerCase().replaceAll(" ", "-");
-    return wrap(`- [${title}](#${anchor}): ${settings.map(([key]) => code(key)).join(", ")}`);
-  });
-  const sections = topics.flatMap(({ title, note, settings }) => [
+  const columns = ["setting", "meaning", "allowed", "default", "on change"];
+  const sections = topics.flatMap(({ title, note, usualChange, settings }) => [
     `## ${title}`,
-    ...(note === undefined ? [] : [wrap(note)]),
-    settings.map(formatEntry).join("\n"),
+    ...(note === undefined ? [] : [note]),
+    ...(usualChange ? [`On change, unless a row says otherwise: ${usualChange}.`] : []),
+    tableOf(
+      columns,
+      settings.map((setting) => rowOf(setting, usualChange)),
+    ),
   ]);
-  return withParagraphs(text, "settings", [contents.join("\n"), ...sections]);
+  return withParagraphs(text, "settings", sections);
 }
 
-/** Replaces the section of a document between two markers. The first marker names the section. */
-function withParagraphs(text: string, part: string, paragraphs: readonly string[]): string {
-  const begin = `<!-- ${part}: made by \`npm run generate\` -->`;
-  const from = text.indexOf(begin);
-  const to = text.indexOf("<!-- end", from);
-  if (from < 0 || to < 0) throw new Error(`The document has no ${begin} and <!-- end`);
-  return [text.slice(0, from) + begin, ...paragraphs, text.slice(to)].join("\n\n");
-}
-
-function formatEntry([key, setting]: NamedSetting): string {
+function rowOf([key, setting]: NamedSetting, usualChange: string | undefined): string[] {
   const { description, allowed, default: fallback, meaning = code(fallback), change } = setting;
-  return [
-    `- **${code(key)}**: ${description}.`,
-    `  - Allowed: ${allowed}. Default: ${meaning}.`,
-    `  - On change: ${change}.`,
-  ]
-    .map(wrap)
-    .join("\n");
-}
-
-/** Wraps a paragraph or list item, breaking only before words that cannot start a Markdown list. */
-function wrap(text: string): string {
-  const [, indent = "", mark = ""] = /^( *)(- )?/.exec(text)!;
-  const lines = linesOf(text.slice(indent.length).split(/ (?=[\w`(\[])/), 110);
-  return indent + lines.join(`\n${indent}${" ".repeat(mark.length)}`);
-}
-
-function code(text: string): string {
-  return `\`${text}\``;
+  const values = allowed.replace(/^a whole number from /, "");
+  return [code(key), description, values, meaning, change === usualChange ? "" : change];
 }
 
 type NamedSetting = readonly [key: string, setting: Setting<unknown>];
@@ -105,8 +82,17 @@ interface Topic {
   readonly title: string;
   /** A note that applies to several of the topic's settings. Default: none. */
   readonly note?: string;
+  /** The effect of changing most of the settings, which is stated once. Default: each row has its own. */
+  readonly usualChange?: string;
   readonly settings: readonly NamedSetting[];
 }
+
+/** The settings that mean the same for a workload as for an app. */
+const sharedKeys = Object.entries(workloadSettings)
+  .filter(([, { description }]) =>
+    Object.values(appSettings).some((app) => app.description === description),
+  )
+  .map(([key]) => key);
 
 const topics: readonly Topic[] = [
   {
@@ -118,25 +104,23 @@ const topics: readonly Topic[] = [
   },
   {
     title: "Workloads",
-    note:
-      "These settings go under `groups.NAME.workload`. `build` takes the same keys as that of an app. See " +
-      "[workloads.md](../cluster/workloads.md) for how a workload runs.",
-    settings: [...Object.entries(workloadSettings), ...within("templates.PATH", templateSettings)],
+    note: `These go under \`groups.NAME.workload\`, as do an [app's](#apps) ${sharedKeys.map(code).join(", ")}.`,
+    usualChange: workloadSettings.image.change,
+    settings: [
+      ...Object.entries(workloadSettings).filter(([key]) => !sharedKeys.includes(key)),
+      ...within("templates.PATH", templateSettings),
+    ],
   },
   {
     title: "Apps",
-    note:
-      "These settings go under `groups.NAME.app`. The [guides](../sites/first-site.md#guides) have examples. " +
-      "Deployments work differently [on a Swarm](../sites/swarm.md).",
+    note: "These go under `groups.NAME.app`. Some are not available [on a Swarm](../sites/swarm.md).",
+    usualChange: appSettings.image.change,
     settings: [...Object.entries(appSettings), ...within("build", buildSettings)],
   },
   {
     title: "Balancer",
-    note:
-      "Replacing the balancer's container causes a few seconds of downtime, unless there are " +
-      "[two balancers](../sites/balancer.md#two-balancers). The container is also replaced when " +
-      "`tls` or `tls.email` is added or removed, and when the agent image changes. " +
-      "[On a Swarm](../sites/swarm.md), every change replaces the balancers node by node.",
+    note: "[Replacing the balancer](../sites/balancer.md#changes-and-reloads) causes downtime, unless there are two.",
+    usualChange: balancerSettings.haproxy.change,
     settings: [
       ...named("balancer"),
       ...within("balancer", balancerSettings),
@@ -148,7 +132,7 @@ const topics: readonly Topic[] = [
   { title: "Network", settings: named("subnet", "join", "gossipPort", "publishAddress") },
   {
     title: "Across machines",
-    note: "See [peers.md](../teams/peers.md).",
+    note: "See [one cluster across machines](../teams/peers.md).",
     settings: named("advertise", "advertisePorts", "peers", "encryptGossip"),
   },
   {
@@ -160,7 +144,7 @@ const topics: readonly Topic[] = [
   { title: "Docker engine", settings: named("dockerHost", "dockerCertPath") },
   {
     title: "Several hosts",
-    note: "See [swarm.md](../teams/swarm.md) for the requirements and for how multi-host stacks differ.",
+    note: "See [one stack on several hosts](../teams/swarm.md).",
     settings: [
       ...named("engines", "startAfterPowerLoss", "swarm"),
       ...named("registry", "registryUser", "registryPassword", "registryInsecure"),

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { settingsFiles } from "../../../../cli/development/settingsFiles.ts";
+import { appSettings } from "../../../../lib/settings/apps/app.ts";
 import { notArguments } from "../../../../lib/settings/arguments.ts";
 import { table } from "../../../../lib/settings/table.ts";
 
@@ -12,7 +13,7 @@ test.each(Object.entries(settingsFiles))(
     const isArgument = (key: string) =>
       !(/^(components\/package|plugin)\//.test(path) && key in notArguments);
     for (const key of Object.keys(table).filter(isArgument))
-      expect(text).toMatch(new RegExp(`^( +(readonly |")?|- \\*\\*\`)${key}\\b`, "m"));
+      expect(text).toMatch(new RegExp(`^( +(readonly |")?|\\| \`)${key}\\b`, "m"));
   },
 );
 
@@ -31,6 +32,14 @@ test("generated text is replaced, and the rest is kept", () => {
   const document = settingsFiles["docs/reference/settings.md"]!(marks.join("\n"));
   expect(document).toMatch(/^before [^]* after$/);
   expect(document).not.toContain("what was there");
+});
+
+test("the effect that most settings of a topic share is stated once", () => {
+  const text = readFileSync("docs/reference/settings.md", "utf8");
+  expect(
+    text.split(appSettings.image.change).filter((rest) => /^(\.| \|)/.test(rest)),
+  ).toHaveLength(1);
+  expect(text).toContain(`| ${appSettings.volumes.change} |`);
 });
 
 test("a file without the marks is refused", () => {
