@@ -205,7 +205,7 @@ async function validateOutput(
   }
 }
 
-/** The minimum Node.js version for this package; docs/teams/component.md states it too. */
+/** The minimum Node.js version for the component, which is compiled. The commands need a newer one. */
 const minNodeVersion = [22, 12] as const;
 
 /** @throws pulumi.RunError if a program runs with an older Node.js, which npm only warns about. */

@@ -1,4 +1,4 @@
-/** Recognizes engines that have Docker's API, but cannot run the members; see "Supported machines" in docs/start/installation.md. */
+/** Recognizes engines that have Docker's API, but cannot run the members; see docs/reference/limits.md#docker-engines. */
 import { UserError } from "../host/errors.ts";
 import { run } from "../host/run.ts";
 import { EngineError } from "./api.ts";

@@ -1,6 +1,7 @@
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import {
+  codeBlocksIn,
   commandErrors,
   declaredSettings,
   linkedFiles,
@@ -49,6 +50,11 @@ describe("README.md", () => {
 
   test("links to the index of the manual", () => {
     expect(linkedFiles("README.md", readme)).toContain("docs/README.md");
+  });
+
+  test("quotes index.ts", () => {
+    const { text } = codeBlocksIn(readme).find(({ language }) => language === "ts")!;
+    expect(read("index.ts")).toContain(text.replaceAll(/^/gm, "  "));
   });
 
   test("says how the tests are run, as CI runs them", () => {

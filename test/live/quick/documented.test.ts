@@ -62,7 +62,7 @@ test("the example on the front page works", async () => {
 
 test("a state is restored from its backup", async () => {
   const names = { "stack dev": `stack ${stack}` };
-  const document = "docs/teams/stacks.md";
+  const document = "docs/teams/state.md";
   await type(document, "(umask 077 && tar", names);
   rmSync(project.path(".serf", "state"), { recursive: true });
   const output = await type(document, "rm -rf .serf/passphrase", names);
@@ -74,7 +74,7 @@ test("a state moves to another backend, and no container is replaced", async () 
   const backend = `file://${project.path("shared")}`;
   const names = { prod: stack, "s3://serf-state": backend };
   await shell("mkdir shared");
-  const document = "docs/teams/stacks.md";
+  const document = "docs/teams/state.md";
   const moved = await type(document, "npm run pulumi -- stack export", names);
   expect(moved).toContain("No member is touched.");
   env["PULUMI_BACKEND_URL"] = backend;

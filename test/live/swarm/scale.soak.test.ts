@@ -8,7 +8,7 @@ import { BedStack, bedOf } from "./bedStack.ts";
 import type { ScaleKey } from "./scaleRows.ts";
 import { deployStack, removeStack } from "./stackDeploy.ts";
 
-// The tests run in order. `npm run test:swarm -- --record` writes what they measure into docs/teams/swarm.md.
+// The tests run in order. `npm run test:swarm -- --record` writes what they measure into docs/reference/performance.md.
 
 const noChange = /Resources:\s+\d+ unchanged/;
 const ways = ["services", "engines"] as const;

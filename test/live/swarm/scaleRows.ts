@@ -1,4 +1,4 @@
-/** A row of the table in docs/teams/swarm.md. */
+/** A row of the table in docs/reference/performance.md. */
 export interface ScaleRow {
   readonly what: string;
   /** Default: seconds. */

@@ -100,8 +100,7 @@ describe.each(readdirSync("policy/config"))("the settings in %s", (file) => {
 });
 
 test("the documents list every policy, and no other", () => {
-  const section = readFileSync("docs/reference/security.md", "utf8").split("\n## Policies\n")[1]!;
-  const [table = ""] = section.split("\nAll are mandatory");
+  const table = readFileSync("docs/reference/policies.md", "utf8");
   const names = [...table.matchAll(/^\| `([\w-]+)` /gm)].map(([, name]) => name);
   expect(names.sort()).toEqual(rules.map(({ name }) => name).sort());
 });

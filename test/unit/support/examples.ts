@@ -97,9 +97,7 @@ export function writeExampleFiles(folder: string, { config }: Example): void {
     writeFileSync(join(folder, path), text, { mode });
   };
   for (const file of ["site.conf", ".env", ".env.production"]) write(file, "# An example.\n");
-  // One name must not be in both folders.
-  for (const file of ["docker/handlers/deploy", "handlers/other"])
-    write(file, "#!/bin/sh\n", 0o755);
+  write("handlers/deploy", "#!/bin/sh\n", 0o755);
   for (const { context, dockerfile = "Dockerfile", target = "site" } of buildsIn(config)) {
     if (context?.startsWith("./"))
       write(join(context, dockerfile), `FROM busybox:1.37 AS ${target}\n`);

@@ -48,7 +48,7 @@ const labelled = ["db-1-logs", "db-2-1-data"].map(volume);
 
 beforeAll(async () => {
   site.writeImage("keeping", "VOLUME /data");
-  // As docs/sites/compose.md says.
+  // As docs/containers/data.md says.
   await inVolume("db-1-data", "echo copied > /data/rows");
   site.declare(groups);
   await site.start();

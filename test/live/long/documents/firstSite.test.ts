@@ -44,10 +44,15 @@ test("the commands work, and print what the document shows", async () => {
   const blocks = codeBlocksIn(text);
   expect(blocks.filter(({ language }) => language === "text").length).toBeGreaterThan(4);
 
+  // Each block gets a new shell, which has to be set up like the reader's.
+  const [setup] = /eval .*/.exec(text)!;
   let printed = "";
   for (const { text: block, language } of blocks) {
     if (language === undefined) {
-      printed = await runIn(project.dir, ["sh", "-euc", block], { env, timeout: 600_000 });
+      printed = await runIn(project.dir, ["sh", "-euc", `${setup}\n${block}`], {
+        env,
+        timeout: 600_000,
+      });
     } else if (language === "text") {
       expect(printed.split("\n"), printed).toEqual(expect.arrayContaining(block.split("\n")));
     } else {

@@ -4,7 +4,7 @@ import { beforeAll, expect, test } from "vitest";
 import { packedPackage, repositoryIn, runIn } from "../../support/installedProgram.ts";
 import { temporaryFolder } from "../../support/stack.ts";
 
-// The installation that docs/sites/compose.md describes, with packages from the registry.
+// The installation that docs/teams/repository.md describes, with packages from the registry.
 
 const folder = temporaryFolder();
 let repository: string;
@@ -34,7 +34,7 @@ const preview = "npx serf-cluster preview --offline --summary";
 test.each([10, 11, 12])("npm %i installs the package from a Git repository", async (version) => {
   const sh = await projectWithNpm(`npm-${version}`, version);
   const [commands] = /^ {4}echo allow-git[^]*? init$/m.exec(
-    readFileSync("docs/sites/compose.md", "utf8"),
+    readFileSync("docs/teams/repository.md", "utf8"),
   )!;
   await sh(commands.replace(/git\+https\S+/, repository));
   expect(await sh(preview)).toContain("members join");

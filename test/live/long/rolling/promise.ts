@@ -1,4 +1,5 @@
 /** Compares what a review promises with what Docker's events show of a plain `pulumi up`. The tests run in order. */
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { eventsDuring } from "../../support/engineEvents.ts";
@@ -129,11 +130,8 @@ export function testPromises(project: Project, stack: string, place: () => Place
   });
 
   test("a transform replaces the members in the review's steps", async () => {
-    const transform = `import { runtime } from "@pulumi/pulumi";
-runtime.registerResourceTransform(({ type, props, opts }) =>
-  type.endsWith(":Container") ? { props: { ...props, envs: [...(props["envs"] ?? []), "TZ=UTC"] }, opts } : undefined,
-);
-`;
+    const manual = readFileSync("docs/reference/pulumi.md", "utf8");
+    const transform = /## Transforms[^]*?```ts\n([^`]+)/.exec(manual)![1]!;
     project.write("index.ts", transform + project.read("index.ts"));
     const steps = await promised();
     expect(steps).toEqual(expect.arrayContaining(["seed", "web-1", "cache-1", ...db, "api-1"]));

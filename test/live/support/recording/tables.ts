@@ -16,7 +16,7 @@ export const tables = {
     ...recoveryTimes(hostFaults),
   },
   scale: {
-    document: "docs/teams/swarm.md",
+    document: "docs/reference/performance.md",
     command: "npm run test:swarm -- --record",
     heading: ["", "as services", "containers on several engines"],
     rows: Object.entries<ScaleRow>(scaleRows).map(([key, { what, unit = "s" }]) => [
