@@ -183,7 +183,14 @@ export async function removeOldImages(
   kept: readonly Version[],
   earlier: readonly Version[],
 ): Promise<void> {
-  await Promise.all(input.engines.map((engine) => removeOldImagesOn(engine, input, kept, earlier)));
+  const [builder, ...others] = input.engines;
+  await removeOldImagesOn(builder, input, kept, earlier);
+  if (others.length === 0) return;
+  // The other engines pull by digest, so only the first has the name of an image whose containers are still to come.
+  const built = (await listImages(builder, input.labels))
+    .filter((image) => stackImage(image, input.labels)?.names.length)
+    .map(({ id }) => id);
+  await Promise.all(others.map((engine) => removeOldImagesOn(engine, input, kept, earlier, built)));
 }
 
 async function removeOldImagesOn(
@@ -191,6 +198,7 @@ async function removeOldImagesOn(
   { labels, others = [] }: ImageOwner,
   kept: readonly Version[],
   earlier: readonly Version[],
+  sparedIds: readonly string[] = [],
 ): Promise<void> {
   const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
   const imagesOf = (versions: readonly Version[]) => versions.flatMap(Object.values<AppImage>);
@@ -207,7 +215,7 @@ async function removeOldImagesOn(
   );
   const declared = await Promise.all(others.map(({ image }) => findImage(engine, image)));
   const wanted = [...(await findAll(imagesOf(kept))), ...declared];
-  const needed = new Set([...wanted.flatMap((image) => image?.Id ?? []), ...used]);
+  const needed = new Set([...wanted.flatMap((image) => image?.Id ?? []), ...used, ...sparedIds]);
   const local = imagesOf(kept).flatMap(({ reference }) =>
     reference.includes("@") ? [] : reference,
   );

@@ -129,6 +129,15 @@ test("the image that another release has yet to start is not removed", async () 
   expect(engine.images.map(({ id }) => id)).toEqual(["wanted"]);
 });
 
+test("nor is its copy on another engine, where it has no name", async () => {
+  const engines = [new FakeEngine("a"), new FakeEngine("b")] as const;
+  const [config, name] = [{ Labels: labels }, "serf-test:shop-0123456789ab"];
+  engines[0].addImage("wanted", { config, names: [name] });
+  for (const id of ["old", "wanted"]) engines[1].addImage(id, { config });
+  await removeOldImages({ labels, engines, others: [{ group: "shop", image: name }] }, [], []);
+  expect(engines[1].images.map(({ id }) => id)).toEqual(["wanted"]);
+});
+
 test("a user's untagged image gets a tag only if the engine does not list it, since the provider would miss it", async () => {
   const engine = new FakeEngine();
   for (const id of ["listed", "parent"]) engine.addImage(id);
