@@ -1,34 +1,41 @@
 /** `npx serf-cluster init`: makes the current folder a Pulumi project that deploys with this package. */
 import { existsSync } from "node:fs";
-import { writeFile } from "node:fs/promises";
+import { mkdir, writeFile } from "node:fs/promises";
 import { ownCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { print } from "../lib/host/printable.ts";
+import { entryFile } from "../lib/host/usage.ts";
 import { help } from "./commandLines/help.ts";
 import { toolCommands } from "./commandLines/tools.ts";
 import { main } from "./setup/main.ts";
 import { requireInstallation } from "./support/installation.ts";
 import { addIgnoreRules, projectFiles } from "./support/newProject.ts";
+import { workflowFiles } from "./support/workflows.ts";
 
 await main(async () => {
-  const [argument] = process.argv.slice(2);
-  if (argument === "--help") {
+  const args = process.argv.slice(2);
+  if (args.includes("--help")) {
     print(help(toolCommands.init));
     return 0;
   }
-  if (argument !== undefined) {
-    throw new UserError(`Unexpected argument "${argument}". The only option is --help.`);
+  const unknown = args.find((argument) => argument !== "--github");
+  if (unknown !== undefined) {
+    throw new UserError(`Unexpected argument "${unknown}". The options are --github and --help.`);
   }
-  const files = projectFiles();
+  const withWorkflows = args.includes("--github");
+  const keepsProject = withWorkflows && existsSync(entryFile);
+  const files = { ...(!keepsProject && projectFiles()), ...(withWorkflows && workflowFiles()) };
   const existing = Object.keys(files).find((file) => existsSync(file));
   if (existing !== undefined) {
-    throw new UserError(
-      `${existing} exists already, so nothing was written; run this in a folder without a Pulumi project.`,
-    );
+    const advice =
+      existing in projectFiles() ? "run this in a folder without a Pulumi project" : "rename it";
+    throw new UserError(`${existing} exists already, so nothing was written; ${advice}.`);
   }
   requireInstallation();
+  if (withWorkflows) await mkdir(".github/workflows", { recursive: true });
   for (const [file, text] of Object.entries(files)) await writeFile(file, text, { flag: "wx" });
   print(`Wrote ${Object.keys(files).join(", ")}. Commit these files.`);
+  if (keepsProject) return 0;
   for (const [file, rules] of await addIgnoreRules())
     print(`Added to ${file}: ${rules.join(", ")}.`);
   print(

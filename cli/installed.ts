@@ -26,7 +26,7 @@ const clusterCommands = [
 
 /** These need a project that `init` has written. */
 const stackCommands = [
-  ...["import", "start", "preview", "rollback", "stop", "backup", "restore"],
+  ...["import", "start", "preview", "review", "rollback", "stop", "backup", "restore"],
   ...["stacks", "rotate-key", "pulumi", "setup"],
 ];
 
@@ -59,7 +59,7 @@ await main(async () => {
   }
   if (name === "init" || !isInOtherProgram()) refuseOldNode();
   // These run the program. The project may have got another TypeScript since `init`.
-  if (["start", "preview", "rollback"].includes(name)) requireInstallation();
+  if (["start", "preview", "review", "rollback"].includes(name)) requireInstallation();
   // Make the arguments look as if the command had been run directly.
   process.argv = [process.execPath, name, ...args];
   await import(`./${name === "rotate-key" ? "rotateKey" : name}.js`);

@@ -1,19 +1,25 @@
 /** `npm run preview`: shows what `up` would change. */
-import { writeFile } from "node:fs/promises";
 import { ownCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { offlineVariable } from "../lib/cluster/preflight/offline.ts";
-import { failedReview, markdownReview, textReview } from "../lib/review/markdown.ts";
+import {
+  failedReview,
+  markdownReport,
+  markdownReview,
+  textReview,
+} from "../lib/review/markdown.ts";
 import { failedOnlyByPolicy, refusal, parsePreview, reasonOf } from "../lib/review/preview.ts";
 import { deployCommands } from "./commandLines/deploy.ts";
 import { pulumiTools, pulumiWithImages } from "./setup/toolchain.ts";
 import { print } from "../lib/host/printable.ts";
+import { runBuildCheck } from "./support/buildCheck/run.ts";
 import { addOrigin, clearPlan, originOf } from "./support/plan.ts";
 import {
   previewWithPolicies,
   outputFile,
   policyEnvironment,
   policyFlags,
+  reviewWriter,
 } from "./support/preview.ts";
 import { type Arguments, command, type CommandStack } from "./support/stack/arguments.ts";
 import { pulumiEnvironment } from "./support/stack/engineOfStack.ts";
@@ -24,10 +30,20 @@ import { pulumi } from "./support/stack/stack.ts";
 
 let isReviewed = false;
 
-await command(deployCommands.preview, preview, async ({ stack, options: { markdown } }, error) => {
-  if (markdown === undefined || isReviewed) return;
-  const review = failedReview(undefined, error.message, stack);
-  await writeReview(outputFile("markdown", markdown), review);
+await command(deployCommands.preview, preview, {
+  async withoutStack({ stack, options: { build, markdown, ...others } }) {
+    if (!build) return undefined;
+    const [other] = Object.keys(others);
+    if (other) throw new UserError(`--build cannot be combined with --${other}; run two commands.`);
+    return await runBuildCheck(stack, markdown);
+  },
+  async onError({ stack, options: { build, markdown } }, { message }) {
+    if (isReviewed) return;
+    const review = build
+      ? markdownReport("Images of stack", stack, "The build check could not run.", [], [message])
+      : failedReview(undefined, message, stack);
+    await reviewWriter(markdown)(review);
+  },
 });
 
 async function preview(
@@ -35,7 +51,7 @@ async function preview(
 ): Promise<number> {
   const { stack, settings, exists, options } = invocation;
   const { offline = false, summary = false, markdown } = options;
-  const review = markdown === undefined ? undefined : outputFile("markdown", markdown);
+  const writeReview = reviewWriter(markdown);
   const plan = await preparePlan(invocation, options["save-plan"]);
   await announceNewStack(invocation);
   const tools = await (offline ? pulumiTools() : pulumiWithImages(invocation.engine));
@@ -47,7 +63,7 @@ async function preview(
   const backend = exists ? env : await scratchBackend(stack, env);
   const variables = { ...backend, ...(offline && { [offlineVariable]: "true" }) };
   const flags = plan === undefined ? [] : ["--save-plan", plan.file];
-  if (!summary && review === undefined) {
+  if (!summary && markdown === undefined) {
     const args = ["preview", ...policyFlags(stack), ...flags, "--stack", stack];
     const code = await pulumi(args, policyEnvironment(variables));
     if (code === 0) await plan?.complete();
@@ -67,7 +83,7 @@ async function preview(
   // The setting may be `all`, which is not a number.
   const maxUnavailable = Number(settings.value("maxUnavailable")) || undefined;
   const reviewOptions = { stack, maxUnavailable, isUnderMaintenance, violations };
-  if (review !== undefined) await writeReview(review, markdownReview(reviewed, reviewOptions));
+  await writeReview(markdownReview(reviewed, reviewOptions));
   isReviewed = true;
   if (summary) print(textReview(reviewed, reviewOptions));
   const refusalMessage = refusal(violations);
@@ -89,12 +105,4 @@ async function preparePlan(target: CommandStack, planPath: string | undefined) {
   }
   const origin = originOf(target);
   return { file, complete: () => addOrigin(file, origin) };
-}
-
-async function writeReview(file: string, text: string): Promise<void> {
-  await writeFile(file, text).catch((error: unknown) => {
-    throw new UserError(
-      `--markdown is "${file}", which cannot be written: ${(error as Error).message}`,
-    );
-  });
 }

@@ -4,11 +4,17 @@ import { UserError } from "../lib/host/errors.ts";
 import { print } from "../lib/host/printable.ts";
 import { connect, createOnce, dependabot, once, explainRefusal } from "./support/api.ts";
 import { checked, needed, program, text } from "./support/program.ts";
-import { commentOf, marker, parseReview } from "./support/review.ts";
+import { commentOf, markerOf, parseReview } from "./support/review.ts";
 
 const commandLine = {
-  usage: "node github/comment.ts --pull-request N [--commit SHA] [--run-url URL] [FILE…]",
-  options: { "pull-request": needed, commit: text, "run-url": text },
+  usage:
+    "node github/comment.ts --pull-request N [--commit SHA] [--run-url URL] [--review-stack] [FILE…]",
+  options: {
+    "pull-request": needed,
+    commit: text,
+    "run-url": text,
+    "review-stack": { type: "boolean" },
+  },
   allowPositionals: true,
 } as const;
 
@@ -21,7 +27,9 @@ await program(commandLine, async ({ values, positionals: files }) => {
   const reviews = await Promise.all(
     files.map(async (file) => parseReview(await readText(file), file)),
   );
-  const stacks = reviews.map(({ stack }) => stack);
+  const stacks = reviews.map(({ stack, isBuildCheck }) =>
+    isBuildCheck ? `${stack}'s images` : stack,
+  );
   const duplicate = stacks.find((stack, index) => stacks.indexOf(stack) !== index);
   if (duplicate !== undefined) {
     throw new UserError(`Two files are reviews of stack ${duplicate}; give one.`);
@@ -42,7 +50,8 @@ await program(commandLine, async ({ values, positionals: files }) => {
   const author = (pullRequest.user as { login: string } | null)?.login;
   const bot = author === dependabot ? "Dependabot" : undefined;
   const writtenFor = isFork ? "a fork" : bot;
-  const body = commentOf({ reviews, writtenFor, commit, runUrl });
+  const isReviewStack = values["review-stack"];
+  const body = commentOf({ reviews, writtenFor, commit, runUrl, isReviewStack });
 
   const comments = "/repos/{owner}/{repo}/issues/{issue_number}/comments";
   const issue = { ...place, issue_number: number };
@@ -50,7 +59,7 @@ await program(commandLine, async ({ values, positionals: files }) => {
     const allComments = await octokit
       .paginate(`GET ${comments}`, { ...issue, per_page: 100 })
       .catch(explainRefusal(`list the comments of pull request ${number}`, permission));
-    return (await own(marker, allComments))[0];
+    return (await own(markerOf({ isReviewStack }), allComments))[0];
   };
   const existing = await find();
   if (existing?.body === body) {

@@ -6,18 +6,21 @@ import { affectedStacks, deployedStacks } from "./support/stacks.ts";
 import { print, printNote } from "../lib/host/printable.ts";
 
 const commandLine = {
-  usage: "node github/concernedStacks.ts --base REF [--head REF], or --all [--head REF]",
-  options: { base: text, head: text, all: { type: "boolean" } },
+  usage:
+    "node github/concernedStacks.ts --base REF [--head REF] [--except A,B], or --all [--head REF]",
+  options: { base: text, head: text, all: { type: "boolean" }, except: text },
 } as const;
 
-await program(commandLine, async ({ values: { base, head = "HEAD", all = false } }) => {
+await program(commandLine, async ({ values }) => {
+  const { base, head = "HEAD", all = false, except = "" } = values;
   if (all === (base !== undefined)) {
     throw new UserError(`Give one of --base and --all. Usage: ${commandLine.usage}`);
   }
+  const isWanted = (stack: string) => !except.split(",").includes(stack);
   const to = await resolveCommit("--head", head);
   const files = await git("ls-tree", "-z", "--name-only", to);
   if (base === undefined) {
-    print(JSON.stringify(deployedStacks(files)));
+    print(JSON.stringify(deployedStacks(files).filter(isWanted)));
     return;
   }
   const from = await resolveCommit("--base", base);
@@ -36,7 +39,7 @@ await program(commandLine, async ({ values: { base, head = "HEAD", all = false }
         `\`npm stop -- --stack ${stack}\` takes it down; run it before the file is gone.`,
     );
   }
-  print(JSON.stringify(stacks));
+  print(JSON.stringify(stacks.filter(isWanted)));
 });
 
 async function resolveCommit(option: string, ref: string): Promise<string> {

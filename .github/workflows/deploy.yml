@@ -1,4 +1,4 @@
-# Rolls a change out: to dev, then to staging and to prod, whose environments ask for an approval. Each stack gets the
+# Rolls a change out: to dev, then to all other stacks with a file, such as staging, and last to prod. Each gets the
 # plan that was reviewed with the pull request. Run by hand, it makes a plan for one stack and applies that.
 name: deploy
 
@@ -9,8 +9,7 @@ on:
     inputs:
       stack:
         description: The stack that gets a plan made now
-        type: choice
-        options: [dev, staging, prod]
+        type: string
         required: true
 
 permissions:
@@ -27,6 +26,7 @@ jobs:
       pull-requests: read
     outputs:
       stacks: ${{ steps.concerned.outputs.stacks }}
+      others: ${{ steps.concerned.outputs.others }}
       run: ${{ fromJSON(steps.review.outputs.found || '{}').run }}
       pull-request: ${{ fromJSON(steps.review.outputs.found || '{}').pullRequest }}
       commit: ${{ fromJSON(steps.review.outputs.found || '{}').headCommit }}
@@ -46,6 +46,8 @@ jobs:
         run: |
           stacks="$(node github/concernedStacks.ts --base "$BEFORE")"
           echo "stacks=$stacks" >>"$GITHUB_OUTPUT"
+          others="$(node github/concernedStacks.ts --base "$BEFORE" --except dev,prod)"
+          echo "others=$others" >>"$GITHUB_OUTPUT"
       - id: review
         if: steps.concerned.outputs.stacks != '[]'
         env:
@@ -71,30 +73,34 @@ jobs:
       commit: ${{ needs.reviewed.outputs.commit }}
     secrets: inherit
 
-  staging:
+  others:
     needs: [reviewed, dev]
     # Not `!failure()`: a job that was cancelled, or has run out of time, has not failed.
     if: >-
       !cancelled() && needs.reviewed.result == 'success' &&
       contains(fromJSON('["success", "skipped"]'), needs.dev.result) &&
-      contains(fromJSON(needs.reviewed.outputs.stacks), 'staging')
+      needs.reviewed.outputs.others != '[]'
+    strategy:
+      fail-fast: false
+      matrix:
+        stack: ${{ fromJSON(needs.reviewed.outputs.others) }}
     permissions:
       contents: read
       actions: read
     uses: ./.github/workflows/deploy-stack.yml
     with:
-      stack: staging
+      stack: ${{ matrix.stack }}
       run: ${{ needs.reviewed.outputs.run }}
       pull-request: ${{ needs.reviewed.outputs.pull-request }}
       commit: ${{ needs.reviewed.outputs.commit }}
     secrets: inherit
 
   prod:
-    needs: [reviewed, dev, staging]
+    needs: [reviewed, dev, others]
     if: >-
       !cancelled() && needs.reviewed.result == 'success' &&
       contains(fromJSON('["success", "skipped"]'), needs.dev.result) &&
-      contains(fromJSON('["success", "skipped"]'), needs.staging.result) &&
+      contains(fromJSON('["success", "skipped"]'), needs.others.result) &&
       contains(fromJSON(needs.reviewed.outputs.stacks), 'prod')
     permissions:
       contents: read

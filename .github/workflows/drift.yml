@@ -13,12 +13,32 @@ env:
   SERF_PULUMI: pinned
 
 jobs:
-  drift:
+  stacks:
     if: vars.PULUMI_BACKEND_URL != ''
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    outputs:
+      stacks: ${{ steps.all.outputs.stacks }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: 24
+      - run: npm ci --ignore-scripts --loglevel=error
+      - id: all
+        run: |
+          stacks="$(node github/concernedStacks.ts --all)"
+          echo "stacks=$stacks" >>"$GITHUB_OUTPUT"
+
+  drift:
+    needs: stacks
+    if: needs.stacks.outputs.stacks != '[]'
     strategy:
       fail-fast: false
       matrix:
-        stack: [dev, staging, prod]
+        stack: ${{ fromJSON(needs.stacks.outputs.stacks) }}
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     environment: drift-${{ matrix.stack }}
@@ -48,7 +68,9 @@ jobs:
           PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
         run: |
           code=0
-          npm run --silent drift -- --json --stack "$STACK" >drift.json || code=$?
+          rows="$(npm run --silent drift -- --json --stack "$STACK")" || code=$?
+          # Not earlier: with `build: .`, a new file changes the image.
+          echo "$rows" >drift.json
           if [ "$code" -gt 1 ]; then exit "$code"; fi
       - name: Keep the issue
         env:

@@ -43,7 +43,8 @@ jobs:
         uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         continue-on-error: true
         with:
-          name: review-dev
+          pattern: review-*
+          merge-multiple: true
           path: ${{ runner.temp }}/review
           run-id: ${{ github.event.workflow_run.id }}
           github-token: ${{ github.token }}
@@ -56,5 +57,5 @@ jobs:
           RUN_URL: ${{ github.event.workflow_run.html_url }}
           REVIEW: ${{ runner.temp }}/review
         run: |
-          number="$(head -c 20 "$REVIEW/pull-request")"
-          node github/comment.ts --pull-request "$number" --commit "$COMMIT" --run-url "$RUN_URL" "$REVIEW/review-dev.md"
+          number="$(head -c 20 "$REVIEW/pull-request")" || exit 0
+          node github/comment.ts --pull-request "$number" --commit "$COMMIT" --run-url "$RUN_URL" "$REVIEW"/*.md

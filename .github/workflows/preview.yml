@@ -1,4 +1,4 @@
-# What a pull request would change, for each stack that it concerns; docs/teams/pull-requests.md describes the set-up.
+# What a pull request would change, for each stack that it concerns; serf-cluster's docs/teams/pull-requests.md describes the set-up.
 #
 # A change of this repository's own branches is compared with the deployed state. Whoever may push a branch may also
 # change this file in it, so its secrets are those of environments named preview-STACK, which reach no engine. A fork's
@@ -62,6 +62,7 @@ jobs:
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
           node-version: 24
+      - run: npm ci --ignore-scripts --loglevel=error
       - name: Preview
         env:
           PULUMI_BACKEND_URL: ${{ vars.PULUMI_BACKEND_URL }}
@@ -101,6 +102,7 @@ jobs:
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
           node-version: 24
+      - run: npm ci --ignore-scripts --loglevel=error
       - name: Use the runner's engine
         run: sed -i '/^ *serf:docker\(Host\|CertPath\):/d' Pulumi.dev.yaml
       - name: Bring the base up
@@ -110,6 +112,7 @@ jobs:
           # The state stays.
           clean: false
           persist-credentials: false
+      - run: npm ci --ignore-scripts --loglevel=error
       - name: Use the runner's engine
         run: sed -i '/^ *serf:docker\(Host\|CertPath\):/d' Pulumi.dev.yaml
       - name: Preview
@@ -118,27 +121,57 @@ jobs:
         if: ${{ !cancelled() }}
         run: |
           cat review-dev.md >>"$GITHUB_STEP_SUMMARY"
-      - name: Say which pull request it is of
-        if: ${{ !cancelled() }}
-        env:
-          NUMBER: ${{ github.event.pull_request.number }}
-        run: echo "$NUMBER" >pull-request
       # preview-comment.yml takes it from here.
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: ${{ !cancelled() }}
         with:
           name: review-dev
+          path: review-dev.md
+
+  # Without secrets, since a Dockerfile can run anything.
+  build:
+    needs: stacks
+    if: needs.stacks.outputs.stacks != '[]'
+    strategy:
+      fail-fast: false
+      matrix:
+        stack: ${{ fromJSON(needs.stacks.outputs.stacks) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    env:
+      STACK: ${{ matrix.stack }}
+      NUMBER: ${{ github.event.pull_request.number }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: 24
+      - run: npm ci --ignore-scripts --loglevel=error
+      - name: Build and check the images
+        run: npm run preview -- --build --stack "$STACK" --markdown "build-$STACK.md"
+      - name: Show the result, and say which pull request it is of
+        if: ${{ !cancelled() }}
+        run: |
+          echo "$NUMBER" >pull-request
+          cat "build-$STACK.md" >>"$GITHUB_STEP_SUMMARY"
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        if: ${{ !cancelled() }}
+        with:
+          name: review-of-images-${{ matrix.stack }}
           path: |
-            review-dev.md
+            build-${{ matrix.stack }}.md
             pull-request
 
   comment:
-    needs: [stacks, deployed, fork]
+    needs: [stacks, deployed, fork, build]
     # After a preview that failed as well, but not without the review of one that was cancelled or ran out of time.
     if: >-
       !cancelled() && needs.stacks.result == 'success' &&
       contains(fromJSON('["success", "failure", "skipped"]'), needs.deployed.result) &&
       contains(fromJSON('["success", "failure", "skipped"]'), needs.fork.result) &&
+      contains(fromJSON('["success", "failure", "skipped"]'), needs.build.result) &&
       github.event.pull_request.head.repo.full_name == github.repository && github.actor != 'dependabot[bot]'
     runs-on: ubuntu-24.04
     timeout-minutes: 10
@@ -173,14 +206,15 @@ jobs:
   # The check to require, since the names of the others depend on the affected stacks. It runs only to fail: GitHub
   # counts a skipped job as passed.
   previews:
-    needs: [stacks, deployed, fork]
+    needs: [stacks, deployed, fork, build]
     if: >-
       always() && (contains(fromJSON('["failure", "cancelled"]'), needs.stacks.result) ||
       contains(fromJSON('["failure", "cancelled"]'), needs.deployed.result) ||
-      contains(fromJSON('["failure", "cancelled"]'), needs.fork.result))
+      contains(fromJSON('["failure", "cancelled"]'), needs.fork.result) ||
+      contains(fromJSON('["failure", "cancelled"]'), needs.build.result))
     runs-on: ubuntu-24.04
     timeout-minutes: 5
     steps:
       - run: |
-          echo "::error::A preview has failed or was cancelled. Its job says why."
+          echo "::error::A preview or a build check has failed or was cancelled. Its job says why."
           exit 1

@@ -32,12 +32,15 @@ jobs:
         with:
           node-version: 24
       - run: npm ci --ignore-scripts --loglevel=error
+      # Review stacks are optional, and only a step's condition sees the environment's variables.
       - name: Reach the engine
+        if: vars.DOCKER_HOST != ''
         env:
           ENGINE_SSH_KEY: ${{ secrets.ENGINE_SSH_KEY }}
           ENGINE_KNOWN_HOSTS: ${{ vars.ENGINE_KNOWN_HOSTS }}
         run: .ci/reach-engine
       - name: List the stacks
+        if: vars.DOCKER_HOST != ''
         env:
           DOCKER_HOST: ${{ vars.DOCKER_HOST }}
           PULUMI_BACKEND_URL: ${{ vars.PULUMI_BACKEND_URL }}
@@ -46,6 +49,7 @@ jobs:
         # Of a stack without a file: the file of dev may name another engine.
         run: npm run --silent stacks -- --stack review --json >stacks.json
       - id: ended
+        if: vars.DOCKER_HOST != ''
         env:
           GITHUB_TOKEN: ${{ github.token }}
         run: |
@@ -54,11 +58,14 @@ jobs:
 
   down:
     needs: ended
-    if: needs.ended.outputs.pull-requests != '[]'
+    if: needs.ended.outputs.pull-requests != '' && needs.ended.outputs.pull-requests != '[]'
     strategy:
       fail-fast: false
       matrix:
         pull-request: ${{ fromJSON(needs.ended.outputs.pull-requests) }}
+    permissions:
+      contents: read
+      pull-requests: write
     uses: ./.github/workflows/review-stack-down.yml
     with:
       pull-request: ${{ matrix.pull-request }}
@@ -68,7 +75,7 @@ jobs:
   outlived:
     needs: [ended, down]
     if: >-
-      !cancelled() && needs.ended.result == 'success' &&
+      !cancelled() && needs.ended.result == 'success' && needs.ended.outputs.pull-requests != '' &&
       contains(fromJSON('["success", "failure", "skipped"]'), needs.down.result)
     runs-on: ubuntu-24.04
     timeout-minutes: 60
@@ -80,6 +87,7 @@ jobs:
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
           node-version: 24
+      - run: npm ci --ignore-scripts --loglevel=error
       - name: Reach the engine
         env:
           ENGINE_SSH_KEY: ${{ secrets.ENGINE_SSH_KEY }}

@@ -19,6 +19,9 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     environment: review-stacks
+    permissions:
+      contents: read
+      pull-requests: write
     concurrency:
       group: review-stack-${{ inputs.pull-request }}
       cancel-in-progress: false
@@ -31,6 +34,7 @@ jobs:
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
           node-version: 24
+      - run: npm ci --ignore-scripts --loglevel=error
       - name: Reach the engine
         env:
           ENGINE_SSH_KEY: ${{ secrets.ENGINE_SSH_KEY }}
@@ -42,4 +46,11 @@ jobs:
           PULUMI_BACKEND_URL: ${{ vars.PULUMI_BACKEND_URL }}
           PULUMI_ACCESS_TOKEN: ${{ secrets.PULUMI_ACCESS_TOKEN }}
           PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
-        run: npm stop -- --stack "$STACK" --volumes --yes
+        run: |
+          npm stop -- --stack "$STACK" --volumes --yes
+          # A shared backend keeps the empty state. There is none if the stack was never created.
+          npm run pulumi -- stack rm --yes --stack "$STACK" || echo "::notice::No state was removed."
+      - name: Comment
+        env:
+          GITHUB_TOKEN: ${{ github.token }}
+        run: node github/comment.ts --review-stack --pull-request "${STACK#pr-}"

@@ -21,6 +21,9 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     environment: review-stacks
+    permissions:
+      contents: read
+      pull-requests: write
     # Of several that wait only the newest runs, which is what counts.
     concurrency:
       group: review-stack-${{ github.event.pull_request.number }}
@@ -34,6 +37,7 @@ jobs:
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
           node-version: 24
+      - run: npm ci --ignore-scripts --loglevel=error
       - name: Reach the engine
         env:
           ENGINE_SSH_KEY: ${{ secrets.ENGINE_SSH_KEY }}
@@ -45,9 +49,17 @@ jobs:
           PULUMI_BACKEND_URL: ${{ vars.PULUMI_BACKEND_URL }}
           PULUMI_ACCESS_TOKEN: ${{ secrets.PULUMI_ACCESS_TOKEN }}
           PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
-        run: |
-          printf 'config:\n  serf:ttl: 3d\n' >"Pulumi.$STACK.yaml"
-          npm start -- --stack "$STACK"
+          REVIEW_SECRETS: ${{ secrets.REVIEW_SECRETS }}
+          FROM: ${{ vars.REVIEW_FROM || 'dev' }}
+          ADDRESS: ${{ vars.REVIEW_ADDRESS || '127.0.0.1' }}
+        run: npm run review -- --stack "$STACK" --from "$FROM" --address "$ADDRESS" --markdown "$STACK.md"
+      - name: Comment
+        if: ${{ !cancelled() }}
+        env:
+          GITHUB_TOKEN: ${{ github.token }}
+          COMMIT: ${{ github.event.pull_request.head.sha }}
+          RUN_URL: ${{ github.server_url }}/${{ github.repository }}/actions/runs/${{ github.run_id }}
+        run: node github/comment.ts --review-stack --pull-request "${STACK#pr-}" --commit "$COMMIT" --run-url "$RUN_URL" "$STACK.md"
 
   down:
     if: >-
@@ -55,6 +67,9 @@ jobs:
       vars.PULUMI_BACKEND_URL != '' &&
       (github.event.action == 'unlabeled' && github.event.label.name == 'review-stack' ||
       github.event.action == 'closed' && contains(github.event.pull_request.labels.*.name, 'review-stack'))
+    permissions:
+      contents: read
+      pull-requests: write
     uses: ./.github/workflows/review-stack-down.yml
     with:
       pull-request: ${{ github.event.pull_request.number }}

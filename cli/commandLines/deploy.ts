@@ -22,6 +22,7 @@ export const deployCommands = {
     example: "--summary",
     options: {
       offline: { help: "does not contact the Docker engine" },
+      build: { help: "only builds and checks the images, on the docker client's engine" },
       summary: { help: "prints what happens to which member or service, and in which order" },
       markdown: { value: "FILE", help: "writes a review for a pull request to a file" },
       "save-plan": { value: "FILE", help: "saves a plan for the option --plan of `start`" },
@@ -30,6 +31,22 @@ export const deployCommands = {
     offlineSwitch: "offline",
     takesNewStack: true,
     skipsSecrets: (options) => options["save-plan"] === undefined,
+  },
+  review: {
+    name: "review",
+    summary: "Brings up a temporary stack with another's settings.",
+    details: "It gets free ports, and its secrets from the JSON object in REVIEW_SECRETS.",
+    example: "--stack pr-12",
+    options: {
+      from: { value: "STACK", help: "the stack whose file has the settings; default: dev" },
+      address: { value: "IP", help: "where the balancer listens; default: 127.0.0.1" },
+      markdown: { value: "FILE", help: "writes the URL and the members to a file" },
+    },
+    state: "usable",
+    bringsUp: true,
+    changesStack: true,
+    takesNewStack: true,
+    skipsSecrets: true,
   },
   stop: {
     name: "stop",

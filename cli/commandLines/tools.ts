@@ -5,7 +5,8 @@ export const toolCommands = {
   init: {
     name: "init",
     summary: "Writes a Pulumi project with a stack dev into this folder.",
-    example: "",
+    example: "--github",
+    options: { github: { help: "also writes the GitHub workflows, or adds them to the project" } },
   },
   setup: {
     name: "setup",

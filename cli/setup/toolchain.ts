@@ -60,6 +60,15 @@ export function pulumiWithImages(engine: Engine) {
   ]);
 }
 
+/** What a build needs: the {@link toolchain} without Pulumi. */
+export function dockerTools(engine: Engine, { replaced }: ImageNeeds) {
+  return provideTools([
+    engineProvider(engine),
+    clientProvider,
+    baseImageProvider(engine, replaced),
+  ]);
+}
+
 /** Makes a provider optional: its part is used if present, but never installed. */
 function ifPresent(provider: Provider): Provider {
   return { ...provider, find: async () => (await provider.find()) ?? { tools: [] } };

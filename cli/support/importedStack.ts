@@ -1,4 +1,4 @@
-/** Writes and validates the file of an imported stack. */
+/** Writes and validates the file of an imported stack or a review stack. */
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
@@ -11,7 +11,8 @@ import { project } from "../../lib/naming/names.ts";
 import { buildContext } from "../../lib/serf/image.ts";
 import { findHandlers } from "../../lib/settings/handlers.ts";
 import { localFileFacts } from "../../lib/settings/localSources.ts";
-import { parseSettings, SettingsError } from "../../lib/settings/settings.ts";
+import { examineSettings } from "../../lib/settings/settings.ts";
+import { asText } from "../../lib/settings/values/reader.ts";
 import { replaceFile, withoutSalts } from "./stack/salt.ts";
 import { readSettings, scratchBackend } from "./stack/settings.ts";
 import { createStack, runPulumi } from "./stack/stack.ts";
@@ -22,14 +23,17 @@ interface EncryptedPart {
   readonly config?: object;
 }
 
+type StackContent = Pick<ImportedStack, "settings" | "secrets">;
+
 export async function writeStackFile(
   target: Stack,
-  { settings, secrets }: ImportedStack,
+  { settings, secrets }: StackContent,
+  header = "",
 ): Promise<void> {
   const encrypted = secrets.size === 0 ? {} : await encrypt(target, secrets);
   const file = stackFileOf(target.stack);
   await mkdir(dirname(file), { recursive: true });
-  await replaceFile(file, stackFileText(settings, encrypted));
+  await replaceFile(file, header + stackFileText(settings, encrypted));
 }
 
 export function stackFileText(
@@ -130,25 +134,18 @@ export function describeChanges(key: string, current: unknown, imported: unknown
   );
 }
 
-/** The errors that a preview would report about the settings. */
-export function findErrors(stack: string, { settings, secrets }: ImportedStack): readonly string[] {
-  const all = { ...settings, secrets: Object.fromEntries(secrets) };
-  const values = Object.entries<unknown>(all).map(
-    ([key, value]) => [key, typeof value === "string" ? value : JSON.stringify(value)] as const,
-  );
-  const handlerFiles = findHandlers(join(buildContext, "handlers"), undefined).files;
+/** The settings as the program would read them, and the errors that a preview would report. */
+export function examineStack(stack: string, { settings, secrets }: StackContent) {
+  const all = Object.entries({ ...settings, secrets: Object.fromEntries(secrets) });
+  const values = Object.fromEntries(all.map(([key, value]) => [key, asText(value)]));
+  const scripts = findHandlers(join(buildContext, "handlers"), values["handlerFolder"]);
   const facts = {
     stack,
     platform: process.platform,
-    handlerFiles,
+    handlerFiles: scripts.files,
+    fileErrors: scripts.errors,
     ...localFileFacts([]),
     isSecret: (key: string) => key === "secrets",
   };
-  try {
-    parseSettings(Object.fromEntries(values), facts);
-    return [];
-  } catch (error) {
-    if (error instanceof SettingsError) return error.errors;
-    throw error;
-  }
+  return examineSettings(values, facts);
 }

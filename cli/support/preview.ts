@@ -1,5 +1,5 @@
 import { statSync, existsSync } from "node:fs";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, dirname } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -52,6 +52,18 @@ export function outputFile(option: string, typed: string): string {
   const isInvalid = typed.trim() === "" || isFolder(file) || !isFolder(dirname(file));
   if (!isInvalid) return file;
   throw new UserError(`--${option} must be a file in a folder that exists, but is "${typed}".`);
+}
+
+/** Validates the option `--markdown` now, and returns a function that writes its file, if it names one. */
+export function reviewWriter(markdown: string | undefined): (text: string) => Promise<void> {
+  if (markdown === undefined) return () => Promise.resolve();
+  const file = outputFile("markdown", markdown);
+  return (text) =>
+    writeFile(file, text).catch((error: unknown) => {
+      throw new UserError(
+        `--markdown is "${file}", which cannot be written: ${(error as Error).message}`,
+      );
+    });
 }
 
 function isFolder(path: string): boolean {

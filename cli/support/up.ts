@@ -33,8 +33,11 @@ import { begin, finish } from "./stack/recovery.ts";
 import { deploy } from "./stack/stack.ts";
 import { editDeployment, noState, readState, type Stack } from "./stack/state.ts";
 
+/** Receives what a successful `up` has printed at its end. */
+export type UpListener = (addresses: string, members: string) => Promise<void>;
+
 /** @param plan the file of a saved plan that constrains the update. */
-export async function bringUp(target: Stack, plan?: string): Promise<number> {
+export async function bringUp(target: Stack, plan?: string, onUp?: UpListener): Promise<number> {
   const { engine } = target;
   const { stack } = target;
   await begin(stack);
@@ -49,6 +52,7 @@ export async function bringUp(target: Stack, plan?: string): Promise<number> {
   printHighlighted(formatMembers(members));
   const addresses = (await finishSite(target)).join("\n");
   if (addresses !== "") print(`\n${addresses}`);
+  await onUp?.(addresses, formatMembers(members));
   return 0;
 }
 

@@ -1,23 +1,20 @@
 import * as pulumi from "@pulumi/pulumi";
 import { planBuild } from "../../lib/cluster/builds/builds.ts";
 import { workloadData } from "../../lib/cluster/data/instanceData.ts";
+import { workloadCheckInputs } from "../../lib/cluster/imageChecks/inputs.ts";
 import { imageOnEngines, specOf } from "../../lib/cluster/plan/agents.ts";
 import { handlerCheckOf } from "../../lib/cluster/plan/handlers.ts";
 import { registryImageName, registryOf } from "../../lib/docker/images/registry.ts";
 import { serfImageType } from "../../lib/naming/resourceTypes.ts";
 import {
-  buildArgsOf,
-  buildContext,
   imageChoice,
   type ImageChoice,
   imageLayout,
   imageRef,
   isEarlierImage,
+  serfBuild,
   upgradeNote,
 } from "../../lib/serf/image.ts";
-import { addedPrograms, handlersPath } from "../../lib/settings/program/memberPaths.ts";
-import { imageCheck } from "../../lib/settings/program/commands.ts";
-import { isAtOrBelow } from "../../lib/settings/values/paths.ts";
 import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
 import { baseImageResource } from "../stack/workloadImages.ts";
 import { type BuiltImage, MemberImage } from "./memberImage.ts";
@@ -86,14 +83,8 @@ export function declareSerfImage(plan: StackPlan, id: string, wanted: ImageChoic
   const { nameOf, settings, fallbacks, builder, labels } = plan;
   const { limits, convergenceTimeout: timeout, maxUnavailable } = settings;
   const choice = imageChoice(wanted, fallbacks);
-  const { handlerFolder } = choice;
-  const ref = refOf(plan, wanted);
-  const source = {
-    image: ref,
-    context: buildContext,
-    buildArgs: buildArgsOf(choice),
-    handlerFolder,
-  };
+  const source = serfBuild(plan.names.prefix, choice);
+  const ref = source.image;
   const args = {
     build: planBuild(plan, source),
     // In a rolling change a broken image must be found before the first member is replaced.
@@ -122,22 +113,17 @@ function declareWorkloadImages(
     const setting = `groups.${group}.workload`;
     const check = handlerCheckOf(plan, [group], setting);
     const members = agents.joiners.filter((member) => member.group === group);
-    const workload = members[0]!.container.workload!;
-    const { environment, user, uploads } = workload;
+    const { container, trial } = workloadCheckInputs(setting, members[0]!.container.workload!);
     const isChanged = members.some(
       ({ name, container }) => recorded.specs.get(name) !== specOf(container),
     );
-    const scripts = uploads.filter(({ path }) => isAtOrBelow(path, handlersPath));
-    const added = [...addedPrograms, handlersPath];
-    const mounts = Object.values(workload.volumes);
-    const usesImageCheck = workload.checkCommand.join(" ") === imageCheck;
     const args = {
       base: base.kind === "built" ? planBuild(plan, base.source) : base,
       baseName: nameOf(baseImageResource(group)),
       serfImage: serfImages.get(serfImage)!,
       build: planBuild(plan, source),
-      handlerCheck: check && { ...check, path: environment["PATH"], user, scripts },
-      container: isChanged ? { ...workload, setting, added, mounts, usesImageCheck } : undefined,
+      handlerCheck: check && { ...check, ...trial },
+      container: isChanged ? container : undefined,
       data: plan.generations.isOffline ? [] : data.filter((member) => member.group === group),
     };
     // Only the first engine builds, so the resources are not named after it.

@@ -7,11 +7,20 @@ import { inRolloutOrder } from "./stacks.ts";
 /** The hidden first line that identifies the comment. */
 export const marker = "<!-- serf-cluster: the review of this pull request -->";
 
+/** A review stack has a comment of its own, because another workflow writes it. */
+const reviewStackMarker = "<!-- serf-cluster: the review stack of this pull request -->";
+
+export function markerOf({ isReviewStack }: Pick<CommentParts, "isReviewStack">): string {
+  return isReviewStack ? reviewStackMarker : marker;
+}
+
 /** GitHub rejects a longer comment. */
 export const maxCharacters = 65_536;
 
 export interface CommentParts {
   readonly reviews: readonly Review[];
+  /** Default: no, the reviews are previews and build checks. */
+  readonly isReviewStack?: boolean | undefined;
   /** The untrusted source of the code that wrote the reviews; undefined if the code is trusted. */
   readonly writtenFor: "a fork" | "Dependabot" | undefined;
   readonly commit: string | undefined;
@@ -21,21 +30,32 @@ export interface CommentParts {
 
 /** The comment, never longer than {@link maxCharacters}. */
 export function commentOf(parts: CommentParts): string {
-  const order = inRolloutOrder(parts.reviews.map(({ stack }) => stack));
-  const reviews = order.map((stack) => parts.reviews.find((review) => review.stack === stack)!);
-  if (reviews.length === 0)
-    return joinParagraphs([marker, "This change concerns no stack any more.", footer(parts)]);
+  const byStack = Map.groupBy(parts.reviews, ({ stack }) => stack);
+  const reviews = inRolloutOrder([...byStack.keys()]).map((stack) => combined(byStack.get(stack)!));
+  const nothing = parts.isReviewStack
+    ? "The review stack was removed, with its volumes."
+    : "This change concerns no stack any more.";
+  if (reviews.length === 0) return joinParagraphs([markerOf(parts), nothing, footer(parts)]);
   let shown = reviews;
   for (;;) {
     const text = layout(shown, parts, shown !== reviews);
     if (text.length <= maxCharacters) return text;
     const longest = shown.reduce((a, b) => (contentOf(b).length > contentOf(a).length ? b : a));
     if (contentOf(longest) === "")
-      return joinParagraphs([marker, truncatedVerdicts(reviews), footer(parts)]);
+      return joinParagraphs([markerOf(parts), truncatedVerdicts(reviews), footer(parts)]);
     const reduction: Partial<Review> =
       longest.changes === undefined ? { lead: "" } : { changes: undefined };
     shown = shown.map((review) => (review === longest ? { ...review, ...reduction } : review));
   }
+}
+
+/** One review of a stack, which begins with its build check. */
+function combined(reviews: readonly Review[]): Review {
+  const build = reviews.find(({ isBuildCheck }) => isBuildCheck);
+  const preview = reviews.find(({ isBuildCheck }) => !isBuildCheck);
+  if (build === undefined || preview === undefined) return reviews[0]!;
+  const lead = joinParagraphs([build.lead, preview.lead]);
+  return { ...preview, verdict: `${build.verdict} ${preview.verdict}`, lead };
 }
 
 /** @param isReduced whether parts of the reviews are left out. */
@@ -44,7 +64,7 @@ function layout(shown: readonly Review[], parts: CommentParts, isReduced: boolea
   const where =
     parts.runUrl === undefined ? "the job's summary" : `[the job's summary](${parts.runUrl})`;
   return joinParagraphs([
-    marker,
+    markerOf(parts),
     shown.map((review) => verdictLine(review, isFolded)).join("\n"),
     parts.writtenFor === undefined
       ? ""
@@ -103,6 +123,7 @@ function joinParagraphs(parts: readonly string[]): string {
 /** A review, safe to publish. */
 export interface Review {
   readonly stack: string;
+  readonly isBuildCheck?: true;
   readonly verdict: string;
   readonly cautions: string[];
   readonly lead: string;
@@ -116,7 +137,8 @@ const maxLineLength = 300;
 export function parseReview(text: string, file: string): Review {
   // A real review is much shorter than this limit.
   const lines = text.slice(0, 200_000).split(/\r?\n/);
-  const [, stack = ""] = /^### Stack `([^`]*)`$/.exec(lines[0] ?? "") ?? [];
+  const [, title, stack = ""] =
+    /^### (Stack|Images of stack) `([^`]*)`$/.exec(lines[0] ?? "") ?? [];
   const [, verdict] = /^\*\*(.+)\*\*$/.exec(lines[2] ?? "") ?? [];
   if (!isStackName(stack) || verdict === undefined) {
     throw new UserError(
@@ -128,6 +150,7 @@ export function parseReview(text: string, file: string): Review {
   const changes = lines.slice(fold + 1).filter((line) => line !== "</details>");
   return {
     stack,
+    ...(title !== "Stack" && { isBuildCheck: true }),
     verdict: oneLine(verdict),
     cautions: lead.flatMap((line, index) =>
       lead[index - 1] === "> [!CAUTION]" ? [oneLine(line.replace(/^> ?/, ""))] : [],

@@ -2,6 +2,7 @@
 import { isStackName } from "../../lib/naming/names.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { parseJson } from "../../lib/host/json.ts";
+import { isInstalled } from "../../lib/host/packageFolder.ts";
 
 /** Stacks that run on a developer's machine. They are neither reviewed nor deployed. */
 const localStacks: readonly string[] = ["vagrant", "example"];
@@ -10,12 +11,15 @@ const localStacks: readonly string[] = ["vagrant", "example"];
 const rolloutOrder: readonly string[] = ["dev", "staging", "prod"];
 
 /** Paths that cannot affect what a stack declares; folders end with a slash. Any other path can. */
-const harmlessPaths: readonly RegExp[] = [
+const harmlessInClone: readonly RegExp[] = [
   /^(docs|test|machine|github|\.github|\.ci|cli\/development)\//,
   /^[^/]+\.md$/,
   /^(LICENSE|Vagrantfile|renovate\.json|eslint\.config\.mjs|\.dependency-cruiser\.mjs)$/,
   /^\.(gitignore|prettierignore|prettierrc\.json)$/,
 ];
+
+/** In a site's own repository, a document or a test may be part of an image. */
+const harmlessPaths = isInstalled ? [] : harmlessInClone;
 
 export function inRolloutOrder(stacks: readonly string[]): string[] {
   const others = stacks.filter((stack) => !rolloutOrder.includes(stack));

@@ -80,6 +80,19 @@ export function failedReview(preview: Preview | undefined, output: string, stack
   ].join("\n\n");
 }
 
+/** The result of a build check or of a review stack, in the form of a review. `outputs` are shown verbatim. */
+export function markdownReport(
+  title: "Stack" | "Images of stack",
+  stack: string,
+  verdict: string,
+  notes: readonly string[],
+  outputs: readonly string[],
+): string {
+  const head = [`### ${title} \`${stack}\``, `**${inertLine(verdict)}**`];
+  const blocks = outputs.filter(Boolean).map((output) => codeBlock(output, "text"));
+  return `${[...head, ...blocks, ...notes.map(inertLine)].join("\n\n")}\n`;
+}
+
 const unknownSettings =
   "Changed settings are not listed, because no `up` has recorded the previous ones yet.";
 

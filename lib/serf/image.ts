@@ -30,6 +30,11 @@ export function imageRef(prefix: string, choice: ImageChoice): string {
   return imageName(prefix, hashBuild(buildContext, { ...buildArgsOf(choice), ...handlers }));
 }
 
+export function serfBuild(prefix: string, choice: ImageChoice) {
+  const [image, buildArgs] = [imageRef(prefix, choice), buildArgsOf(choice)];
+  return { image, context: buildContext, buildArgs, handlerFolder: choice.handlerFolder };
+}
+
 export function buildArgsOf({ serfVersion, builderImage, runtimeImage }: ImageChoice) {
   return {
     SERF_VERSION: serfVersion,

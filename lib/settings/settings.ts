@@ -51,6 +51,13 @@ export function parseSettings(
   values: Readonly<Record<string, string>>,
   facts: DeploymentFacts,
 ): Settings {
+  const { settings, errors } = examineSettings(values, facts);
+  if (errors.length > 0) throw new SettingsError(errors);
+  return settings;
+}
+
+/** Like {@link parseSettings}, but returns the errors. An invalid setting has its default. */
+export function examineSettings(values: Readonly<Record<string, string>>, facts: DeploymentFacts) {
   const reader = new SettingsReader(values);
   const written = withAdvertisedDefaults(readAll(table, reader));
   const { readText = () => "" } = facts;
@@ -76,8 +83,7 @@ export function parseSettings(
     ...workloadErrors(settings, { ...facts, secrets: settings.secrets }),
     ...topologyErrors(settings, values, facts.isSecret),
   ];
-  if (errors.length > 0) throw new SettingsError(errors);
-  return settings;
+  return { settings, errors };
 }
 
 function adviceOnUnknownKey(): string {

@@ -1,7 +1,7 @@
 /** A machine that executes job steps: shell commands, and the actions that the workflows use. */
 import { execFile, execFileSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from "node:fs";
-import { rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
 import { type Host, type ReadyStep, runnerTemp, type RunningJob } from "./runner.ts";
@@ -11,6 +11,8 @@ import type { StepResult } from "./runner.ts";
 export interface Surroundings {
   /** The repository that is checked out. */
   readonly origin: string;
+  /** Gives a checkout its packages. */
+  readonly install: (folder: string) => void;
   readonly variables: () => Readonly<Record<string, string>>;
 }
 
@@ -46,11 +48,16 @@ export class Machine {
     const action = basename(step.uses!.replace(/@.*/, ""));
     const actions: Readonly<Record<string, () => StepResult | Promise<StepResult>>> = {
       checkout: () => this.#checkOut(step, job),
-      "setup-node": () => this.#setUpNode(job),
+      "setup-node": () => {
+        this.#surroundings.install(this.workspace(job));
+        return { isDone: true };
+      },
       "upload-artifact": () => this.#upload(step, job),
       "download-artifact": () => this.#download(step, job),
     };
     const carryOut = actions[action];
+    // A cloud's login, which the backend here does not need.
+    if (carryOut === undefined && "id-token" in job.rights) return { isDone: true };
     if (carryOut === undefined) throw new Error(`There is no action ${action} here.`);
     return await carryOut();
   };
@@ -142,12 +149,6 @@ export class Machine {
     await git("fetch", "--quiet", ...(depth === 0 ? [] : [`--depth=${depth}`]), "origin", ref);
     if (inputs["clean"] !== "false") await git("clean", "-ffdx", "--quiet");
     await git("checkout", "--quiet", "--force", "--detach", "FETCH_HEAD");
-    return { isDone: true };
-  }
-
-  #setUpNode(job: RunningJob): StepResult {
-    const modules = join(this.workspace(job), "node_modules");
-    if (!existsSync(modules)) symlinkSync(resolve("node_modules"), modules);
     return { isDone: true };
   }
 

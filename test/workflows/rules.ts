@@ -7,24 +7,27 @@ import type { Job, Rights, Step, Workflow } from "./workflow.ts";
 const commonRights: Rights = { contents: "read" };
 
 const apply: Rights = { contents: "read", actions: "read" };
+const comment: Rights = { contents: "read", "pull-requests": "write" };
 
 /** The jobs that need other permissions, by file. */
 const jobRights: Readonly<Record<string, Readonly<Record<string, Rights>>>> = {
-  "preview.yml": { comment: { contents: "read", "pull-requests": "write" } },
+  "preview.yml": { comment },
+  "review-stacks.yml": { up: comment, down: comment },
+  "review-stack-down.yml": { down: comment },
   "preview-comment.yml": {
     comment: { contents: "read", actions: "read", "pull-requests": "write" },
   },
   "deploy.yml": {
     reviewed: { contents: "read", actions: "read", "pull-requests": "read" },
     dev: apply,
-    staging: apply,
+    others: apply,
     prod: apply,
     "by-hand": apply,
   },
   "deploy-stack.yml": { apply },
   "drift.yml": { drift: { contents: "read", issues: "write" } },
   "release.yml": { release: { contents: "write" } },
-  "prune.yml": { ended: { contents: "read", "pull-requests": "read" } },
+  "prune.yml": { ended: { contents: "read", "pull-requests": "read" }, down: comment },
 };
 
 /** Triggers that outsiders cannot use to start a run with secrets and a write token. */
@@ -52,7 +55,7 @@ const stackNames = [
 
 /** The commands that use Pulumi. */
 const pulumiCommands =
-  /\bnpm (start|stop|test)\b|\bnpm run (--silent )?(preview|drift|stacks|pulumi|test:)|\.ci\/run\b/;
+  /\bnpm (start|stop|test)\b|\bnpm run (--silent )?(preview|review|drift|stacks|pulumi|test:)|\.ci\/run\b/;
 
 /** A workflow's file. */
 interface Given {
@@ -75,8 +78,10 @@ export const rules = {
 
   "a workflow may read the repository, and a job what the table says": (given) => [
     ...(isDeepStrictEqual(given.workflow.permissions, commonRights) ? [] : ["the workflow"]),
-    ...given.jobs.flatMap(([name, { permissions }]) =>
-      isDeepStrictEqual(permissions, jobRights[given.file]?.[name]) ? [] : [name],
+    ...given.jobs.flatMap(([name, job]) =>
+      isDeepStrictEqual(rightsBesidesLogin(job), jobRights[given.file]?.[name] ?? commonRights)
+        ? []
+        : [name],
     ),
   ],
 
@@ -123,7 +128,7 @@ export const rules = {
 
   "a job that changes a stack is alone with it, and is not cancelled": ({ jobs }) =>
     jobs.flatMap(([name, { environment, steps = [], concurrency }]) => {
-      const changes = steps.some(({ run }) => /\bnpm (start|stop)\b/.test(run ?? ""));
+      const changes = steps.some(({ run }) => /\bnpm (start|stop|run review)\b/.test(run ?? ""));
       if (!changes || environment === undefined) return [];
       const isAlone = stackNames.some((stack) => concurrency?.group.includes(stack));
       return isAlone && concurrency?.["cancel-in-progress"] === false ? [] : [name];
@@ -203,6 +208,12 @@ export function errorsIn(file: string, text: string): string[] {
   return Object.entries(rules).flatMap(([name, rule]) =>
     rule(given).map((error) => `${name}: ${error}`),
   );
+}
+
+/** A job with an environment may log in to a cloud, and so the job that calls its workflow must allow that too. */
+function rightsBesidesLogin({ permissions = commonRights, environment, uses }: Job): Rights {
+  if ((environment ?? uses) === undefined) return permissions;
+  return Object.fromEntries(Object.entries(permissions).filter(([name]) => name !== "id-token"));
 }
 
 /** The conditions that must all be met, without those that only one of several must. */

@@ -59,16 +59,22 @@ export interface CommandStack extends Stack {
   readonly readAgain: () => Promise<CommandStack>;
 }
 
+interface Hooks<Own> {
+  /** Runs before the stack is loaded. If it returns an exit code, the command ends with it. */
+  readonly withoutStack?: (parsed: Arguments<Own>) => Promise<number | undefined>;
+  /** Is called when the command fails, even if the stack's settings or state cannot be read. */
+  readonly onError?: (parsed: Arguments<Own>, error: Error) => Promise<void>;
+}
+
 /**
  * Runs a command of the project with the user's arguments, on the stack's Docker engine.
  *
  * @param work returns the exit code.
- * @param onError is called when the command fails, even if the stack's settings or state cannot be read.
  */
 export function command<const Own extends Options>(
   line: CommandLine<Own>,
   work: (parsed: Arguments<Own> & CommandStack) => Promise<number>,
-  onError?: (parsed: Arguments<Own>, error: Error) => Promise<void>,
+  { withoutStack, onError }: Hooks<Own> = {},
 ): Promise<void> {
   return main(async () => {
     const options = optionsOf(line);
@@ -81,6 +87,8 @@ export function command<const Own extends Options>(
     }
     try {
       if (!parsed.isNamed && !isInOtherProgram()) parsed = await withSelectedStack(parsed, line);
+      const code = await withoutStack?.(parsed);
+      if (code !== undefined) return code;
       const target = isInOtherProgram()
         ? await loadProgramCluster(
             await findCluster(clientEngine(), parsed.isNamed ? parsed.stack : undefined),

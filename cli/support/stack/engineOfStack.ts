@@ -93,11 +93,15 @@ export function imageNeeds(settings: StackSettings, bringsUp: boolean): ImageNee
   const hasOwnHaproxy = isMap(balancer) && Boolean(balancer["image"]);
   return {
     haproxy: bringsUp && settings.hasBalancer && !hasOwnHaproxy,
-    replaced: [
-      ...(settings.isSet("builderImage") ? (["BUILDER_IMAGE"] as const) : []),
-      ...(settings.isSet("runtimeImage") ? (["RUNTIME_IMAGE"] as const) : []),
-    ],
+    replaced: replacedImages((key) => settings.isSet(key)),
   };
+}
+
+export function replacedImages(isSet: (key: "builderImage" | "runtimeImage") => boolean) {
+  return [
+    ...(isSet("builderImage") ? (["BUILDER_IMAGE"] as const) : []),
+    ...(isSet("runtimeImage") ? (["RUNTIME_IMAGE"] as const) : []),
+  ];
 }
 
 function configuredEngine(settings: StackSettings): EngineHost | undefined {

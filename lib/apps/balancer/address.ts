@@ -14,11 +14,16 @@ export function balancerAddress(
 ): BalancerAddress | undefined {
   if (balancer === undefined) return undefined;
   const { tls, port } = balancer;
-  const host = engine === undefined ? undefined : parseEngineHost(engine);
-  const hostname = host !== undefined && "hostname" in host ? host.hostname : "127.0.0.1";
-  const address = balancer.address === "0.0.0.0" ? hostname : balancer.address;
+  const address = reachableAddress(balancer.address, engine);
   const authority = `${address.includes(":") ? `[${address}]` : address}:${tls?.port ?? port}`;
   // Without a port that the scheme implies.
   const { origin: url } = new URL(`${tls ? "https" : "http"}://${authority}`);
   return { address, url };
+}
+
+/** The host at which clients reach a port that an engine publishes on an address. */
+export function reachableAddress(address: string, engine: string | undefined): string {
+  const host = engine === undefined ? undefined : parseEngineHost(engine);
+  const hostname = host !== undefined && "hostname" in host ? host.hostname : "127.0.0.1";
+  return address === "0.0.0.0" ? hostname : address;
 }

@@ -17,8 +17,13 @@ export function buildKitFeature(dockerfile: string): BuildKitFeature | undefined
   return features.find(({ isRecent }) => isRecent) ?? features[0];
 }
 
-/** The images in `FROM` that a tag names, with the values of the build arguments. Stages are no images. */
+/** The {@link basesOf} a Dockerfile that a tag names. */
 export function taggedBases(dockerfile: string, args: Readonly<Record<string, string>>): string[] {
+  return basesOf(dockerfile, args).filter((image) => !image.includes("@"));
+}
+
+/** The images in `FROM`, with the values of the build arguments. Stages are no images. */
+export function basesOf(dockerfile: string, args: Readonly<Record<string, string>>): string[] {
   const values = new Map<string, string>();
   const expand = (text: string) =>
     text
@@ -43,7 +48,7 @@ export function taggedBases(dockerfile: string, args: Readonly<Record<string, st
     if (!stages.has(expand(base).toLowerCase())) images.add(expand(base));
     stages.add(stage.toLowerCase());
   }
-  return [...images].filter((image) => image !== "scratch" && !image.includes("@"));
+  return [...images].filter((image) => image !== "scratch");
 }
 
 export function instructionsOf(dockerfile: string): string[] {

@@ -138,7 +138,7 @@ export class SettingsReader {
   }
 }
 
-function asText(value: unknown): string {
+export function asText(value: unknown): string {
   return typeof value === "string" ? value : JSON.stringify(value);
 }
 

@@ -2,6 +2,7 @@ import { symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { marker } from "../../../github/support/review.ts";
+import { markdownReport } from "../../../lib/review/markdown.ts";
 import { temporaryFolder } from "../support/temporaryFolder.ts";
 import { complaint, runScript, written } from "./support/programs.ts";
 import type { GitHub } from "./support/repository.ts";
@@ -46,6 +47,27 @@ describe("the comment", () => {
     expect(github.writes).toEqual([
       `POST ${comments}`,
       "PATCH /repos/acme/serf/issues/comments/7001",
+    ]);
+  });
+
+  test("begins with a failed build, whose output stays text", async () => {
+    const github = await pullRequest();
+    const output = "COPY failed\n```\n@team <img src=x>";
+    const build = markdownReport("Images of stack", "dev", "It fails for @web.", [], [output]);
+    await run(github, review(), written("build.md", build));
+    const { body } = github.commentsOf(7)[0]!;
+    expect(body).toContain("- `dev`: It fails for @\u200bweb. 1 member of dev joins.");
+    expect(body).toContain("````text\n" + output + "\n````\n\nResources: 1 to create.");
+  });
+
+  test("of a review stack is a second one", async () => {
+    const github = await pullRequest();
+    await run(github, review());
+    await run(github, "--review-stack", review("pr-7"));
+    await run(github, "--review-stack");
+    expect(github.commentsOf(7).map(({ body }) => body)).toEqual([
+      expect.stringContaining("1 member of dev joins"),
+      expect.stringContaining("The review stack was removed"),
     ]);
   });
 

@@ -13,7 +13,7 @@ import { type Host, runWorkflow } from "../../workflows/runner.ts";
 
 const origin = mkdtempSync(join(tmpdir(), "serf-origin-"));
 const stolen = `${origin}-stolen`;
-const machine = new Machine({ origin, variables: () => ({}) });
+const machine = new Machine({ origin, install: () => undefined, variables: () => ({}) });
 const commit = "b".repeat(40);
 const plan = (change?: object) => JSON.stringify({ resourcePlans: {}, serf: { change } });
 const reviewed = plan({ pullRequest: 7, commit });

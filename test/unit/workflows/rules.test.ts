@@ -1,6 +1,9 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { describe, expect, test } from "vitest";
+import { parse } from "yaml";
+import { workflowFiles } from "../../../cli/support/workflows.ts";
+import type { Workflow } from "../../workflows/workflow.ts";
 import { errorsIn, type RuleName, rules } from "../../workflows/rules.ts";
 
 const folder = ".github/workflows";
@@ -10,6 +13,30 @@ const read = (file: string) => readFileSync(`${folder}/${file}`, "utf8");
 test.each(files)("%s keeps the rules", (file) => {
   expect(errorsIn(file, read(file))).toEqual([]);
 });
+
+test.each([
+  ["drift.yml", "      issues: write\n", "$&      id-token: write\n"],
+  ["deploy.yml", "      actions: read\n    uses", "      id-token: write\n$&"],
+  ["preview.yml", "    environment:", "    permissions: { contents: read, id-token: write }\n$&"],
+])("%s may get a cloud's login", (file, before, after) => {
+  const text = read(file).replace(before, after);
+  expect(text).toContain("id-token");
+  expect(errorsIn(file, text)).toEqual([]);
+});
+
+test.each(Object.keys(workflowFiles()))(
+  "%s of `init` keeps the rules, and needs no clone",
+  (path) => {
+    const text = workflowFiles()[path]!;
+    expect(errorsIn(path.slice(folder.length + 1), text)).toEqual([]);
+    expect(text).not.toMatch(/\bnpm (?!ci )|\.ts\b| \.ci\//);
+    for (const { uses, steps = [] } of Object.values((parse(text) as Workflow).jobs)) {
+      if (uses !== undefined) expect(Object.keys(workflowFiles())).toContain(uses.slice(2));
+      const first = steps.find(({ run = "" }) => /npm|serf-cluster/.test(run));
+      if (first !== undefined) expect(first.run).toMatch(/^npm ci /);
+    }
+  },
+);
 
 // Its module for `import` does not load.
 const { runLint } = createRequire(import.meta.url)(
@@ -47,6 +74,7 @@ const breaks: Readonly<Record<RuleName, readonly Break[]>> = {
       "      pull-requests: write",
       "      pull-requests: write\n      actions: write",
     ],
+    ["deploy.yml", "      pull-requests: read\n", "$&      id-token: write\n"],
     ["drift.yml", "      issues: write\n", ""],
   ],
   "no trigger hands a fork's change secrets": [

@@ -17,6 +17,11 @@ export class Origin {
   readonly folder = temporaryFolder();
   readonly stack: string;
 
+  /** Gives a checkout its packages. */
+  install = (folder: string): void => {
+    symlinkSync(resolve("node_modules"), join(folder, "node_modules"));
+  };
+
   constructor(stack: string) {
     this.stack = stack;
   }
@@ -37,10 +42,15 @@ export class Origin {
       const text = readFileSync(join(workflows, name), "utf8");
       writeFileSync(join(workflows, name), text.replaceAll(/(?<![\w/])dev\b(?!\/)/g, this.stack));
     }
+    await this.begin({ [`Pulumi.${this.stack}.yaml`]: configText(config) });
+  }
+
+  /** Commits what is in the folder, and these files. */
+  async begin(files: Readonly<Record<string, string>>): Promise<void> {
     await this.git("init", "--quiet", "--initial-branch=main");
     // As GitHub does.
     await this.git("config", "uploadpack.allowAnySHA1InWant", "true");
-    await this.commit({ [`Pulumi.${this.stack}.yaml`]: configText(config) });
+    await this.commit(files);
   }
 
   /** Writes files and commits everything. @returns the commit. */
@@ -77,7 +87,7 @@ export class Origin {
     const folder = join(clones, commit);
     if (!existsSync(folder)) {
       await this.git("worktree", "add", "--quiet", "--detach", folder, commit);
-      symlinkSync(resolve("node_modules"), join(folder, "node_modules"));
+      this.install(folder);
     }
     return folder;
   }

@@ -12,7 +12,9 @@ import { temporaryFolder } from "../../support/stack.ts";
 import { Origin, type Proposal } from "./origin.ts";
 
 export const stack = "e2e-workflows";
-const config = {
+/** The stack of the repository that `init` writes. No workflow names it. */
+export const siteStack = "e2e-qa";
+export const config = {
   joiners: 1,
   subnet: "172.23.40.0/24",
   gossipPort: 23140,
@@ -36,6 +38,7 @@ export let github: GitHub;
 
 export const machine = new Machine({
   origin: origin.folder,
+  install: (folder) => origin.install(folder),
   variables: () => ({ GITHUB_API_URL: github.url, GITHUB_REPOSITORY: github.name }),
 });
 
@@ -65,6 +68,17 @@ export async function runFile(file: string, trigger: Trigger, key = sshKey): Pro
       [`preview-${stack}`]: { secrets },
       [stack]: withEngine,
       [`drift-${stack}`]: withEngine,
+      [`preview-${siteStack}`]: { secrets },
+      [siteStack]: withEngine,
+      [`drift-${siteStack}`]: withEngine,
+      "review-stacks": {
+        secrets: { ...withEngine.secrets, REVIEW_SECRETS: '{"word":"for-reviews"}' },
+        variables: {
+          ...withEngine.variables,
+          DOCKER_HOST: config.dockerHost,
+          REVIEW_FROM: siteStack,
+        },
+      },
     },
   };
   const folder = await origin.clone(trigger.sha, join(machine.folder, "clones"));
@@ -108,7 +122,11 @@ export const pullRequest = (
 export async function operate(...args: string[]): Promise<string> {
   const main = await origin.git("rev-parse", "main");
   const folder = await origin.clone(main, join(machine.folder, "clones"));
-  const { code, output } = await execute("npm", ["run", ...args], folder, {
+  return await operateIn(folder, "npm", "run", ...args);
+}
+
+export async function operateIn(folder: string, file: string, ...args: string[]): Promise<string> {
+  const { code, output } = await execute(file, args, folder, {
     ...machine.user("operator"),
     PULUMI_BACKEND_URL: `file://${backend}`,
     PULUMI_CONFIG_PASSPHRASE: passphrase,
@@ -129,16 +147,14 @@ export function secretsIn(exported: string): string[] {
   return [...new Set(texts)];
 }
 
-beforeAll(async () => {
-  await origin.create(config);
+beforeAll(() => {
   const keys = join(machine.user("operator")["HOME"]!, ".ssh");
   mkdirSync(keys);
   writeFileSync(join(keys, "id_ed25519"), sshKey);
   writeFileSync(join(keys, "known_hosts"), "a host's key");
 });
 
-afterAll(async () => {
-  await operate("stop", "--", "--yes", "--stack", stack).catch(() => undefined);
+afterAll(() => {
   machine.remove();
 });
 
@@ -146,7 +162,7 @@ afterAll(async () => {
 export async function previewOnRunner(trigger: Trigger): Promise<string> {
   const results = await runFile("preview.yml", trigger);
   try {
-    expectDone(results, "stacks", "fork");
+    expectDone(results, "stacks", "fork", `build (${stack})`);
     expect(github.writes).toEqual([]);
     return readFileSync(machine.artifact(runs, `review-${stack}`, `review-${stack}.md`), "utf8");
   } finally {
@@ -156,4 +172,30 @@ export async function previewOnRunner(trigger: Trigger): Promise<string> {
     await execute("npm", args, workspace, machine.user(String(runs)));
     expect(await remainsOf(stack)).toEqual([]);
   }
+}
+
+export const push = (before: string, sha: string): Trigger => ({
+  name: "push",
+  sha,
+  ref: "refs/heads/main",
+  event: { before },
+});
+
+/** What GitHub's API says after the merge. */
+export async function startMerged(change: Proposal, reviewedRun: number): Promise<void> {
+  await startApi();
+  const head = { sha: change.head, ref: "change", repo: { full_name: github.name } };
+  const merged = { merged_at: "2026-11-26T12:00:00Z", merge_commit_sha: change.merge };
+  github.pullRequests.set(5, { number: 5, head });
+  github.pullRequestsOf.set(change.merge, [{ number: 5, head, ...merged }]);
+  github.runs = [
+    {
+      id: reviewedRun,
+      head_sha: change.head,
+      created_at: "2026-11-26T11:00:00Z",
+      head_repository: { full_name: github.name },
+      head_branch: "change",
+      pull_requests: [],
+    },
+  ];
 }

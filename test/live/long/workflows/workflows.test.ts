@@ -1,12 +1,13 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { execute } from "../../../workflows/machine.ts";
 import type { RunResult, Trigger } from "../../../workflows/runner.ts";
 import { containersOf } from "../../support/inspect.ts";
 import type { Proposal } from "./origin.ts";
 import {
+  config,
   configFile,
   expectDone,
   github,
@@ -16,16 +17,21 @@ import {
   outcome,
   previewOnRunner,
   pullRequest,
+  push,
   runFile,
   runs,
   secretsIn,
   stack,
   startApi,
+  startMerged,
   withJoiners,
 } from "./runs.ts";
 
 // The workflows' own steps, in clones of a repository with this project, with a shared backend, this machine's engine,
 // and a mock of GitHub's API. The tests run in order.
+
+beforeAll(() => origin.create(config));
+afterAll(() => operate("stop", "--", "--yes", "--stack", stack).catch(() => undefined));
 
 test("Dependabot's change is previewed without secrets, like a fork's", async () => {
   await startApi();
@@ -83,31 +89,6 @@ describe("a fork's change", () => {
 describe("a change from a branch of the same repository", () => {
   let change: Proposal;
   let reviewedRun: number;
-  const push = (before: string, sha: string): Trigger => ({
-    name: "push",
-    sha,
-    ref: "refs/heads/main",
-    event: { before },
-  });
-
-  /** What GitHub's API says after the merge. */
-  async function startMerged(): Promise<void> {
-    await startApi();
-    const head = { sha: change.head, ref: "change", repo: { full_name: github.name } };
-    const merged = { merged_at: "2026-11-26T12:00:00Z", merge_commit_sha: change.merge };
-    github.pullRequests.set(5, { number: 5, head });
-    github.pullRequestsOf.set(change.merge, [{ number: 5, head, ...merged }]);
-    github.runs = [
-      {
-        id: reviewedRun,
-        head_sha: change.head,
-        created_at: "2026-11-26T11:00:00Z",
-        head_repository: { full_name: github.name },
-        head_branch: "change",
-        pull_requests: [],
-      },
-    ];
-  }
 
   test("is previewed against the deployed state, and reaches no engine", async () => {
     await operate("start", "--", "--stack", stack);
@@ -115,7 +96,7 @@ describe("a change from a branch of the same repository", () => {
     await startApi(5, change.head);
     const results = await runFile("preview.yml", pullRequest(5, change));
     reviewedRun = runs;
-    expectDone(results, "stacks", `deployed (${stack})`, "comment");
+    expectDone(results, "stacks", `deployed (${stack})`, `build (${stack})`, "comment");
     expect(machine.summary({ runId: runs, name: `deployed (${stack})` })).toContain(
       "1 member joins",
     );
@@ -131,6 +112,7 @@ describe("a change from a branch of the same repository", () => {
     expect(outcome(results)).toEqual({
       stacks: "success",
       [`deployed (${stack})`]: "failure",
+      [`build (${stack})`]: "success",
       comment: "success",
       previews: "failure",
     });
@@ -152,7 +134,7 @@ describe("a change from a branch of the same repository", () => {
 
   test("is rolled out by the plan that was reviewed", async () => {
     await origin.git("merge", "--quiet", "--ff-only", change.merge);
-    await startMerged();
+    await startMerged(change, reviewedRun);
     const results = await runFile("deploy.yml", push(change.base, change.merge));
     expectDone(results, "reviewed", `${stack} / apply`);
     expect(Object.keys(await containersOf(stack)).sort()).toEqual([
@@ -161,7 +143,7 @@ describe("a change from a branch of the same repository", () => {
   });
 
   test("is not rolled out twice by one plan", async () => {
-    await startMerged();
+    await startMerged(change, reviewedRun);
     const before = await containersOf(stack);
     const results = await runFile("deploy.yml", push(change.base, change.merge));
     expect(outcome(results)).toEqual({ reviewed: "success", [`${stack} / apply`]: "failure" });

@@ -23,7 +23,7 @@ describe("deploy.yml", () => {
 
   test("rolls out stack by stack, by the plan of the reviewed run", async () => {
     const { jobs, done } = await run("deploy.yml", push, { steps: all });
-    expect(jobs).toEqual(["reviewed", "dev / apply", "staging / apply", "prod / apply"]);
+    expect(jobs).toEqual(["reviewed", "dev / apply", "others (staging) / apply", "prod / apply"]);
     expect(applied(done)).toEqual(stacks);
     const runs = done.flatMap(({ step }) => step.with["run-id"] ?? []);
     expect(runs).toEqual(["41", "41", "41"]);
@@ -52,6 +52,12 @@ describe("deploy.yml", () => {
     ).not.toContain("prod's own");
   });
 
+  test("deploys a stack that no workflow names, before prod", async () => {
+    const steps = { ...concerned(...stacks, "qa"), ...reviewed };
+    const { done } = await run("deploy.yml", push, { steps });
+    expect(applied(done)).toEqual(["dev", "staging", "qa", "prod"]);
+  });
+
   test("skips stacks that the change does not affect", async () => {
     const steps = { ...concerned("prod"), ...reviewed };
     const { done } = await run("deploy.yml", push, { steps });
@@ -68,7 +74,7 @@ describe("deploy.yml", () => {
   test.each(stacks)("stops at %s when it times out there", async (last) => {
     const steps = { [`"STACK":"${last}"`]: outOfTime, ...all };
     const { jobs, done } = await run("deploy.yml", push, { steps });
-    expect(jobs.at(-1)).toBe(`${last} / apply: cancelled`);
+    expect(jobs.at(-1)).toBe(`${last.replace("staging", "others ($&)")} / apply: cancelled`);
     expect(applied(done)).toEqual(stacks.slice(0, stacks.indexOf(last)));
   });
 

@@ -51,7 +51,13 @@ export async function run(
 }
 
 export const concerned = (...list: string[]): NonNullable<Given["steps"]> => ({
-  concernedStacks: { isDone: true, outputs: { stacks: JSON.stringify(list) } },
+  concernedStacks: {
+    isDone: true,
+    outputs: {
+      stacks: JSON.stringify(list),
+      others: JSON.stringify(list.filter((stack) => !["dev", "prod"].includes(stack))),
+    },
+  },
 });
 
 export function pullRequest(isFork: boolean): Trigger {

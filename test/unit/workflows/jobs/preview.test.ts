@@ -15,7 +15,14 @@ describe("preview.yml", () => {
   test("previews each affected stack for a branch of this repository, and comments", async () => {
     const steps = concerned("dev", "prod");
     const { jobs, done } = await run("preview.yml", pullRequest(false), { steps });
-    expect(jobs).toEqual(["stacks", "deployed (dev)", "deployed (prod)", "comment"]);
+    expect(jobs).toEqual([
+      "stacks",
+      "deployed (dev)",
+      "deployed (prod)",
+      "build (dev)",
+      "build (prod)",
+      "comment",
+    ]);
     const preview = done.find(({ step }) => step.run?.startsWith("npm run preview"))!;
     const expected = { STACK: "dev", PULUMI_CONFIG_PASSPHRASE: "hush", ...shared };
     expect(preview.step.env).toMatchObject(expected);
@@ -27,7 +34,7 @@ describe("preview.yml", () => {
   ])("gives %s neither secrets nor write permission", async (_, trigger) => {
     const steps = concerned("dev", "prod");
     const { jobs, done } = await run("preview.yml", trigger, { steps });
-    expect(jobs).toEqual(["stacks", "fork"]);
+    expect(jobs).toEqual(["stacks", "fork", "build (dev)", "build (prod)"]);
     expect(JSON.stringify(done)).not.toContain("hush");
     expect(new Set(done.map(({ job }) => JSON.stringify(job.rights)))).toEqual(
       new Set(['{"contents":"read"}']),
@@ -35,33 +42,50 @@ describe("preview.yml", () => {
   });
 
   test("comments when a preview has failed", async () => {
-    const steps = { ...concerned("dev"), "npm run preview": failed };
+    const steps = { ...concerned("dev"), "--offline": failed };
     const { jobs } = await run("preview.yml", pullRequest(false), { steps });
-    expect(jobs).toEqual(["stacks", "deployed (dev): failure", "comment", "previews"]);
+    expect(jobs).toEqual([
+      "stacks",
+      "deployed (dev): failure",
+      "build (dev)",
+      "comment",
+      "previews",
+    ]);
+  });
+
+  test("builds without secrets, and fails the required check if that fails", async () => {
+    const steps = { ...concerned("dev"), "--build": failed };
+    const { jobs, done } = await run("preview.yml", pullRequest(false), { steps });
+    expect(jobs.slice(2)).toEqual(["build (dev): failure", "comment", "previews"]);
+    expect(JSON.stringify(done.filter(({ job }) => job.name === "build (dev)"))).not.toMatch(
+      /hush|s3:/,
+    );
   });
 
   test("does not comment without the review of a preview that timed out", async () => {
-    const steps = { ...concerned("dev", "prod"), "npm run preview": outOfTime };
+    const steps = { ...concerned("dev", "prod"), "--offline": outOfTime };
     const { jobs } = await run("preview.yml", pullRequest(false), { steps });
     expect(jobs).toEqual([
       "stacks",
       "deployed (dev): cancelled",
       "deployed (prod): cancelled",
+      "build (dev)",
+      "build (prod)",
       "previews",
     ]);
   });
 
   test("runs the job that users require, which always fails, when a fork's preview has failed", async () => {
-    const steps = { ...concerned("dev"), "npm run preview": failed };
+    const steps = { ...concerned("dev"), "preview -- --stack": failed };
     const { jobs, done } = await run("preview.yml", pullRequest(true), { steps });
-    expect(jobs).toEqual(["stacks", "fork: failure", "previews"]);
+    expect(jobs).toEqual(["stacks", "fork: failure", "build (dev)", "previews"]);
     expect(done.at(-1)!.step.run).toMatch(/\nexit 1\n$/);
   });
 
   test("previews a branch of this repository on the runner if no backend is set up", async () => {
     const given = { steps: concerned("dev"), variables: {} };
     const { jobs } = await run("preview.yml", pullRequest(false), given);
-    expect(jobs).toEqual(["stacks", "fork", "comment"]);
+    expect(jobs).toEqual(["stacks", "fork", "build (dev)", "comment"]);
   });
 
   test("previews nothing if no stack is affected, and updates the comment", async () => {

@@ -51,7 +51,9 @@ describe("review-stacks.yml", () => {
 });
 
 describe("prune.yml", () => {
-  const environments = { "review-stacks": { secrets } };
+  const environments = {
+    "review-stacks": { secrets, variables: { DOCKER_HOST: "ssh://reviews.example" } },
+  };
   const ended = (list: string) => ({
     endedReviews: { isDone: true, outputs: { "pull-requests": list } },
   });
@@ -63,6 +65,11 @@ describe("prune.yml", () => {
     expect(jobs).toEqual(["ended", ...down, "outlived"]);
     const stopped = done.filter(({ step }) => step.run?.startsWith("npm stop"));
     expect(stopped.map(({ step }) => step.env["STACK"])).toEqual(["pr-5", "pr-12"]);
+  });
+
+  test("does nothing in a repository without review stacks", async () => {
+    const { jobs } = await run("prune.yml", nightly, { steps: { "reach-engine": failed } });
+    expect(jobs).toEqual(["ended"]);
   });
 
   test("destroys only expired stacks if all others are needed", async () => {

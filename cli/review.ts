@@ -1,0 +1,88 @@
+/** `npm run review`: brings up a temporary stack with the settings of another one. */
+import { isIPv4 } from "node:net";
+import { reachableAddress } from "../lib/apps/balancer/address.ts";
+import { UserError } from "../lib/host/errors.ts";
+import { isMap, parseJson } from "../lib/host/json.ts";
+import { print } from "../lib/host/printable.ts";
+import { stackFileOf } from "../lib/host/projectFiles.ts";
+import { ownerLabel, ttlLabel } from "../lib/naming/labels.ts";
+import { labelIn } from "../lib/naming/resourceTypes.ts";
+import { markdownReport } from "../lib/review/markdown.ts";
+import { loopback } from "../lib/settings/advertise.ts";
+import { reviewSettings } from "../lib/settings/reviewStack.ts";
+import {
+  neededSecrets,
+  readProjectConfig,
+  readWrittenConfig,
+} from "../lib/settings/writtenConfig.ts";
+import { deployCommands } from "./commandLines/deploy.ts";
+import { writeStackFile } from "./support/importedStack.ts";
+import { reviewWriter } from "./support/preview.ts";
+import { command } from "./support/stack/arguments.ts";
+import { readIfExists } from "./support/stack/salt.ts";
+import type { Stack } from "./support/stack/state.ts";
+import { defaultStack } from "./support/stack/workspace.ts";
+import { startStack } from "./support/start.ts";
+
+const header = "# A review stack. The command `review` overwrites this file; do not commit it.\n";
+
+const givenSecrets = parseJson(process.env["REVIEW_SECRETS"] || "{}");
+// No process that this one starts needs them in its environment.
+delete process.env["REVIEW_SECRETS"];
+
+await command(
+  deployCommands.review,
+  async ({ options: { from = defaultStack, address = loopback, markdown }, ...target }) => {
+    const write = reviewWriter(markdown);
+    if (!isIPv4(address))
+      throw new UserError(`--address must be an IPv4 address, but is "${address}".`);
+    refuseOtherStack(target);
+    const site = { address, hostname: reachableAddress(address, target.engine.address.host) };
+    const common = readProjectConfig();
+    const [imposed] = reviewSettings(common, site).leftOut;
+    if (imposed !== undefined) {
+      throw new UserError(
+        `Pulumi.yaml sets ${imposed} for all stacks, but a review stack must not have it; move it to the stacks' files.`,
+      );
+    }
+    const file = stackFileOf(from);
+    const { settings, leftOut } = reviewSettings({ ...common, ...readWrittenConfig(file) }, site);
+    const origin = `The settings are from ${file}. Left out: ${leftOut.join(", ") || "nothing"}.`;
+    print(origin);
+    await writeStackFile(
+      target,
+      { settings, secrets: pickSecrets(neededSecrets(settings)) },
+      header,
+    );
+    const code = await startStack(await target.readAgain(), undefined, (...blocks) =>
+      write(markdownReport("Stack", target.stack, "The review stack is up.", [origin], blocks)),
+    );
+    if (code !== 0) throw new UserError("The deployment failed; Pulumi's output says why.");
+    return 0;
+  },
+  {
+    onError: ({ stack, options }, { message }) =>
+      reviewWriter(options.markdown)(
+        markdownReport("Stack", stack, "The review stack could not be deployed.", [], [message]),
+      ),
+  },
+);
+
+function refuseOtherStack({ stack, resources }: Stack): void {
+  const has = (label: string) => resources.some(({ outputs = {} }) => labelIn(outputs, label));
+  const isPermanent = has(ownerLabel) && !has(ttlLabel);
+  if (!isPermanent && (readIfExists(stackFileOf(stack)) ?? header).includes(header)) return;
+  throw new UserError(
+    `Stack ${stack} exists, and is not a review stack; name a new one, for example with --stack pr-12.`,
+  );
+}
+
+function pickSecrets(names: readonly string[]): Map<string, string> {
+  const form = 'a JSON object of strings, such as {"password":"…"}';
+  if (!isMap(givenSecrets)) throw new UserError(`The variable REVIEW_SECRETS must be ${form}.`);
+  const missing = names.filter((name) => typeof givenSecrets[name] !== "string");
+  if (missing.length === 0) return new Map(names.map((name) => [name, String(givenSecrets[name])]));
+  throw new UserError(
+    `A review stack inherits no secrets, and these are missing: ${missing.join(", ")}. Add them to the variable REVIEW_SECRETS, ${form}.`,
+  );
+}

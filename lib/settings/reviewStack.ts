@@ -1,0 +1,72 @@
+/** Derives the settings of a review stack from those of another stack. */
+import { isMap, parseJson } from "../host/json.ts";
+import { unknownString } from "../naming/resourceTypes.ts";
+import { advertiseSettings } from "./advertise.ts";
+import { auto } from "./allocate.ts";
+import type { BalancedApp } from "./apps/balancedApps.ts";
+import { balancedApps } from "./apps/groups.ts";
+import { hostsOf, httpRoutes } from "./apps/routes.ts";
+import { readConfigured } from "./settings.ts";
+import { swarmSettings } from "./swarm.ts";
+import type { WrittenConfig } from "./writtenConfig.ts";
+
+/** What leads to a real deployment, collides with another stack, or outlives the review. `*` is any group. */
+const notInherited = new Set([
+  ...["dockerHost", "dockerCertPath", "engines", "groups.*.on", ...Object.keys(swarmSettings)],
+  ...["subnet", "gossipPort", "rpcPort", "publishAddress", ...Object.keys(advertiseSettings)],
+  ...["gossipKey", "requireGossipKey", "secrets", "guests", "hostAgentIn", "tuneKernel"],
+  ...["protect", "retainData", "owner", "ttl", "importedFrom", "metrics"],
+  ...["balancer.address", "balancer.tls", "balancer.stats", "balancer.guestNetworks"],
+  ...["groups.*.app.hostFolders", "groups.*.app.containerOptions.devices", "groups.*.app.redirect"],
+  ...["groups.*.app.build.ssh", "groups.*.workload.build.ssh"],
+]);
+
+export interface ReviewSite {
+  /** Where the balancer listens. */
+  readonly address: string;
+  /** The host in its URL. */
+  readonly hostname: string;
+}
+
+export function reviewSettings(
+  source: WrittenConfig,
+  { address, hostname }: ReviewSite,
+): { readonly settings: WrittenConfig; readonly leftOut: readonly string[] } {
+  const { groups, balancer } = readConfigured(source);
+  const mainHosts = mainHostsOf(balancedApps(groups));
+  const leftOut: string[] = [];
+  const inherit = (path: string, value: unknown): unknown => {
+    const setting = path.replace(/^groups\.[^.]+/, "groups.*");
+    // Pulumi also takes a map or a list as a string of JSON.
+    const parsed = typeof value === "string" ? (parseJson(value) ?? value) : value;
+    const isEncrypted = !isMap(value) && JSON.stringify(value).includes(unknownString);
+    // A key with a namespace configures a provider, as `docker:host` does.
+    if (notInherited.has(setting) || isEncrypted || /^[\w-]+:/.test(path)) {
+      leftOut.push(path);
+      return undefined;
+    }
+    if (setting === "groups.*.app.tcp") return auto;
+    if (/^groups\.\*\.(app|workload)\.ports$/.test(setting) && Array.isArray(parsed))
+      return [...new Set(parsed.map((entry) => String(entry).replace(/^.*:/, `${auto}:`)))];
+    if (mainHosts.has(path)) return [hostname, ...mainHosts.get(path)!];
+    const map = [...notInherited].some((key) => key.startsWith(`${setting}.`)) ? parsed : value;
+    return isMap(map) ? inheritAll(map, `${path}.`) : value;
+  };
+  const inheritAll = (map: WrittenConfig, prefix = ""): Record<string, unknown> => {
+    const entries = Object.entries(map).map(
+      ([key, value]) => [key, inherit(prefix + key, value)] as const,
+    );
+    return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
+  };
+  const settings = inheritAll(source);
+  if (balancer) settings["balancer"] = { ...(settings["balancer"] as object), port: auto, address };
+  return { settings: { ...settings, ttl: "3d" }, leftOut };
+}
+
+/** If every route has a host name, the review's URL would lead nowhere. These `host` settings are those of the first site. */
+function mainHostsOf(apps: readonly BalancedApp[]): Map<string, readonly unknown[]> {
+  if (httpRoutes(apps).some(({ host }) => host === undefined)) return new Map();
+  const first = apps.flatMap(hostsOf).find(Boolean);
+  const ofFirst = apps.filter((app) => hostsOf(app).includes(first));
+  return new Map(ofFirst.map((app) => [`groups.${app.group}.app.host`, hostsOf(app)]));
+}

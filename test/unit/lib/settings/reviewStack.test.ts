@@ -1,0 +1,100 @@
+import { globSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { examineStack } from "../../../../cli/support/importedStack.ts";
+import { reviewSettings } from "../../../../lib/settings/reviewStack.ts";
+import { table } from "../../../../lib/settings/table.ts";
+import {
+  neededSecrets,
+  readProjectConfig,
+  readWrittenConfig,
+} from "../../../../lib/settings/writtenConfig.ts";
+import { temporaryFolder } from "../../support/temporaryFolder.ts";
+
+const site = { address: "0.0.0.0", hostname: "reviews.example" };
+
+function derive(text: string) {
+  const file = join(temporaryFolder(), "Pulumi.dev.yaml");
+  writeFileSync(file, text);
+  return reviewSettings(readWrittenConfig(file), site);
+}
+
+test.each(globSync("{.,examples/stacks}/Pulumi.*.yaml"))(
+  "%s makes a valid review stack",
+  (file) => {
+    const { settings } = reviewSettings(readWrittenConfig(file), site);
+    const secrets = new Map(neededSecrets(settings).map((name) => [name, "a value"]));
+    expect(examineStack("pr-1", { settings, secrets }).errors).toEqual([]);
+  },
+);
+
+test("only these settings are inherited, so a new one needs a decision", () => {
+  const { leftOut } = reviewSettings(
+    Object.fromEntries(Object.keys(table).map((key) => [key, "x"])),
+    site,
+  );
+  expect(Object.keys(table).filter((key) => !leftOut.includes(key))).toEqual([
+    ...["joiners", "groups", "join", "hostAgent", "hostAgentPort", "limits", "profile", "agent"],
+    ...["convergenceTimeout", "maxUnavailable", "tags", "handlers", "handlerFolder", "events"],
+    ...["balancer", "keyRotation", "serfVersion", "builderImage", "runtimeImage"],
+  ]);
+});
+
+test("what points at something real is left out and named, however it is written", () => {
+  const { settings, leftOut } = derive(`
+environment: [production]
+shared: &shared { hostFolders: { /data: /srv/data }, image: db }
+config:
+  dockerHost: ssh://prod.example
+  docker:host: ssh://prod.example
+  serf:balancer: '{"port":80,"address":"192.0.2.1","tls":{"certificate":"pem"}}'
+  serf:groups:
+    db: { count: 1, app: { <<: *shared, tcp: 5432, environment: { KEY: { secure: v1:abc }, DOC: '{"a":1}' } } }
+    dns: { count: 1, workload: { build: { context: ., ssh: [default] }, ports: ["192.0.2.1:53:53/udp", 2222:22, 2223:22] } }
+`);
+  expect(settings).toEqual({
+    ttl: "3d",
+    balancer: { port: "auto", address: "0.0.0.0" },
+    groups: {
+      db: { count: 1, app: { image: "db", tcp: "auto", environment: { DOC: '{"a":1}' } } },
+      dns: { count: 1, workload: { build: { context: "." }, ports: ["auto:53/udp", "auto:22"] } },
+    },
+  });
+  expect(leftOut).toEqual([
+    ...["dockerHost", "docker:host", "balancer.address", "balancer.tls"],
+    ...[
+      "groups.db.app.hostFolders",
+      "groups.db.app.environment.KEY",
+      "groups.dns.workload.build.ssh",
+    ],
+  ]);
+});
+
+test("the URL leads to the first site, unless an app takes any host name", () => {
+  const group = (app: object) => ({ count: 1, app: { image: "web", port: 80, ...app } });
+  const groups = {
+    shop: group({ host: "shop.example" }),
+    api: group({ host: "shop.example", path: "/api" }),
+    blog: group({ host: "blog.example" }),
+  };
+  const host = ["reviews.example", "shop.example"];
+  expect(reviewSettings({ groups }, site).settings["groups"]).toEqual({
+    ...groups,
+    shop: group({ host }),
+    api: group({ host, path: "/api" }),
+  });
+  const withDefault = { ...groups, other: group({ check: "/" }) };
+  expect(reviewSettings({ groups: withDefault }, site).settings["groups"]).toEqual(withDefault);
+});
+
+test.each([
+  ["config: [", "is not YAML"],
+  ["serf:joiners: 1", "outside of its section config"],
+])("the file %j is refused", (text, message) => {
+  expect(() => derive(text)).toThrow(message);
+});
+
+test("an empty file, and the defaults in Pulumi.yaml, set nothing", () => {
+  expect(derive("").settings).toEqual({ ttl: "3d" });
+  expect(readProjectConfig()).toEqual({});
+});
