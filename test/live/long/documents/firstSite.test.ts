@@ -1,5 +1,7 @@
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { toolchain } from "../../../../cli/setup/toolchain.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { run } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { codeBlocksIn } from "../../../unit/support/documents.ts";
@@ -29,6 +31,11 @@ beforeAll(async () => {
 RUN sed -i s,/var/www/html,/usr/share/nginx/html, /etc/nginx/sites-available/default
 CMD ["nginx", "-g", "daemon off;"]`;
   await run("docker", ["build", "--tag", nginx, "-"], { input, timeout: 120_000 });
+});
+
+// Plain Pulumi does not build the balancer's fallback image.
+beforeAll(async () => {
+  await toolchain(clientEngine(), { haproxy: true });
 });
 
 afterAll(() => docker(["rmi", nginx]));
