@@ -14,6 +14,7 @@ import {
   localFileWarnings,
   secretMountWarnings,
 } from "../../lib/settings/localSources.ts";
+import { hostAgentWarnings } from "../../lib/settings/hostAgentWarnings.ts";
 import { memberListWarnings } from "../../lib/settings/memberListWarnings.ts";
 import { parseSettings, readConfigured, SettingsError } from "../../lib/settings/settings.ts";
 import type { DeploymentFacts, Settings } from "../../lib/settings/types.ts";
@@ -54,6 +55,7 @@ export async function loadSettings(
   const warningsAbout = (settings: Settings) => [
     ...warnings,
     ...advertiseWarnings(settings),
+    ...hostAgentWarnings(settings),
     ...localFileWarnings(settings),
     ...secretMountWarnings(settings, cluster.engines, facts.secretFileIn),
     ...memberListWarnings(settings),

@@ -1,11 +1,12 @@
 import { spawn } from "node:child_process";
 import { readFileSync, readlinkSync, realpathSync } from "node:fs";
-import { mkdir, open, readFile, rename, rm, truncate, writeFile } from "node:fs/promises";
+import { mkdir, readFile, rename, rm, truncate, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { poll } from "../host/poll.ts";
 import { startTimeOf } from "../host/startTime.mjs";
 import type { AgentOptions } from "./config.ts";
+import { openRotatingLog } from "./rotatingLog.ts";
 import { stopGrace, type StopMode } from "./stop.ts";
 
 export interface AgentFiles {
@@ -124,13 +125,13 @@ export async function startAgent(
   await mkdir(files.dir, { recursive: true, mode: 0o700 });
   await writeFile(files.config, config, { mode: 0o600 });
   await advanceClock(files.snapshot);
-  const log = await open(files.log, "a", 0o600);
+  const log = await openRotatingLog(files.log);
   try {
     // The agent must not inherit the caller's pipes: a reader of those would wait until the agent exits.
     const child = spawn(files.binary, [...commonArguments, ...args], {
       cwd: files.dir,
       detached: true,
-      stdio: ["ignore", log.fd, log.fd],
+      stdio: ["ignore", log, log],
     });
     await new Promise<void>((resolve, reject) => {
       child.once("spawn", resolve).once("error", reject);
@@ -146,7 +147,7 @@ export async function startAgent(
     await writeFile(`${files.process}.new`, JSON.stringify(agent));
     await rename(`${files.process}.new`, files.process);
   } finally {
-    await log.close();
+    log.destroy();
   }
 }
 

@@ -113,3 +113,15 @@ describe("docker:host", () => {
     );
   });
 });
+
+test.runIf(process.platform === "linux").each([
+  [{ protect: "true" }, 1],
+  [{ protect: "true", hostAgentIn: "container" }, 0],
+  [{ protect: "true", hostAgent: "false" }, 0],
+  [{}, 0],
+])("%j gets %i warnings of a host agent that a reboot ends", async (config, count) => {
+  const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
+  onTestFinished(() => warn.mockRestore());
+  await deploy({ config });
+  expect(warn.mock.calls.filter(([text]) => /reboot.*hostAgentIn/.test(text))).toHaveLength(count);
+});
