@@ -15,6 +15,7 @@ import { currentProject } from "./support/stack/state.ts";
 import { applyEvent, type PageEvent, PageServer, pageState } from "./support/status/pageServer.ts";
 import { readStatus } from "./support/status/readStatus.ts";
 import { isHealthy, formatStatus, type Status } from "./support/status/screen.ts";
+import { siteUrlOf } from "./support/status/siteUrl.ts";
 
 /** Milliseconds between polls: with `--watch`, and on the page between events, to update the request rates. */
 const pollInterval = 2000;
@@ -141,7 +142,8 @@ async function keepPageUpdated(
   }
 
   function stateOf(result: Status | Error) {
-    return pageState(stack, prefix, result, target.settings.isUnderMaintenance);
+    const next = pageState(stack, prefix, result, target.settings.isUnderMaintenance);
+    return { ...next, siteUrl: siteUrlOf(target, next.status) };
   }
 
   async function readAgain(): Promise<void> {

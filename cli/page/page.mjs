@@ -71,42 +71,53 @@ const shortName = (name) =>
 const sum = (numbers) =>
   numbers.reduce((/** @type {number} */ total, value) => total + (value ?? 0), 0);
 
-/** @param {number | string | undefined} latency */
-const formatLatency = (latency) =>
-  typeof latency === "number" ? `${latency.toFixed(latency < 1 ? 2 : 1)} ms` : (latency ?? "");
-
-/** What is wrong with a member or its program; empty if nothing is. @param {MemberStatus} member */
-function problemOf({ status, app, workload, seenBy }) {
-  if (status !== "alive") return status;
-  if (workload?.isReady === false) return "not ready";
-  if (app && !["up", "running"].includes(app.status)) return `app ${app.status}`;
-  const statuses = Object.values(seenBy).filter((latency) => typeof latency === "string");
-  return statuses.some((latency) => latency !== "alive") ? "not seen by all" : "";
+/** How another agent sees a member. @param {number | string} latency */
+function formatLatency(latency) {
+  if (typeof latency === "number") return `${latency.toFixed(latency < 1 ? 2 : 1)} ms`;
+  return latency === "unknown" ? latency : `sees it as ${latency}`;
 }
 
-/** The round-trip time to the selected member, or else the median. @param {MemberStatus} member */
-function latencyOf({ name, seenBy }) {
-  const other = state.status.members.find((member) => member.name === selected);
-  if (other) return formatLatency(seenBy[selected] ?? other.seenBy[name]);
-  const times = Object.values(seenBy).filter((latency) => typeof latency === "number");
-  return formatLatency(times.sort((a, b) => a - b)[times.length >> 1]);
+/** Without the role, which is the group's heading. @param {MemberStatus} member */
+const formatTags = ({ tags }) =>
+  Object.entries(tags)
+    .flatMap(([key, value]) => (key === "role" ? [] : `${key}=${value}`))
+    .sort()
+    .join(", ");
+
+/**
+ * A member is unhealthy if it does not do its work, and degraded if it does so despite a failure.
+ *
+ * @param {MemberStatus} member
+ * @returns {[health: "healthy" | "degraded" | "unhealthy" | "unknown", summary: string]}
+ */
+function healthOf({ name, status, app, workload, seenBy }) {
+  if (app?.status === "drain") return ["degraded", "app draining"];
+  if (app && !["up", "running"].includes(app.status)) return ["unhealthy", `app ${app.status}`];
+  if (!["alive", "unknown"].includes(status))
+    return app ? ["degraded", `agent ${status}, app ${app.status}`] : ["unhealthy", status];
+  if (workload?.isReady === false) return ["unhealthy", "not ready"];
+  const isSilent = state.status.members.some((other) => other.seenBy[name] === "unknown");
+  if (status === "unknown" || isSilent) return ["unknown", "unknown: no answer"];
+  const statuses = Object.values(seenBy).filter((latency) => typeof latency === "string");
+  if (statuses.some((seen) => !["alive", "unknown"].includes(seen)))
+    return ["degraded", "not seen by all"];
+  const idle = app?.status ?? (workload ? "ready" : status);
+  return ["healthy", app?.rate === undefined ? idle : `${app.rate} requests/s`];
 }
 
 /** @param {HTMLElement} element @param {MemberStatus} member */
 function showMember(element, member) {
-  const { name, app, workload, status } = member;
-  const problem = problemOf(member);
+  const { name } = member;
+  const [health, summary] = healthOf(member);
   const button = /** @type {HTMLButtonElement} */ (element.firstElementChild);
-  button.dataset["state"] = problem === "" ? "well" : status === "alive" ? "weak" : "gone";
+  button.dataset["state"] = health;
   button.ariaPressed = String(name === selected);
   // The other buttons are reached with the arrow keys.
   button.tabIndex = name === (selected || state.status.members[0]?.name) ? 0 : -1;
   button.onclick = () => select(name === selected ? "" : name);
   setText("b", shortName(name), button);
-  setText("small", latencyOf(member), button);
-  const idle = app?.status ?? (workload ? "ready" : status);
-  const load = app?.rate === undefined ? idle : `${app.rate} requests/s`;
-  setText("span", problem || load, button);
+  setText("span", summary, button);
+  setText("small", formatTags(member), button);
 }
 
 /** @param {HTMLElement} element @param {readonly MemberStatus[]} members @param {string} group */
@@ -136,29 +147,32 @@ function showDetail() {
       ? ["workload", workload.failure ?? "ready"]
       : ["app", app ? `${app.status}, ${app.image ?? "your own"}` : "none"],
     ["failed", `${app?.failed ?? 0} requests`],
-    ["seen by", latencies.join(", ")],
+    ["tags", formatTags(member) || "none"],
+    ["gossip latency", latencies.join("\n")],
   ]);
 }
 
 function show() {
-  const { title, isHealthy, notes, status, events } = state;
+  const { title, isHealthy, notes, status, siteUrl = "", events } = state;
   const { members, groups, otherMembers = [] } = status;
-  document.body.dataset["state"] = isHealthy ? "well" : "gone";
+  document.body.dataset["state"] = isHealthy ? "healthy" : "unhealthy";
   document.title = title;
   setText("h1", title);
+  Object.assign(find("#site"), { href: siteUrl, hidden: siteUrl === "" });
+  setText("#site", siteUrl);
   const alive = sum(groups.map((group) => group.alive));
   renderRows(find("#sums"), [
     ["members", `${alive} of ${sum(groups.map(({ expected }) => expected))}`],
     ["requests/s", String(curve.at(-1))],
     ["failed requests", String(sum(members.map(({ app }) => app?.failed)))],
   ]);
-  const items = notes.map((note) => /** @type {const} */ ([note.text, note.rows]));
-  renderList(find("#notes"), "note", items, (element, rows, text) => {
+  const items = notes.map((note) => /** @type {const} */ ([note.text, note.details]));
+  renderList(find("#notes"), "note", items, (element, details, text) => {
     setText("p", text.replaceAll("`", ""), element);
-    renderRows(
-      find("ul", element),
-      rows.map(([first = "", ...rest]) => [first, rest.join(" ")]),
-    );
+    const sentences = [...new Set(details).entries()];
+    renderList(find("ul", element), "sentence", sentences, (item, sentence) => {
+      item.textContent ||= sentence;
+    });
   });
   const hosts = Map.groupBy(members, ({ host = "Docker host" }) => host);
   renderList(find("main"), "host", [...hosts], (element, hostMembers, host) => {
@@ -208,6 +222,6 @@ source.onmessage = (/** @type {MessageEvent<string>} */ { data }) => {
   show();
 };
 source.onerror = () => {
-  document.body.dataset["state"] = "lost";
+  document.body.dataset["state"] = "unknown";
   setText("h1", "The command that serves this page does not answer.");
 };

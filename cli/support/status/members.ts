@@ -27,8 +27,9 @@ export interface MemberStatus {
   /** The Docker engine or Swarm node that runs the member; undefined for a single-host stack. */
   readonly host: string | undefined;
   readonly address: string;
-  /** Serf's status, or Docker's state if the member's container is not running. */
+  /** Serf's status, or Docker's state if the member's container is not running; `unknown` if no agent answers. */
   readonly status: string;
+  readonly tags: Member["tags"];
   /** Undefined if the member has no app. */
   readonly app: MemberApp | undefined;
   /** Default: the member has no workload. */
@@ -59,6 +60,7 @@ export function membersOf(observed: ObservedMembers, reachability: Reachability)
   const seen = new Map(members.map((member) => [member.name, member]));
   const names = new Set(expected.map(({ name }) => name));
   const others = members.filter(({ name, status }) => !names.has(name) && status !== "left");
+  const unseen = observed.members === undefined ? "unknown" : "missing";
   return [...expected, ...others].map(({ name, memberName, address, port, tags }) => {
     const group = tags["role"] ?? "";
     const agentContainer = containers.find((container) => container.name === name);
@@ -84,7 +86,8 @@ export function membersOf(observed: ObservedMembers, reachability: Reachability)
       group,
       host: tags["host"] ?? agentContainer?.labels[engineLabel],
       address,
-      status: stoppedState(agentContainer) ?? seen.get(name)?.status ?? "missing",
+      status: stoppedState(agentContainer) ?? seen.get(name)?.status ?? unseen,
+      tags: seen.get(name)?.tags ?? tags,
       app: instance || server ? app : undefined,
       workload: workloadOf(observed, name),
       seenBy: reachability.get(name) ?? {},
@@ -232,7 +235,7 @@ export function otherMemberRows(others: readonly Member[]): string[][] {
 
 /**
  * By member name, then by queried agent: the round-trip time in milliseconds, or the member's status if the agent does
- * not see it alive.
+ * not see it alive, or `unknown` if the agent does not answer in time.
  */
 type Reachability = ReadonlyMap<string, Readonly<Record<string, number | string>>>;
 
@@ -256,10 +259,9 @@ export async function measureReachability(
       };
     }),
   );
-  const responding = answers.filter(({ seen }) => seen.size > 0);
-  const [firstResponder] = responding;
-  if (firstResponder === undefined) return new Map();
+  const firstResponder = answers.find(({ seen }) => seen.size > 0);
   const coordinateOf = (name: string) =>
+    firstResponder &&
     withAgent(firstResponder.view, (agent) => agent.coordinate(name)).catch(() => undefined);
   const coordinates = new Map(
     await Promise.all(
@@ -270,10 +272,10 @@ export async function measureReachability(
   );
   return new Map(
     members.map(({ name }) => {
-      const others = responding.filter(({ view }) => view.name !== name);
+      const others = answers.filter(({ view }) => view.name !== name);
       const entries = others.map(({ view, seen }) => {
         const [from, to] = [coordinates.get(view.name), coordinates.get(name)];
-        const status = seen.get(name) ?? "missing";
+        const status = seen.get(name) ?? (seen.size > 0 ? "missing" : "unknown");
         const isMeasured = status === "alive" && from !== undefined && to !== undefined;
         return [view.name, isMeasured ? Number(roundTrip(from, to).toFixed(2)) : status] as const;
       });

@@ -119,6 +119,8 @@ export interface PageState {
   readonly isHealthy: boolean;
   readonly notes: readonly Note[];
   readonly status: Status;
+  /** Default: the stack has no balancer. */
+  readonly siteUrl?: string | undefined;
   /** The newest first. */
   readonly events: readonly PageEvent[];
 }

@@ -19,6 +19,7 @@ import { type Member, summarizeNames } from "../../../lib/serf/members.ts";
 import type { RestartedInstance, UnboundContainer, UnhealthyInstance } from "../drift/health.ts";
 import type { DriftRow } from "../drift/rows.ts";
 import type { VolumeStatus } from "../drift/topology.ts";
+import { describeCertificate, describeDrift, describeServer } from "./details.ts";
 import { jobNotes, jobRows, type JobStatus } from "./jobs.ts";
 import { groupRows, type GroupStatus, type MemberStatus, otherMemberRows } from "./members.ts";
 
@@ -88,10 +89,10 @@ function hasOrderFailed({ fault: orderError }: HostCertificate): boolean {
   return orderError !== "";
 }
 
-/** A message for the user, with rows of details. */
+/** A message for the user, with a sentence for each detail. */
 export interface Note {
   readonly text: string;
-  readonly rows: readonly (readonly string[])[];
+  readonly details: readonly string[];
 }
 
 /** @param isUnderMaintenance whether the balancer answers every request with its maintenance page. */
@@ -99,7 +100,7 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
   const { groups, jobs = [], waiting, connections, certificates = [], faults } = status;
   const { unfinished = [], unreleased = [], rejected = [], unconfigured = [] } = status;
   const notes: Note[] = [];
-  const addNote = (text: string, rows: Note["rows"] = []) => notes.push({ text, rows });
+  const addNote = (text: string, details: Note["details"] = []) => notes.push({ text, details });
   if (isUnderMaintenance) {
     addNote("Every request gets the maintenance page, until `balancer.maintenance` is false.");
   }
@@ -175,25 +176,15 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
     );
   }
   if (waiting.length > 0) {
-    const rows = waiting.map(({ member, address, port, status, check }) => [
-      member,
-      `${address}:${port}`,
-      status,
-      check,
-    ]);
-    addNote("These instances get no requests:", rows);
+    addNote("These instances get no requests:", waiting.map(describeServer));
   }
   if (certificates.length > 0) {
-    const rows = certificates.map(({ host, until, fault: orderError }) => {
-      const state = until ? `valid until ${until.slice(0, 10)}` : orderError ? "none" : "ordered";
-      return [host, state, orderError];
-    });
     addNote(
       certificates.some(hasOrderFailed)
         ? "Certificates are missing. By `balancer.tls.email` they are ordered again, for which the authority asks http://HOST " +
             "at port 80; that has to lead to balancer.port:"
         : "HTTPS has certificates for these hosts:",
-      rows,
+      certificates.map(describeCertificate),
     );
   }
   const overdue = certificates
@@ -205,12 +196,8 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
     );
   }
   if (faults.length > 0) {
-    const rows = faults.map(({ what, declared, found }) => [
-      what,
-      `${found}, ${declared.startsWith("not ") ? "" : "not "}${declared}`,
-    ]);
     const condition = status.staleKey === undefined ? "" : " with the new key";
-    addNote(`The next ${upCommand()}${condition} repairs:`, rows);
+    addNote(`The next ${upCommand()}${condition} repairs:`, faults.map(describeDrift));
   }
   return notes;
 }
@@ -236,10 +223,9 @@ export function formatStatus(stack: string, status: Status, isUnderMaintenance =
   }
   if (volumes.length > 0) parts.push(formatTable(volumeRows(volumes)));
   if (jobs.length > 0) parts.push(formatTable(jobRows(jobs)));
-  for (const { text, rows } of statusNotes(status, isUnderMaintenance)) {
+  for (const { text, details } of statusNotes(status, isUnderMaintenance)) {
     parts.push(onOneLine(text));
-    if (rows.length > 0)
-      parts.push(formatTable(rows.map(([first = "", ...rest]) => [`  ${first}`, ...rest])));
+    if (details.length > 0) parts.push(details.map((line) => `  ${onOneLine(line)}`).join("\n"));
   }
   return parts.join("\n\n");
 }

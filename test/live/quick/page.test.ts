@@ -17,7 +17,7 @@ const project = projectWith({
     rpcPort: 18_151,
     hostAgent: false,
     joiners: 0,
-    groups: { web: { count: 2, app: site } },
+    groups: { web: { count: 2, tags: { zone: "east" }, app: site } },
     balancer: { port: 18_152 },
   },
 });
@@ -46,10 +46,13 @@ test("the page shows a killed member, and how to repair it", async (context) => 
     await member.filter({ hasText: "requests/s" }).waitFor();
   };
   await isHealthy();
+  await member.filter({ hasText: "zone=east" }).waitFor();
+  expect(await page.getByRole("link").getAttribute("href")).toBe("http://127.0.0.1:18152");
   await docker(["kill", `serf-${stack}-web-2`]);
   await member.filter({ hasText: "exited" }).waitFor();
   await page.getByText("container-die web-2").first().waitFor();
   await page.getByText(`The next npm start -- --stack ${stack} repairs:`).waitFor();
+  await page.getByText(`The container serf-${stack}-web-2 has exited.`).waitFor();
   await page.getByText("member-failed web-2").first().waitFor();
   await project.succeed("start", "--stack", stack);
   await isHealthy();
@@ -63,6 +66,7 @@ test("a hundred members fit, are navigable by keyboard, and their data is never 
     host: index < 50 ? "east" : "west",
     address: "10.0.0.1",
     status: "alive",
+    tags: { note: "<img src=x>" },
     app: undefined,
     seenBy: index === 0 ? {} : { "serf-web-0": index },
   }));
@@ -87,6 +91,35 @@ test("a hundred members fit, are navigable by keyboard, and their data is never 
     await detail.getByText("web-0 1.0 ms").waitFor();
     await page.keyboard.press("Escape");
     await detail.waitFor({ state: "hidden" });
+  } finally {
+    server.stop();
+  }
+});
+
+test("a member's colour says whether it does its work", async (context) => {
+  const server = await PageServer.start(0);
+  const memberOf = (name: string, status: string, appStatus: string) => ({
+    name,
+    group: "web",
+    host: undefined,
+    address: "10.0.0.1",
+    status,
+    tags: {},
+    app: { image: "web", status: appStatus, rate: 0, failed: 0 },
+    seenBy: { unknown: "unknown" },
+  });
+  const members = [
+    memberOf("healthy", "alive", "up"),
+    memberOf("degraded", "exited", "up"),
+    memberOf("unhealthy", "alive", "exited"),
+    memberOf("unknown", "alive", "up"),
+  ];
+  const status = { groups: [], members, waiting: [], faults: [] };
+  server.publish({ ...pageState("colours", "serf-", status, false), events: [] });
+  try {
+    const page = await open(context, server.url);
+    for (const [index, { name }] of members.entries())
+      expect(await page.getByRole("button").nth(index).getAttribute("data-state")).toBe(name);
   } finally {
     server.stop();
   }

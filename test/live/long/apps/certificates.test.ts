@@ -120,9 +120,9 @@ test("the balancer trusts the public CAs that signed Let's Encrypt's own certifi
 test("`status` shows when each certificate expires, and why one is missing", async () => {
   const output = await project.exit(1, "status", "--stack", stack);
   for (const host of [site, other, own]) {
-    expect(output).toMatch(new RegExp(`^ +${host} +valid until \\d{4}-\\d\\d-\\d\\d`, "m"));
+    expect(output).toMatch(new RegExp(`of ${host} is valid until \\d{4}-\\d\\d-\\d\\d`, "m"));
   }
-  expect(output).toMatch(/balancer\.tls\.email[^]*^ +away\.example +none .*refused/m);
+  expect(output).toMatch(/balancer\.tls\.email[^]*away\.example is missing\. .*refused/m);
   const json = JSON.parse(
     (await project.run("status", "--json", "--stack", stack)).output,
   ) as Status;

@@ -55,6 +55,7 @@ test("each member has its host, its state and the app beside it", () => {
     host: "east",
     address: "10.0.0.1",
     status: "alive",
+    tags: { app: "80", role: "web" },
     app: { image: "nginx:1", status: "up", rate: 7, failed: 2 },
     seenBy: { "serf-dev-seed": 0.4 },
   });
@@ -67,6 +68,11 @@ test("each member has its host, its state and the app beside it", () => {
     ["serf-dev-web-3", "alive"],
   ]);
   expect(members[1]!.app).toBeUndefined();
+});
+
+test("a running member is unknown if no agent answers", () => {
+  const [running, stopped] = membersOf({ ...found, members: undefined }, new Map());
+  expect([running!.status, stopped!.status]).toEqual(["unknown", "exited"]);
 });
 
 test("member states from an event apply until the next poll", () => {

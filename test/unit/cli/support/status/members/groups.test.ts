@@ -101,8 +101,8 @@ test("the screen shows overall health first, and repairs last", () => {
     faults: [{ ...fault, side: "engine" }],
   });
   expect(screen).toMatch(/^Stack dev is unhealthy\./);
-  expect(screen).toMatch(/web-2 +10\.0\.0\.9:80 +down +Connection refused/);
-  expect(screen).toMatch(/container web-2 +removed, not running$/);
+  expect(screen).toContain("web-2 at 10.0.0.9:80 is down: Connection refused.");
+  expect(screen).toMatch(/The container web-2 was removed\.$/);
 });
 
 test.each([
@@ -166,9 +166,11 @@ test("each host has its certificate, or the reason why it has none", () => {
   const ill = { ...noStatus, certificates: [...certificates, away] };
   expect(isHealthy(ill)).toBe(false);
   const screen = formatStatus("dev", ill);
-  expect(screen).toMatch(/^ +shop\.example +valid until 2027-03-01$/m);
-  expect(screen).toMatch(/^ +new\.example +ordered$/m);
-  expect(screen).toMatch(/balancer\.tls\.email[^]*^ +away\.example +none +connection refused$/m);
+  expect(screen).toMatch(/^ +The certificate of shop\.example is valid until 2027-03-01\.$/m);
+  expect(screen).toMatch(/^ +The certificate of new\.example has been ordered\.$/m);
+  expect(screen).toMatch(
+    /balancer\.tls\.email[^]*away\.example is missing\. The last order failed: connection refused$/m,
+  );
 });
 
 test("the table counts the workloads that a failed `up` has added", () => {

@@ -12,7 +12,7 @@ const member = (name: string, status: Member["status"] = "alive"): Member => ({
   tags: {},
 });
 
-test("each member is seen by all responding members, with a round-trip time or the status they report", async () => {
+test("each member is seen by all agents, with a round-trip time, the status they report, or as unknown", async () => {
   const engine = new FakeEngine();
   const Coord = { Vec: [0, 0], Height: 0.0005, Adjustment: 0 };
   for (const name of ["a", "b"]) {
@@ -24,9 +24,11 @@ test("each member is seen by all responding members, with a round-trip time or t
   const views = engine.containers.map(({ name }) => containerView({ name, engine }));
   const sights = await measureReachability([member("a"), member("b"), member("c")], views);
   expect(Object.fromEntries(sights)).toEqual({
-    a: { b: 1 },
-    b: { a: "failed" },
-    c: { a: "missing", b: "missing" },
+    a: { b: 1, silent: "unknown" },
+    b: { a: "failed", silent: "unknown" },
+    c: { a: "missing", b: "missing", silent: "unknown" },
   });
-  expect(await measureReachability([member("a")], views.slice(2))).toEqual(new Map());
+  expect(await measureReachability([member("a")], views.slice(2))).toEqual(
+    new Map([["a", { silent: "unknown" }]]),
+  );
 });
