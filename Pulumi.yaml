@@ -92,6 +92,9 @@ config:
   guests:
     description: "The names of agents that you run yourself, which may join the cluster but which deployments do not wait for: a list of member names, in which * stands for any characters, for example monitor-*."
     default: []
+  metrics:
+    description: "Prometheus metrics of the cluster, which the seed serves: a map with port and address. Default: none."
+    default: {}
   balancer:
     description: "The HAProxy load balancer, which routes requests to the groups' apps: a map with port, address, tls and the other balancer settings. Default: none."
     default: {}

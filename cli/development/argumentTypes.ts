@@ -7,6 +7,7 @@ import { engineSettings } from "../../lib/settings/engines.ts";
 import { buildSettings } from "../../lib/settings/program/build.ts";
 import { imageSettings } from "../../lib/settings/image.ts";
 import { limitSettings } from "../../lib/settings/limits.ts";
+import { metricsSettings } from "../../lib/settings/metrics.ts";
 import { table } from "../../lib/settings/table.ts";
 import { templateSettings } from "../../lib/settings/program/templates.ts";
 import { workloadSettings } from "../../lib/settings/program/workload.ts";
@@ -61,6 +62,7 @@ export const parts: Readonly<Record<string, Arguments>> = {
     tls: { argument: "SerfTlsArgs", description: "The HTTPS settings", meaning: "none" },
   },
   SerfTlsArgs: tlsSettings,
+  SerfMetricsArgs: { ...metricsSettings, port: { ...metricsSettings.port, meaning: "" } },
   SerfLimitsArgs: Object.fromEntries(
     // The defaults come from the parent setting.
     Object.entries(limitSettings).map(([key, { argument, description, allowed }]) => [

@@ -6,6 +6,7 @@ import { appSettings } from "../../lib/settings/apps/app.ts";
 import { balancerSettings, tlsSettings } from "../../lib/settings/apps/balancer.ts";
 import { buildSettings } from "../../lib/settings/program/build.ts";
 import { limitSettings } from "../../lib/settings/limits.ts";
+import { metricsSettings } from "../../lib/settings/metrics.ts";
 import { table } from "../../lib/settings/table.ts";
 import type { Setting } from "../../lib/settings/values/kinds.ts";
 import { templateSettings } from "../../lib/settings/program/templates.ts";
@@ -140,6 +141,7 @@ const topics: readonly Topic[] = [
     settings: named("hostAgent", "hostAgentIn", "hostAgentPort", "rpcPort", "tuneKernel"),
   },
   { title: "Events and guests", settings: named("handlers", "handlerFolder", "events", "guests") },
+  { title: "Monitoring", settings: [...named("metrics"), ...within("metrics", metricsSettings)] },
   { title: "The stack", settings: named("protect", "retainData", "owner", "ttl", "importedFrom") },
   { title: "Docker engine", settings: named("dockerHost", "dockerCertPath") },
   {

@@ -126,6 +126,8 @@ export interface SerfClusterArgs {
    * list of member names, in which * stands for any characters, for example monitor-*. Default: none.
    */
   readonly guests?: readonly string[];
+  /** Prometheus metrics of the cluster, which the seed serves: a map with port and address. Default: none. */
+  readonly metrics?: SerfMetricsArgs;
   /**
    * The HAProxy load balancer, which routes requests to the groups' apps: a map with port, address, tls and the other
    * balancer settings. Default: none.
@@ -662,6 +664,16 @@ export interface SerfTlsArgs {
   readonly directoryRoot?: string;
   /** Whether to redirect HTTP requests to HTTPS. Default: true. */
   readonly redirect?: boolean;
+}
+
+export interface SerfMetricsArgs {
+  /** The host port that serves /metrics, for example 9746: a whole number from 1 to 65535. */
+  readonly port: number;
+  /**
+   * The host address on which the metrics are published, without authentication: an IPv4 address of the host.
+   * Default: 127.0.0.1.
+   */
+  readonly address?: string;
 }
 
 export interface SerfLimitsArgs {

@@ -24,6 +24,7 @@ import { recordFact } from "../../lib/review/facts.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { outsideSourceNotes } from "../../lib/settings/localSources.ts";
 import type { Settings } from "../../lib/settings/types.ts";
+import { metricsPorts } from "../../lib/settings/metrics.ts";
 import { withBaseDigests } from "./baseDigests.ts";
 import { chooseBaseImages } from "./baseImages.ts";
 import { Change } from "./change.ts";
@@ -128,6 +129,7 @@ function planMembers(
   if (warning !== undefined) void pulumi.log.warn(warning);
   if (settings.advertise === undefined) claimGossipPort(cluster, settings.gossipPort);
   else claimPorts(cluster, advertisedPorts(allContainers(agents), settings));
+  claimPorts(cluster, metricsPorts(settings));
   return { ...planInput, owner, agents, recorded };
 }
 

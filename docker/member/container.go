@@ -33,6 +33,9 @@ func runAgent(arguments []string) int {
 		signal.Notify(signals, workload.ForwardedSignals()...)
 		return runWithWorkload(serfAgent, command, signals, reloads)
 	}
+	if err := startMetrics(serfAgent); err != nil {
+		return exit.Failure(err)
+	}
 	if err := serfAgent.Start(os.Stdout); err != nil {
 		return exit.Failure(err)
 	}

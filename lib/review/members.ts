@@ -237,6 +237,6 @@ function reloadedGroups(steps: readonly PreviewStep[]): ReloadedGroups {
 function groupConfigsIn(inputs: Values = {}): ReadonlyMap<string, Values> {
   const groupConfigs = configurationsIn(inputs["environment"])?.fleets ?? [];
   // These take no reload.
-  const unread = { count: undefined, roster: undefined };
+  const unread = { count: undefined, roster: undefined, declared: undefined };
   return new Map(groupConfigs.map((config) => [config.group, { ...config, ...unread }]));
 }

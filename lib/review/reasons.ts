@@ -74,7 +74,7 @@ const causes: readonly Cause[] = [
   {
     inputs: "ports port endpointSpec",
     settings:
-      `gossipPort hostAgentPort publishAddress workload.port workload.ports ${advertised} ` +
+      `gossipPort hostAgentPort publishAddress metrics workload.port workload.ports ${advertised} ` +
       "balancer.port balancer.address balancer.stats balancer.count balancer.tls app.tcp",
     phrase: "other ports",
   },
@@ -162,6 +162,7 @@ function partsOfPath({ setting }: SettingChange) {
 
 function concerns({ prefix, key }: ReturnType<typeof partsOfPath>, group: string): boolean {
   if (key === "joiners") return group === defaultGroup;
+  if (key.startsWith("metrics")) return group === "seed";
   if (/^(hostAgent|rpcPort)/.test(key)) return group === "host";
   if (group === balancerGroup && /^(balancer|app)\./.test(key)) return true;
   return prefix === "" ? !key.startsWith("balancer.") : prefix === `groups.${group}.`;

@@ -119,6 +119,9 @@ export function countFiles({ group, count }: GroupConfig): [string, string][] {
   return count === undefined ? [] : [[`${group}.count`, `${count}\n`]];
 }
 
+/** The file with {@link GroupConfig.declared}, which docker/member/internal/group/declared.go reads. */
+export const declaredFile = "declared";
+
 export function rpcConfig(rpcToken: string): string {
   return JSON.stringify({ rpc_auth: rpcToken });
 }
@@ -160,6 +163,8 @@ export interface GroupConfig extends ReloadableConfig {
   readonly count?: number;
   /** For the seed of an advertised stack: the names of all members' containers. Default: none. */
   readonly roster?: readonly string[];
+  /** For the seed of a stack with metrics: the names of all members in Serf, by group. Default: none. */
+  readonly declared?: Readonly<Record<string, readonly string[]>>;
 }
 
 /** A group's configuration before its join address is known. */

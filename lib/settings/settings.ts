@@ -18,6 +18,7 @@ import { publishedPorts } from "./program/publishedPorts.ts";
 import type { EngineSetting } from "./engines.ts";
 import { defaultGroup } from "./groups.ts";
 import { groupHandlerErrors, parseHandlers } from "./handlers.ts";
+import { metricsPorts } from "./metrics.ts";
 import { contradictions, groupContradictions } from "./rules.ts";
 import { table } from "./table.ts";
 import { withTemplateTexts } from "./program/templates.ts";
@@ -165,8 +166,10 @@ function withConfiguredPorts(
 ): UsedAddresses {
   const { gossipPort, rpcPort, hostAgentPort, balancer, groups } = configured;
   const balanced = balancer ? wantedPorts(balancer, balancedApps(groups)) : [];
-  const ofApps = [...balanced, ...publishedPorts(groups)].map(({ port }) => port);
-  const ports = [gossipPort, rpcPort, hostAgentPort, ...ofApps];
+  const published = [...balanced, ...metricsPorts(configured), ...publishedPorts(groups)].map(
+    ({ port }) => port,
+  );
+  const ports = [gossipPort, rpcPort, hostAgentPort, ...published];
   return mergeUsedAddresses(taken, {
     subnets: [],
     ports: new Set(ports.filter((port) => port !== auto)),

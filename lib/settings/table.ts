@@ -16,6 +16,7 @@ import { allContainers } from "./values/effects.ts";
 import { imageSettings } from "./image.ts";
 import { ownershipSettings } from "./ownership.ts";
 import { limits, limitSettings } from "./limits.ts";
+import { metricsSetting } from "./metrics.ts";
 import { swarmSettings } from "./swarm.ts";
 import { readGroups } from "./readGroups.ts";
 import { readSecrets } from "./secrets.ts";
@@ -204,6 +205,7 @@ export const table = {
         return [];
       }),
   }),
+  metrics: metricsSetting,
   balancer: json("object", {
     description: "The HAProxy load balancer, which routes requests to the groups' apps",
     argument: "SerfBalancerArgs",

@@ -29,6 +29,7 @@ const services: Topology = {
     ...onlyOnSwarmNetwork,
     gossipPort: noAddress,
     publishAddress: noAddress,
+    metrics: "only a seed that is a container serves them",
     hostAgentIn: "the agents of the hosts are tasks of a service",
     hostAgentPort: "the agents of the hosts have addresses of their own on the cluster's network",
     rpcPort: "the agents of the hosts have loopback interfaces of their own",
@@ -90,7 +91,9 @@ export function topologyErrors(
     ...Object.entries(meaningless)
       .filter(([key]) => values[key] && values[key] !== table[key as keyof typeof table].default)
       .map(([key, reason]) => {
-        const value = /^registry(User|Password)$/.test(key) ? "set" : quote(values[key]);
+        const value = /^(registryUser|registryPassword|metrics)$/.test(key)
+          ? "set"
+          : quote(values[key]);
         return `${key} is ${value}, but ${topology}, and ${reason}; ${unsetAdvice(key)}`;
       }),
     isMultiHost(settings) &&

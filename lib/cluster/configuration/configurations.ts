@@ -5,6 +5,7 @@ import type { Engine } from "../../docker/engine.ts";
 import {
   configFile,
   countFiles,
+  declaredFile,
   groupConfig,
   hasTemplatesFile,
   keyringPath,
@@ -93,6 +94,9 @@ export async function updateConfigurations(
       ...roster,
       ...groupConfigs.flatMap(countFiles),
     ]);
+    const declared = groupConfigs[0]?.declared;
+    if (hasKeys && (declared || existingFiles.has(declaredFile)))
+      files.set(declaredFile, JSON.stringify(declared ?? {}));
     const fileNames = [...files.keys(), ...(hasKeys ? [tokenName, keyringName] : [])];
     const sealEntry = (written: ReadonlyMap<string, string>) =>
       [sealFile(part), createSeal(written, fileNames, generation)] as const;

@@ -15,6 +15,7 @@ import {
 } from "../../serf/config.ts";
 import { type AgentStart, startArguments } from "../../serf/start.ts";
 import { stopGrace } from "../../serf/stop.ts";
+import { type Metrics, metricsPort } from "../../settings/metrics.ts";
 import type { CommonDescription } from "./userContainer.ts";
 import { type MemberWorkload, workloadOverrides } from "./workload.ts";
 
@@ -79,6 +80,8 @@ export interface AgentContainer extends AgentStart {
   readonly publish?: { readonly address: string; readonly port: number };
   readonly otherNetworks?: readonly string[];
   readonly ports?: readonly PublishedPort[];
+  /** Default: the member serves none. */
+  readonly metrics?: Metrics;
   /** Default: the member is not advertised, and needs none. */
   readonly eventsVolume?: string;
   readonly ownMounts?: readonly AgentMount[];
@@ -132,7 +135,7 @@ export function describeContainer(container: AgentContainer): ContainerDescripti
 function describeAgent(container: AgentContainer): ContainerDescription {
   const { name, image, network, address, volumes, limits, publish, rpcPort } = container;
   const { ports = [], otherNetworks = [], ownMounts = [], extraStopTime = 0 } = container;
-  const { advertised, eventsVolume, port = gossipPort } = container;
+  const { advertised, eventsVolume, metrics, port = gossipPort } = container;
   const events = eventsVolume
     ? [{ volume: eventsVolume, path: eventsFolder, isReadOnly: false }]
     : [];
@@ -144,6 +147,7 @@ function describeAgent(container: AgentContainer): ContainerDescription {
       `${cpuCountVariable}=${Math.ceil(limits.cpus)}`,
       `SERF_DATA=${dataFolder}/${name}`,
       ...(rpcPort === undefined ? [] : [`${rpcVariable}${rpcPort}`]),
+      ...(metrics ? [`SERF_METRICS_ADDR=:${metricsPort}`] : []),
     ],
     configuration: { ...fixedConfig({ rpcPort }), ...container.options },
     mounts: [...agentMounts(volumes), ...events, ...ownMounts],
@@ -183,6 +187,7 @@ function describeAgent(container: AgentContainer): ContainerDescription {
         ...publish!,
       })),
       ...ports,
+      ...(metrics ? [{ protocol: "tcp", internal: metricsPort, ...metrics } as const] : []),
     ],
     ...(advertised && { advertised: { memberName: advertised.memberName, port } }),
   };

@@ -11,6 +11,7 @@ import { assignment } from "../../host/advice.ts";
 import { eventsVolume, memberSuffix } from "../../naming/names.ts";
 import { rpcPort } from "../../serf/config.ts";
 import { formatRange } from "../../settings/advertise.ts";
+import { metricsPorts } from "../../settings/metrics.ts";
 import { publishedPorts } from "../../settings/program/publishedPorts.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import { type AgentContainer, describeContainer, hostNetwork } from "../containers/description.ts";
@@ -99,6 +100,7 @@ export function advertisedPortsError(
     );
   }
   const otherUses = [
+    ...metricsPorts(settings),
     ...publishedPorts(groups, ["workload"]),
     ...(settings.hostAgent ? [{ setting: "rpcPort", port: settings.rpcPort }] : []),
   ];

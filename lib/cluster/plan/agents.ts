@@ -100,7 +100,10 @@ export function planAgents(
   const plan = memberPlanner(input);
 
   const { publishAddress: address, gossipPort: port, hostAgentPort, rpcPort } = settings;
-  const seed = plan(placed.seed, hasSeveralEngines ? {} : { publish: { address, port } });
+  const seed = plan(placed.seed, {
+    ...(!hasSeveralEngines && { publish: { address, port } }),
+    ...(settings.metrics && { metrics: settings.metrics }),
+  });
   const groups = Map.groupBy(placed.joiners, ({ group }) => group);
   const joiners = [...groups].flatMap(([group, members]) => {
     const files = readWorkloadFiles(settings, group);
@@ -130,6 +133,8 @@ export function planAgents(
       .slice(-1)
       .map((host) => (isHostProcess ? hostView(names, rpcPort) : viewOf(engines, host))),
   ] as const;
+  const joining = planJoining(settings, [seed, ...joiners, ...(isHostProcess ? [] : hosts)]);
+  const declared = settings.metrics && memberNamesByGroup([seed, ...joiners, ...hosts]);
   const agents = {
     seed,
     joiners: [],
@@ -138,7 +143,8 @@ export function planAgents(
     isHostProcess,
     expected: [],
     views,
-    ...planJoining(settings, [seed, ...joiners, ...(isHostProcess ? [] : hosts)]),
+    ...joining,
+    seedConfig: { ...joining.seedConfig, ...(declared && { declared }) },
   };
   return withJoiners(agents, joiners, engines);
 }
@@ -173,6 +179,12 @@ function otherGroups(joiners: readonly PlannedMember[]): SizedGroup[] {
     count: members.length,
     image: members[0]!.container.image,
   }));
+}
+
+function memberNamesByGroup(members: readonly PlannedMember[]): Record<string, string[]> {
+  const nameOf = ({ name, container }: PlannedMember) => container.advertised?.memberName ?? name;
+  const groups = [...Map.groupBy(members, ({ group }) => group)];
+  return Object.fromEntries(groups.map(([group, inGroup]) => [group, inGroup.map(nameOf)]));
 }
 
 function expectedMember({ name, address, tags, container }: PlannedMember): ExpectedMember {

@@ -18,6 +18,7 @@ export function checkExtraJoiners(settings: ClusterSettings, { name, count }: Si
     settings.advertise !== undefined && "advertise",
     agentOptionsOf(settings, name) !== undefined && "agent",
     hasEngineList(settings) && "engines",
+    settings.metrics !== undefined && "metrics",
     settings.tuneKernel && "tuneKernel",
     group !== undefined && name !== defaultGroup && `groups.${name}`,
   ].filter((setting) => setting !== false);

@@ -7,6 +7,7 @@ import { overlaps } from "../../docker/subnet.ts";
 import { assignment, byUsage } from "../../host/advice.ts";
 import { owns } from "../../naming/labels.ts";
 import type { Names } from "../../naming/names.ts";
+import { metricsPorts } from "../../settings/metrics.ts";
 import { publishedPorts } from "../../settings/program/publishedPorts.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import { blockingContainerErrors, type RemovedObjects } from "../containers/guests.ts";
@@ -47,6 +48,7 @@ export async function findSingleEngineErrors(
   const agentEngine = { isHere: await isEngineOnThisHost(engine), info: await engineInfo(engine) };
   const { containers } = inventory;
   const images = [...containersOf(agents).values()].map(({ image }) => image);
+  const ports = [...metricsPorts(settings), ...publishedPorts(settings.groups, ["workload"])];
   return [
     ...takenNames(wanted, { ...inventory, wantedImages: images }),
     ...subnetErrors(wanted, inventory.networks, agentEngine.isHere),
@@ -56,9 +58,7 @@ export async function findSingleEngineErrors(
       ? await advertisedAddressErrors(wanted, containers)
       : await gossipPortErrors(settings, containers, agentEngine)),
     ...(await hostAgentErrors(engine, settings, names, containers, agentEngine)),
-    ...(agentEngine.isHere
-      ? await publishedPortErrors(publishedPorts(settings.groups, ["workload"]), containers)
-      : []),
+    ...(agentEngine.isHere ? await publishedPortErrors(ports, containers) : []),
     ...layerErrors,
   ];
 }

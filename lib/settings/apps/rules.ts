@@ -14,6 +14,7 @@ import type { BalancedApp } from "./balancedApps.ts";
 import type { BalancerTls } from "./balancer.ts";
 import { tmpfsWarnings, uploadErrors } from "./uploadRules.ts";
 import { type AppGroup, appTag, balancedApps, maxInstances } from "./groups.ts";
+import { metricsPorts } from "../metrics.ts";
 import { wantedPorts } from "./ports.ts";
 import { publishedPorts } from "../program/publishedPorts.ts";
 import { sameNameNotes, sharedVolumeErrors } from "./volumeRules.ts";
@@ -112,8 +113,9 @@ function aliasErrors(groups: readonly AppGroup[]): string[] {
   );
 }
 
-/** Errors for entries of `ports` whose host port something else in the stack has. */
-function appPortErrors({ groups, balancer, gossipPort, rpcPort, hostAgent }: Settings): string[] {
+/** Errors for `metrics` and entries of `ports` whose host port something else in the stack has. */
+function appPortErrors(settings: Settings): string[] {
+  const { groups, balancer, gossipPort, rpcPort, hostAgent } = settings;
   const balanced = balancer ? wantedPorts(balancer, balancedApps(groups)) : [];
   const owners = new Map([
     [`TCP port ${gossipPort}`, "gossipPort"],
@@ -121,7 +123,8 @@ function appPortErrors({ groups, balancer, gossipPort, rpcPort, hostAgent }: Set
     ...(hostAgent ? [[`TCP port ${rpcPort}`, "rpcPort"] as const] : []),
     ...balanced.map(({ port, setting }) => [`TCP port ${port}`, setting] as const),
   ]);
-  return publishedPorts(groups).flatMap(({ setting, protocol, port }) => {
+  const published = [...metricsPorts(settings), ...publishedPorts(groups)];
+  return published.flatMap(({ setting, protocol, port }) => {
     const wanted = `${protocol.toUpperCase()} port ${port}`;
     const owner = owners.get(wanted);
     owners.set(wanted, setting);

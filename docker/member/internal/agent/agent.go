@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -47,6 +48,8 @@ type Agent struct {
 	workloadPort int
 	// Whether setEndpointTag has added that tag.
 	hasEndpointTag bool
+	// See JoinedPeers.
+	joinedPeers atomic.Value
 	// Closed when join has succeeded.
 	Joined chan struct{}
 	// Gets a value when the group's configuration has changed. Nil without a workload.
@@ -185,7 +188,7 @@ func (a *Agent) StayInCluster() {
 		a.AwaitTags()
 		a.restoreEventClock()
 		go keyring.FollowRotations()
-		go keepJoiningPeers(a.File)
+		go a.keepJoiningPeers()
 		go greetOthers()
 		go recoverLeavingMembers()
 		// Not a.config, which a reload may be replacing.

@@ -34,7 +34,7 @@ const (
 
 // keepJoiningPeers reads the configuration each time, so that it needs no reload. Each request to the agent leaves a line in
 // its log, so there is none while the peers stay joined, or stay down.
-func keepJoiningPeers(file string) {
+func (a *Agent) keepJoiningPeers() {
 	var departures departureWatch
 	isJoined, lastErrors := map[string]bool{}, map[string]string{}
 	note := func(name string, err error) {
@@ -44,24 +44,37 @@ func keepJoiningPeers(file string) {
 		lastErrors[name] = logs.CauseOf(err)
 	}
 	for ; ; time.Sleep(peerInterval) {
-		config, _ := group.ReadConfig(file)
+		config, _ := group.ReadConfig(a.File)
 		if len(config.Peers) > 0 && departures.haveHappened() {
 			clear(isJoined)
 		}
+		round := map[string]bool{}
 		for _, peer := range config.Peers {
 			addresses, err := resolve(peer)
+			if err != nil {
+				round[peer] = false
+			}
 			if isName := !slices.Contains(addresses, peer); isName {
 				note(peer, err)
 			}
 			for _, address := range addresses {
-				if name := nameOf(peer, address); !isJoined[name] && (lastErrors[name] == "" || gossip.CheckAgent(address) == nil) {
+				name := nameOf(peer, address)
+				if !isJoined[name] && (lastErrors[name] == "" || gossip.CheckAgent(address) == nil) {
 					err := joinPeer(address)
 					isJoined[name] = err == nil
 					note(name, err)
 				}
+				round[name] = isJoined[name]
 			}
 		}
+		a.joinedPeers.Store(round)
 	}
+}
+
+// JoinedPeers returns the result of the last round of keepJoiningPeers, by nameOf.
+func (a *Agent) JoinedPeers() map[string]bool {
+	round, _ := a.joinedPeers.Load().(map[string]bool)
+	return round
 }
 
 // nameOf tells the addresses of a DNS name apart, since each of them is a peer.

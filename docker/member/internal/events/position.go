@@ -28,7 +28,7 @@ func PositionPath() string  { return filepath.Join(container.EventsFolder, conta
 func LegacyClockPath() string { return filepath.Join(container.DataFolder(), "event-clock") }
 
 // ReadPosition returns one without a clock for a new member. The files of an earlier member with its name may still exist, so a
-// deployment gives a member a new ID whenever it is added; see lib/cluster/membership/roster.ts.
+// deployment gives a member a new ID whenever it is added; see lib/cluster/configuration/roster.ts.
 func ReadPosition() (position Position, isNew bool) {
 	if container.ReadJSON(PositionPath(), &position) != nil {
 		clock := int(container.NumberIn(LegacyClockPath(), ""))

@@ -8,3 +8,6 @@ const ReadyTag = "ready"
 
 // The tag with the address and port at which other members reach a workload.
 const EndpointTag = "endpoint"
+
+// The tag that tells the seed's metrics how many of a member's files are not up to date. It is absent while all are.
+const FailingTemplatesTag = "failing-templates"

@@ -1,7 +1,7 @@
 // Package render turns a template and a list of members into text, without any I/O.
 package render
 
-// The language of templates: Go's text/template with the functions of docs/templates.md.
+// The language of templates: Go's text/template with the functions of docs/cluster/templates.md.
 
 import (
 	"cmp"

@@ -43,6 +43,8 @@ type Stats struct {
 	Tags map[string]string
 	// Its Lamport clocks.
 	MemberClock, EventClock, QueryClock int
+	// The section "serf" of `serf info`.
+	Serf map[string]string
 }
 
 func (c *Client) Stats() (Stats, error) {
@@ -56,7 +58,7 @@ func (c *Client) Stats() (Stats, error) {
 	if errors.Join(memberErr, eventErr, queryErr) != nil {
 		return Stats{}, errIncomplete
 	}
-	return Stats{sections["agent"]["name"], sections["tags"], memberClock, eventClock, queryClock}, nil
+	return Stats{sections["agent"]["name"], sections["tags"], memberClock, eventClock, queryClock, sections["serf"]}, nil
 }
 
 func (c *Client) Join(addresses []string, replays bool) error {
@@ -69,6 +71,10 @@ func (c *Client) Join(addresses []string, replays bool) error {
 
 func (c *Client) SetTag(key, value string) error {
 	return c.Call("tags", struct{ Tags map[string]string }{map[string]string{key: value}}, nil)
+}
+
+func (c *Client) DeleteTag(key string) error {
+	return c.Call("tags", struct{ DeleteTags []string }{[]string{key}}, nil)
 }
 
 // Prune removes a member that has failed or left from the lists of all agents.

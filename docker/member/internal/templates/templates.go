@@ -54,6 +54,7 @@ func Start(serfAgent *agent.Agent, program *workload.Workload, signals chan<- os
 	if err := t.configure(hasKept); err != nil {
 		return err
 	}
+	go t.keepFailuresTag()
 	for len(t.files) > 0 {
 		t.update(t.files)
 		index := slices.IndexFunc(t.files, t.holdsUpStart)

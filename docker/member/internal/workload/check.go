@@ -1,6 +1,6 @@
 package workload
 
-// A workload's health checks mean the same as an app's; see docs/apps/startup.md. The request is written by hand,
+// A workload's health checks mean the same as an app's; see docs/containers/health.md. The request is written by hand,
 // because net/http's client would add megabytes to each member.
 
 import (
@@ -24,7 +24,7 @@ const (
 	imageCheckTimeout = 30 * time.Second
 )
 
-// The value of checkCommand that asks for the image's HEALTHCHECK; see lib/settings/commands.ts.
+// The value of checkCommand that asks for the image's HEALTHCHECK; see lib/settings/program/commands.ts.
 var imageCheck = []string{"image"}
 
 // RunChecks returns the first failure.

@@ -18,7 +18,7 @@ import (
 )
 
 // ForwardedSignals has all signals but those that stop the container, the controlSignals, and those that are about this
-// process itself or that Go's runtime keeps; see docs/workloads/process.md.
+// process itself or that Go's runtime keeps; see docs/reference/workload-process.md.
 func ForwardedSignals() []os.Signal {
 	signals := []os.Signal{
 		syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGABRT, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGALRM, syscall.SIGCONT,

@@ -43,7 +43,7 @@ func TestReadinessFollowsOnlyLastingResults(t *testing.T) {
 	}
 }
 
-// The times of docs/containers/readiness.md.
+// The times of docs/containers/health.md.
 func TestHowLongAFailureLastsBeforeItEndsReadiness(t *testing.T) {
 	for took, want := range map[time.Duration]time.Duration{0: 4 * time.Second, requestTimeout: 5 * time.Second, proc.CommandTimeout: 10 * time.Second} {
 		var state readiness

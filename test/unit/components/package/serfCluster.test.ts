@@ -255,3 +255,17 @@ test("the scripts of a folder in the program are in the image, and run for their
   const [fleet] = configurationsIn(declared, "app-storage").fleets;
   expect(fleet!.eventHandlers).toContain("user:serve=/usr/local/bin/handle serve 5");
 });
+
+test("only the seed publishes metrics, on loopback", async () => {
+  const { declared } = await one({ metrics: { port: 19_746 } });
+  const serving = Object.values(ofType(declared, types.container)).filter(({ inputs }) =>
+    JSON.stringify(inputs["envs"]).includes("SERF_METRICS_ADDR"),
+  );
+  expect(serving.map(({ inputs }) => inputs["name"])).toEqual(["serf-test-app-seed"]);
+  expect(serving[0]!.inputs["ports"]).toContainEqual({
+    ip: "127.0.0.1",
+    external: 19_746,
+    internal: 9746,
+    protocol: "tcp",
+  });
+});

@@ -67,6 +67,7 @@ const examples: Readonly<Record<string, readonly [value: unknown, stack?: Config
     join: ["gateway"],
     subnet: ["172.31.0.0/24"],
     gossipPort: [7950],
+    metrics: [{ port: 9746 }],
     publishAddress: ["192.0.2.10"],
     advertise: ["192.0.2.11", { gossipPort: "auto" }],
     advertisePorts: ["26000-26255", advertised],

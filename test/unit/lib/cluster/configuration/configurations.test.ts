@@ -106,6 +106,18 @@ test("a group's count is written without a reload", async () => {
   expect([files().get("joiner.count"), reloaded()]).toEqual(["5\n", []]);
 });
 
+test("the declared members are written without a reload, and emptied without metrics", async () => {
+  await update("members");
+  expect(files().has("declared")).toBe(false);
+  runs("seed");
+  const fleets = [{ ...fleet("seed"), declared: { web: ["a"] } }];
+  await updateConfigurations(engine, { ...place, part: "members", fleets }, secrets);
+  await update("joiners");
+  expect([files().get("declared"), reloaded()]).toEqual(['{"web":["a"]}', []]);
+  await update("members");
+  expect(files().get("declared")).toBe("{}");
+});
+
 async function declare(...roster: string[]): Promise<Record<string, string>> {
   const fleets = [{ ...fleet("seed"), roster }];
   await updateConfigurations(engine, { ...place, part: "members", fleets }, secrets);
