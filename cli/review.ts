@@ -9,7 +9,7 @@ import { ownerLabel, ttlLabel } from "../lib/naming/labels.ts";
 import { labelIn } from "../lib/naming/resourceTypes.ts";
 import { markdownReport } from "../lib/review/markdown.ts";
 import { loopback } from "../lib/settings/advertise.ts";
-import { reviewSettings } from "../lib/settings/reviewStack.ts";
+import { reviewSettings } from "../lib/review/reviewStack.ts";
 import {
   neededSecrets,
   readProjectConfig,

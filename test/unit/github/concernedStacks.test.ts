@@ -59,6 +59,7 @@ describe("the stacks of a change", () => {
   test("are all stacks with --all, except local ones", async () => {
     const { run } = repository();
     expect((await run("--all")).out).toBe('["dev","staging","prod","edge"]\n');
+    expect((await run("--all", "--except", "dev,prod")).out).toBe('["staging","edge"]\n');
   });
 });
 

@@ -39,6 +39,11 @@ test("subnets and ports of others are taken, but not the stack's own", () => {
         { engine: onlyEngine, name: "a", labels: { ...own, "serf.ports": "23001,24001" } },
         { engine: onlyEngine, name: "b", labels: { ...other, "serf.ports": "23004,24004" } },
         { engine: onlyEngine, name: "c", labels: other },
+        {
+          engine: onlyEngine,
+          name: "d",
+          labels: { ...other, "serf.auto-ports": '{"groups.git 22/tcp":26004}' },
+        },
       ],
       host: noUsedAddresses,
     },
@@ -46,7 +51,7 @@ test("subnets and ports of others are taken, but not the stack's own", () => {
   );
   expect(taken).toEqual({
     subnets: ["10.83.2.0/24", "172.17.0.0/16", "fd00::/64"],
-    ports: new Set([23002, 23003, 23004, 24004]),
+    ports: new Set([23002, 23003, 23004, 24004, 26004]),
   });
 });
 

@@ -2,7 +2,7 @@ import { globSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { examineStack } from "../../../../cli/support/importedStack.ts";
-import { reviewSettings } from "../../../../lib/settings/reviewStack.ts";
+import { reviewSettings } from "../../../../lib/review/reviewStack.ts";
 import { table } from "../../../../lib/settings/table.ts";
 import {
   neededSecrets,

@@ -1,14 +1,14 @@
 /** Derives the settings of a review stack from those of another stack. */
 import { isMap, parseJson } from "../host/json.ts";
 import { unknownString } from "../naming/resourceTypes.ts";
-import { advertiseSettings } from "./advertise.ts";
-import { auto } from "./allocate.ts";
-import type { BalancedApp } from "./apps/balancedApps.ts";
-import { balancedApps } from "./apps/groups.ts";
-import { hostsOf, httpRoutes } from "./apps/routes.ts";
-import { readConfigured } from "./settings.ts";
-import { swarmSettings } from "./swarm.ts";
-import type { WrittenConfig } from "./writtenConfig.ts";
+import { advertiseSettings } from "../settings/advertise.ts";
+import { auto } from "../settings/allocate.ts";
+import type { BalancedApp } from "../settings/apps/balancedApps.ts";
+import { balancedApps } from "../settings/apps/groups.ts";
+import { hostsOf, httpRoutes } from "../settings/apps/routes.ts";
+import { readConfigured } from "../settings/settings.ts";
+import { swarmSettings } from "../settings/swarm.ts";
+import type { WrittenConfig } from "../settings/writtenConfig.ts";
 
 /** What leads to a real deployment, collides with another stack, or outlives the review. `*` is any group. */
 const notInherited = new Set([
