@@ -116,7 +116,7 @@ test("a state has the generations and addresses of everything in a stack", () =>
       ["serf-test-host", "3"],
     ]),
     apps: new Map(),
-    releases: new Map(),
+    migrations: new Map(),
     serviceWaits: [],
     appArguments: new Map(),
     appImages: new Map(),
