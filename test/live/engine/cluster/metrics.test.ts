@@ -35,7 +35,9 @@ describeUnless(await providePrometheus(), "the seed's metrics", () => {
     done; wait`;
     const options = ["--detach", `--network=${bed.names.network}`, "--entrypoint=sh"];
     const id = await docker(["run", ...options, image, "-c", script, gossipKey, ...names]);
-    onTestFinished(async () => void (await docker(["rm", "--force", id.trim()], 60_000)));
+    onTestFinished(async () => {
+      await docker(["rm", "--force", id.trim()], 60_000);
+    });
   }
 
   /** In milliseconds, of both the agent and the server. */
