@@ -135,16 +135,10 @@ export async function operateIn(folder: string, file: string, ...args: string[])
   return output;
 }
 
-/** The strings in the secrets of an exported state, except the keys of a secret map, which are names of settings. */
+/** The secrets of a stack without apps. Its state also encrypts long inputs, but only to keep them out of diffs. */
 export function secretsIn(exported: string): string[] {
-  const found = [...exported.matchAll(/"plaintext": ("(?:[^"\\]|\\.)*")/g)].map(
-    ([, text]) => JSON.parse(text!) as string,
-  );
-  const values = found.map((json) => json.replaceAll(/(?<=[{,])"[\w.-]+":/g, ""));
-  const texts = values.flatMap((json) =>
-    [...json.matchAll(/[\w+/=-]{16,}/g)].map(([text]) => text),
-  );
-  return [...new Set(texts)];
+  const found = exported.matchAll(/(?:gossipKey|rpcToken)[\\":]+([\w+/=-]{16,})/g);
+  return [...new Set([...found].map(([, secret]) => secret!))];
 }
 
 beforeAll(() => {

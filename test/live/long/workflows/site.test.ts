@@ -51,7 +51,7 @@ const settings = {
   hostAgent: false,
   convergenceTimeout: 120,
   groups: { web: { count: 1, app } },
-  balancer: { port: 18_123 },
+  balancer: { port: 18_623 },
 };
 
 beforeAll(async () => {
