@@ -13,7 +13,7 @@ import { stackFileOf } from "../lib/host/projectFiles.ts";
 import { appCommands } from "./commandLines/deploy.ts";
 import {
   findChanges,
-  examineStack,
+  findErrors,
   findSecretChanges,
   writeStackFile,
 } from "./support/importedStack.ts";
@@ -59,10 +59,7 @@ await command(appCommands.import, async ({ positionals, options, ...target }) =>
   const encrypted = `, with these encrypted secrets, which no longer follow .env or other files: ${secrets}`;
   print(`Wrote ${file}${secrets && encrypted}.`);
   // YAML and Pulumi give some strings a meaning, so only reading the file back shows that it is right.
-  const errors = [
-    ...examineStack(stack, imported).errors,
-    ...(await findChanges(target, imported)),
-  ];
+  const errors = [...findErrors(stack, imported), ...(await findChanges(target, imported))];
   print((list("What you have to fix in the file:", errors) + report.text).slice(1));
   if (errors.length > 0) return 1;
   return report.needsAction ? 2 : 0;

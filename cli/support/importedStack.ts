@@ -11,7 +11,8 @@ import { project } from "../../lib/naming/names.ts";
 import { buildContext } from "../../lib/serf/image.ts";
 import { findHandlers } from "../../lib/settings/handlers.ts";
 import { localFileFacts } from "../../lib/settings/localSources.ts";
-import { examineSettings } from "../../lib/settings/settings.ts";
+import { parseSettings, SettingsError } from "../../lib/settings/settings.ts";
+import type { Settings } from "../../lib/settings/types.ts";
 import { asText } from "../../lib/settings/values/reader.ts";
 import { replaceFile, withoutSalts } from "./stack/salt.ts";
 import { readSettings, scratchBackend } from "./stack/settings.ts";
@@ -134,8 +135,19 @@ export function describeChanges(key: string, current: unknown, imported: unknown
   );
 }
 
-/** The settings as the program would read them, and the errors that a preview would report. */
-export function examineStack(stack: string, { settings, secrets }: StackContent) {
+/** The errors that a preview would report about the settings. */
+export function findErrors(stack: string, content: StackContent): readonly string[] {
+  try {
+    parseStack(stack, content);
+    return [];
+  } catch (error) {
+    if (error instanceof SettingsError) return error.errors;
+    throw error;
+  }
+}
+
+/** The settings as the program would read them. Throws like {@link parseSettings}. */
+export function parseStack(stack: string, { settings, secrets }: StackContent): Settings {
   const all = Object.entries({ ...settings, secrets: Object.fromEntries(secrets) });
   const values = Object.fromEntries(all.map(([key, value]) => [key, asText(value)]));
   const scripts = findHandlers(join(buildContext, "handlers"), values["handlerFolder"]);
@@ -147,5 +159,5 @@ export function examineStack(stack: string, { settings, secrets }: StackContent)
     ...localFileFacts([]),
     isSecret: (key: string) => key === "secrets",
   };
-  return examineSettings(values, facts);
+  return parseSettings(values, facts);
 }

@@ -19,6 +19,7 @@ const notInherited = new Set([
   ...["balancer.address", "balancer.tls", "balancer.stats", "balancer.guestNetworks"],
   ...["groups.*.app.hostFolders", "groups.*.app.containerOptions.devices", "groups.*.app.redirect"],
   ...["groups.*.app.build.ssh", "groups.*.workload.build.ssh"],
+  ...["statsd_addr", "statsite_addr"].flatMap((key) => [`agent.${key}`, `groups.*.agent.${key}`]),
 ]);
 
 export interface ReviewSite {
@@ -40,8 +41,9 @@ export function reviewSettings(
     // Pulumi also takes a map or a list as a string of JSON.
     const parsed = typeof value === "string" ? (parseJson(value) ?? value) : value;
     const isEncrypted = !isMap(value) && JSON.stringify(value).includes(unknownString);
+    const isUnmanaged = setting === "groups.*.app" && isMap(parsed) && "container" in parsed;
     // A key with a namespace configures a provider, as `docker:host` does.
-    if (notInherited.has(setting) || isEncrypted || /^[\w-]+:/.test(path)) {
+    if (notInherited.has(setting) || isEncrypted || isUnmanaged || /^[\w-]+:/.test(path)) {
       leftOut.push(path);
       return undefined;
     }

@@ -52,13 +52,6 @@ export function parseSettings(
   values: Readonly<Record<string, string>>,
   facts: DeploymentFacts,
 ): Settings {
-  const { settings, errors } = examineSettings(values, facts);
-  if (errors.length > 0) throw new SettingsError(errors);
-  return settings;
-}
-
-/** Like {@link parseSettings}, but returns the errors. An invalid setting has its default. */
-export function examineSettings(values: Readonly<Record<string, string>>, facts: DeploymentFacts) {
   const reader = new SettingsReader(values);
   const written = withAdvertisedDefaults(readAll(table, reader));
   const { readText = () => "" } = facts;
@@ -84,7 +77,8 @@ export function examineSettings(values: Readonly<Record<string, string>>, facts:
     ...workloadErrors(settings, { ...facts, secrets: settings.secrets }),
     ...topologyErrors(settings, values, facts.isSecret),
   ];
-  return { settings, errors };
+  if (errors.length > 0) throw new SettingsError(errors);
+  return settings;
 }
 
 function adviceOnUnknownKey(): string {

@@ -5,12 +5,13 @@ import { UserError } from "../host/errors.ts";
 import { isMap } from "../host/json.ts";
 import { readYaml } from "../host/projectFiles.ts";
 import { unknownString } from "../naming/resourceTypes.ts";
+import { imageSettings } from "./image.ts";
 import { programsOf } from "./program/program.ts";
 import { secretsOf } from "./program/usedSecrets.ts";
 import { readConfigured, SettingsError } from "./settings.ts";
 import { stackFileErrors } from "./stackFile.ts";
 import { table } from "./table.ts";
-import { asText } from "./values/reader.ts";
+import { asText, SettingsReader } from "./values/reader.ts";
 
 /** By key, without the project's namespace. Each encrypted value is {@link unknownString}. */
 export type WrittenConfig = Readonly<Record<string, unknown>>;
@@ -49,4 +50,20 @@ export function neededSecrets(config: WrittenConfig): string[] {
     secretsOf(program).concat(program.build?.secrets ?? []),
   );
   return [...new Set(names)];
+}
+
+/** The settings that affect images. The others may be invalid only for lack of a secret. */
+export function imageConfig(config: WrittenConfig): WrittenConfig {
+  const keys = ["joiners", "groups", "handlers", "handlerFolder", ...Object.keys(imageSettings)];
+  const kept = Object.entries(config).filter(([key]) => keys.includes(key));
+  const groups = new SettingsReader(config).within("groups");
+  // These two would require `engines` and `balancer`. The reader's values are a copy.
+  for (const group of Object.values(groups.values).filter(isMap)) {
+    Reflect.deleteProperty(group, "on");
+    if (isMap(group["app"])) Reflect.deleteProperty(group["app"], "network");
+  }
+  return {
+    ...Object.fromEntries(kept),
+    ...(groups.errors.length === 0 && { groups: groups.values }),
+  };
 }

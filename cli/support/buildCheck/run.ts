@@ -9,15 +9,15 @@ import { imageName, namesOf, project } from "../../../lib/naming/names.ts";
 import { unknownString } from "../../../lib/naming/resourceTypes.ts";
 import { markdownReport } from "../../../lib/review/markdown.ts";
 import { balancerGroup } from "../../../lib/settings/apps/groups.ts";
-import { SettingsError } from "../../../lib/settings/settings.ts";
 import type { Settings } from "../../../lib/settings/types.ts";
 import {
+  imageConfig,
   neededSecrets,
   readProjectConfig,
   readWrittenConfig,
 } from "../../../lib/settings/writtenConfig.ts";
 import { dockerTools } from "../../setup/toolchain.ts";
-import { examineStack } from "../importedStack.ts";
+import { parseStack } from "../importedStack.ts";
 import { interruptible } from "../interruptible.ts";
 import { reviewWriter } from "../preview.ts";
 import { replacedImages } from "../stack/engineOfStack.ts";
@@ -47,19 +47,12 @@ export async function runBuildCheck(stack: string, markdown: string | undefined)
 }
 
 function readWithoutSecrets(stack: string): Settings {
-  const written = Object.entries({
+  const settings = imageConfig({
     ...readProjectConfig(),
     ...readWrittenConfig(stackFileOf(stack)),
   });
-  const config = Object.fromEntries(written.filter(([, value]) => value !== unknownString));
-  const secrets = new Map(neededSecrets(config).map((name) => [name, unknownString]));
-  const { settings, errors } = examineStack(stack, { settings: config, secrets });
-  // Other settings affect no image, and may be invalid only for lack of a secret. A preview reports their errors.
-  const groupErrors = errors.filter(
-    (error) => /^(groups|handler)/.test(error) && !error.includes(unknownString),
-  );
-  if (groupErrors.length > 0) throw new SettingsError(groupErrors);
-  return settings;
+  const secrets = new Map(neededSecrets(settings).map((name) => [name, unknownString]));
+  return parseStack(stack, { settings, secrets });
 }
 
 async function contextOf(settings: Settings): Promise<CheckContext> {

@@ -54,7 +54,11 @@ test("the build check fails for what `up` would refuse, and leaves no image", as
 test("the build check needs no secret, and says what it has not checked", async () => {
   project.writeImage("private", [`FROM ${await startRegistry()}/private:1`]);
   const groups = {
-    good: { count: 1, app: { build: "web", secrets: ["token"] } },
+    good: {
+      count: 1,
+      on: { disk: "ssd" },
+      app: { build: "web", port: 8000, network: "own", secrets: ["token"] },
+    },
     base: { count: 1, app: { build: "private" } },
     token: { count: 1, app: { build: { context: "web", secrets: ["token"] } } },
   };

@@ -1,7 +1,7 @@
 import { globSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { examineStack } from "../../../../cli/support/importedStack.ts";
+import { findErrors } from "../../../../cli/support/importedStack.ts";
 import { reviewSettings } from "../../../../lib/review/reviewStack.ts";
 import { table } from "../../../../lib/settings/table.ts";
 import {
@@ -24,7 +24,7 @@ test.each(globSync("{.,examples/stacks}/Pulumi.*.yaml"))(
   (file) => {
     const { settings } = reviewSettings(readWrittenConfig(file), site);
     const secrets = new Map(neededSecrets(settings).map((name) => [name, "a value"]));
-    expect(examineStack("pr-1", { settings, secrets }).errors).toEqual([]);
+    expect(findErrors("pr-1", { settings, secrets })).toEqual([]);
   },
 );
 
@@ -48,20 +48,25 @@ config:
   dockerHost: ssh://prod.example
   docker:host: ssh://prod.example
   serf:balancer: '{"port":80,"address":"192.0.2.1","tls":{"certificate":"pem"}}'
+  serf:agent: { statsd_addr: "stats.example:8125" }
   serf:groups:
+    own: { count: 1, app: { container: api, port: 80 } }
     db: { count: 1, app: { <<: *shared, tcp: 5432, environment: { KEY: { secure: v1:abc }, DOC: '{"a":1}' } } }
     dns: { count: 1, workload: { build: { context: ., ssh: [default] }, ports: ["192.0.2.1:53:53/udp", 2222:22, 2223:22] } }
 `);
   expect(settings).toEqual({
     ttl: "3d",
     balancer: { port: "auto", address: "0.0.0.0" },
+    agent: {},
     groups: {
+      own: { count: 1 },
       db: { count: 1, app: { image: "db", tcp: "auto", environment: { DOC: '{"a":1}' } } },
       dns: { count: 1, workload: { build: { context: "." }, ports: ["auto:53/udp", "auto:22"] } },
     },
   });
   expect(leftOut).toEqual([
     ...["dockerHost", "docker:host", "balancer.address", "balancer.tls"],
+    ...["agent.statsd_addr", "groups.own.app"],
     ...[
       "groups.db.app.hostFolders",
       "groups.db.app.environment.KEY",
