@@ -10,6 +10,8 @@ export interface FoundVolume {
   readonly labels: FoundLabels;
   /** The creation time in milliseconds, by the engine's clock. */
   readonly created?: number | undefined;
+  /** Whether a driver or its options say where a volume's data is. Default: no. */
+  readonly isCustom?: boolean;
   readonly engine: Engine;
 }
 

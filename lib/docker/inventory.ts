@@ -235,14 +235,22 @@ export async function listVolumes(engine: Engine, onlyUnused = false): Promise<F
   const path = `/volumes${onlyUnused ? `?${query({ filters: { dangling: ["true"] } })}` : ""}`;
   const { Volumes: listed } = (await engine.client.request({ method: "GET", path })) as {
     readonly Volumes:
-      readonly { Name: string; Labels: FoundLabels | null; CreatedAt?: string }[] | null;
+      | readonly {
+          Name: string;
+          Labels: FoundLabels | null;
+          CreatedAt?: string;
+          Driver?: string;
+          Options?: object | null;
+        }[]
+      | null;
   };
-  return (listed ?? []).map(({ Name, Labels, CreatedAt }) => ({
+  return (listed ?? []).map(({ Name, Labels, CreatedAt, Driver = "local", Options }) => ({
     engine,
     name: Name,
     labels: Labels ?? {},
     // A plugin's volume may have no creation time.
     created: CreatedAt ? Date.parse(CreatedAt) : undefined,
+    ...((Driver !== "local" || Object.keys(Options ?? {}).length > 0) && { isCustom: true }),
   }));
 }
 

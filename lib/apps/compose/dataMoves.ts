@@ -66,7 +66,9 @@ function checked(conversion: Conversion, service: Service, move: DataMove): Data
     service.requireDecision(
       `volumes: ${from} gets no more writes, but is mounted by ${users.join(", ")}. A backup from there would keep saving the day of the move. After the copy, mount the volume ${to} in those that need the data.`,
     );
-  if (conversion.engine?.volumes.has(to))
+  const target = conversion.engine?.volumes.get(to);
+  // A custom volume may be the data itself instead of a copy, and its driver may delete that with the volume.
+  if (target && !target.isCustom)
     service.requireDecision(
       `volumes: ${to} exists already, and may be outdated or half copied. If Compose has the current data, run \`docker volume rm ${to}\` first, which discards what the stack has written there. Otherwise skip its copy command.`,
     );

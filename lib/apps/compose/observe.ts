@@ -12,7 +12,7 @@ import type { ComposeProject } from "./model.ts";
 export interface EngineFacts {
   /** The images that the engine has, by their normalized names. */
   readonly images: ReadonlyMap<string, ImageFacts>;
-  readonly volumes: ReadonlySet<string>;
+  readonly volumes: ReadonlyMap<string, { readonly isCustom?: boolean }>;
   /** The containers of the project's services, in the order of their numbers. */
   readonly containers: readonly ServiceContainer[];
   readonly allContainers: readonly FoundContainer[];
@@ -55,7 +55,7 @@ async function observe(engine: Engine, project: ComposeProject): Promise<EngineF
     });
   return {
     images,
-    volumes: new Set(volumes.map(({ name }) => name)),
+    volumes: new Map(volumes.map((volume) => [volume.name, volume])),
     containers: await Promise.all(containers),
     allContainers: await listContainers(engine, {}),
   };

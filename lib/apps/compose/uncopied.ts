@@ -34,7 +34,8 @@ export async function uncopiedWarnings(
         const target = mount?.name ?? imageVolumeName(prefix, path);
         if (previous === undefined && !context.data.exists(target)) missing.add(target);
         // The engine reports a volume's time in whole seconds.
-        const { created = Infinity } = volumes.find(({ name }) => name === target) ?? {};
+        const { created = Infinity } =
+          volumes.find(({ name, isCustom }) => name === target && !isCustom) ?? {};
         if (Date.parse(inspected.State.StartedAt) > created + 1000) outdated.add(target);
       }
     }

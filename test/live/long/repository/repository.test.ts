@@ -90,11 +90,9 @@ describeUnless(skipReason, "a site's own repository", () => {
   });
 
   test("import writes the stack's file once, without the password", async () => {
-    const output = await sh(
-      `DB_PASSWORD='${password}' npx serf-cluster import compose.yaml || echo "exit $?"`,
-    );
+    const output = await sh(`DB_PASSWORD='${password}' npx serf-cluster import compose.yaml`);
     expect(output).toMatch(
-      /Decide before[^]*php, volumes: \/app is a copy of \.\/app[^]*Warnings:[^]*front, ports: \d+ is published on 127[^]*exit 2\n$/,
+      /Warnings:[^]*front, ports: \d+ is published on 127[^]*php, volumes: \/app is a copy of \.\/app/,
     );
     expect(output).toContain("debug: is left out, since only a profile enables it");
     expect(output + read(stackFile)).not.toContain("horse");

@@ -38,7 +38,7 @@ export function engineWith(
   return {
     engine: {
       images: new Map(inspected),
-      volumes: new Set(volumes),
+      volumes: new Map(volumes.map((name) => [name, {}])),
       containers: [],
       allContainers: [],
     },
