@@ -5,7 +5,7 @@ import { writeBackup } from "../lib/cluster/data/backup/backup.ts";
 import { rejoinMembers } from "../lib/cluster/data/backup/rejoin.ts";
 import { volumesToBackUp } from "../lib/cluster/data/backup/selection.ts";
 import { betweenChanges } from "../lib/apps/release/lock.ts";
-import type { Engine } from "../lib/docker/engine.ts";
+import { type Engine, requireEngine } from "../lib/docker/engine.ts";
 import { dataAmong } from "../lib/docker/mounts.ts";
 import { ownCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
@@ -18,7 +18,7 @@ import { attributesImage } from "./support/attributesImage.ts";
 import { stackData } from "./support/data.ts";
 import { interruptible } from "./support/interruptible.ts";
 import { command, resolveUserPath } from "./support/stack/arguments.ts";
-import { requireEngine, requireOwnCluster } from "./support/stack/engineOfStack.ts";
+import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
 import { ownerOf, type Stack } from "./support/stack/state.ts";
 
 await command(appCommands.backup, async ({ positionals: [group = "", typed = ""], ...target }) => {

@@ -1,6 +1,7 @@
 /** `npm run drift`: lists differences between the configuration, the state, the engine and the members. */
 import { keptVolumeNotes, describeOwner } from "../lib/cluster/observe/leftovers.ts";
 import { readRecordedState } from "../lib/cluster/state/recorded.ts";
+import { requireEngine } from "../lib/docker/engine.ts";
 import { stackTitle } from "../lib/host/advice.ts";
 import { print, printHighlighted, printNote } from "../lib/host/printable.ts";
 import { formatTable, wrapCells } from "../lib/host/table.ts";
@@ -10,7 +11,6 @@ import { unrecorded } from "./support/drift/inspect.ts";
 import { peerRows, plannedChanges, templateRows } from "./support/drift/rows.ts";
 import { topologyOf } from "./support/drift/topology.ts";
 import { command, type CommandStack } from "./support/stack/arguments.ts";
-import { requireEngine } from "./support/stack/engineOfStack.ts";
 import { refuseLargeConfig } from "./support/stack/settings.ts";
 import { notUpError } from "./support/stack/state.ts";
 import { refreshOptions } from "./support/up.ts";

@@ -5,6 +5,7 @@ import { dirname } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { pack } from "tar-stream";
 import { type Engine, environmentFor } from "../lib/docker/engine.ts";
+import { createContainer } from "../lib/docker/requests.ts";
 import { ownCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { programBehind, secretsEntrypointIn, restoreEnvCommand } from "../lib/apps/entrypoint.ts";
@@ -103,26 +104,21 @@ async function createSimilarContainer(
     );
   }
   const entry = secretsEntrypointIn(Config.Entrypoint);
-  const { Id: id } = (await engine.client.request({
-    method: "POST",
-    path: "/containers/create",
-    body: {
-      Image,
-      ...(entry.length > 0 && { Entrypoint: entry }),
-      Cmd:
-        entry.length > 0 ? await programBehind(engine, Image, command, Config.Env ?? []) : command,
-      Env: Config.Env,
-      User: Config.User,
-      Tty: process.stdin.isTTY,
-      OpenStdin: true,
-      StdinOnce: true,
-      HostConfig: {
-        ...Object.fromEntries(copiedHostSettings.map((name) => [name, HostConfig[name]])),
-        NetworkMode: Object.keys(NetworkSettings.Networks ?? {})[0],
-        AutoRemove: true,
-      },
+  const id = await createContainer(engine, {
+    Image,
+    ...(entry.length > 0 && { Entrypoint: entry }),
+    Cmd: entry.length > 0 ? await programBehind(engine, Image, command, Config.Env ?? []) : command,
+    Env: Config.Env,
+    User: Config.User,
+    Tty: process.stdin.isTTY,
+    OpenStdin: true,
+    StdinOnce: true,
+    HostConfig: {
+      ...Object.fromEntries(copiedHostSettings.map((name) => [name, HostConfig[name]])),
+      NetworkMode: Object.keys(NetworkSettings.Networks ?? {})[0],
+      AutoRemove: true,
     },
-  })) as { readonly Id: string };
+  });
   const files = await getArchive(engine, container, secretsFolder);
   if (files !== undefined) {
     // Minimal images lack the parent folder.

@@ -1,7 +1,7 @@
 /** `npm run status`: shows the health of a cluster and its apps, in the terminal or on a web page. */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import { type Engine, environmentFor } from "../lib/docker/engine.ts";
+import { type Engine, environmentFor, requireEngine } from "../lib/docker/engine.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { print, printHighlighted, printNote } from "../lib/host/printable.ts";
 import { pause } from "../lib/host/run.ts";
@@ -10,7 +10,6 @@ import { namesOf } from "../lib/naming/names.ts";
 import { inspectCommands } from "./commandLines/cluster.ts";
 import { clusterEvents } from "./support/events.ts";
 import { command, type CommandStack } from "./support/stack/arguments.ts";
-import { requireEngine } from "./support/stack/engineOfStack.ts";
 import { currentProject } from "./support/stack/state.ts";
 import { applyEvent, type PageEvent, PageServer, pageState } from "./support/status/pageServer.ts";
 import { readStatus } from "./support/status/readStatus.ts";

@@ -7,7 +7,7 @@ import {
   templateCheckOf,
 } from "../../lib/cluster/templates/check.ts";
 import { untriedEditWarnings } from "../../lib/cluster/templates/config.ts";
-import { ignoreEngineError } from "../../lib/docker/images/pull.ts";
+import { ignoreEngineError } from "../../lib/docker/api.ts";
 import { runError } from "../stack/inputError.ts";
 import { warn } from "../stack/preflight.ts";
 import { isRefreshOrDestroy, isUnitTest } from "../stack/runMode.ts";

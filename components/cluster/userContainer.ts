@@ -2,9 +2,9 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type CheckedContainer, findStartErrors } from "../../lib/cluster/containers/startCheck.ts";
 import type { UploadedFile } from "../../lib/cluster/files/uploads.ts";
+import { ignoreEngineError } from "../../lib/docker/api.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { currentImage } from "../../lib/docker/images/currentImage.ts";
-import { ignoreEngineError } from "../../lib/docker/images/pull.ts";
 import type { Labels } from "../../lib/naming/labels.ts";
 import { runError } from "../stack/inputError.ts";
 import { isRefreshOrDestroy, isUnitTest } from "../stack/runMode.ts";

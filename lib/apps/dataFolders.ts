@@ -3,9 +3,9 @@
  * each instance gets a named volume instead, which its successive containers use.
  */
 import { imageVolumePaths } from "../cluster/data/imageFolders.ts";
+import { ignoreEngineError } from "../docker/api.ts";
 import { type Engine, runDocker } from "../docker/engine.ts";
 import { agentsAmong } from "../docker/found.ts";
-import { ignoreEngineError } from "../docker/images/pull.ts";
 import { findContainers, inspect, listOwnContainers } from "../docker/inventory.ts";
 import { isAnonymous, isTemporary, type Mount } from "../docker/mounts.ts";
 import { createVolume, stopContainer } from "../docker/requests.ts";

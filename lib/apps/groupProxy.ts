@@ -6,7 +6,7 @@ import { logsOfExited } from "../cluster/containers/lifecycle.ts";
 import { execute } from "../docker/exec.ts";
 import type { FoundContainer } from "../docker/found.ts";
 import { containerLog } from "../docker/logs.ts";
-import { withContainer } from "../docker/requests.ts";
+import { awaitExitCode, startContainer, withContainer } from "../docker/requests.ts";
 import { onOneLine } from "../host/printable.ts";
 import { groupLabel, type Labels, proxyRole, roleLabel } from "../naming/labels.ts";
 import type { CheckedInstance } from "./health.ts";
@@ -96,14 +96,8 @@ export async function checkProxyImage(
     },
   };
   await withContainer(engine, spec, async (container) => {
-    const post = (action: string) =>
-      engine.client.request({
-        method: "POST",
-        path: `/containers/${container}/${action}`,
-        timeout: 60_000,
-      });
-    await post("start");
-    const { StatusCode: code } = (await post("wait")) as { readonly StatusCode: number };
+    await startContainer(engine, container);
+    const code = await awaitExitCode(engine, container);
     if (code === 0) return;
     const reason = onOneLine((await containerLog(engine, container, 5)).trim());
     throw new Error(

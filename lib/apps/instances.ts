@@ -2,6 +2,7 @@ import type { EngineError } from "../docker/api.ts";
 import type { Engine } from "../docker/engine.ts";
 import { inspect } from "../docker/inventory.ts";
 import { isAnonymous, isTemporary, reportedData } from "../docker/mounts.ts";
+import { startContainer } from "../docker/requests.ts";
 import type { Restarts } from "../docker/restarts.ts";
 import { requestThroughTunnel, connectFrom, ConnectionError } from "../docker/tunnel.ts";
 import type { App } from "../settings/apps/app.ts";
@@ -97,17 +98,13 @@ export function dnsName(container: string): string {
  *
  * @param setting the path of the app's setting, for error messages.
  */
-export async function startContainer(
+export async function startAppContainer(
   engine: Engine,
   container: string,
   setting: string,
 ): Promise<void> {
   try {
-    await engine.client.request({
-      method: "POST",
-      path: `/containers/${container}/start`,
-      timeout: 60_000,
-    });
+    await startContainer(engine, container);
   } catch (error) {
     const [, program, reason] =
       /exec: "(.*?)": (.*?)(: unknown)?$/.exec((error as EngineError).reason) ?? [];

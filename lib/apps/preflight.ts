@@ -6,6 +6,7 @@ import { type Engine, engineNamed } from "../docker/engine.ts";
 import { isEngineOnThisHost } from "../docker/engineInfo.ts";
 import { type FoundContainer, type Inventory, isOn } from "../docker/found.ts";
 import { chooseBuilder, neededFeature } from "../docker/images/builder.ts";
+import { inspect } from "../docker/inventory.ts";
 import { engineSocket } from "../docker/socket.ts";
 import { UserError } from "../host/errors.ts";
 import { groupLabel, portProxyRole, roleLabel } from "../naming/labels.ts";
@@ -172,9 +173,6 @@ export async function haproxyLineErrors(
   if (balancer === undefined || running === undefined) return [];
   const errors = await customLineErrors(engine, running.id, balancer, balancedApps(groups), subnet);
   if (errors.length === 0) return [];
-  const path = `/containers/${running.id}/json`;
-  const { Config } = (await engine.client.request({ method: "GET", path })) as {
-    Config: { Image: string };
-  };
+  const { Config } = await inspect(engine, running.id);
   return images.includes(Config.Image) ? errors : [];
 }

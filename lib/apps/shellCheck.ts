@@ -1,9 +1,10 @@
 /** `secretEnvironment` needs a shell in the app's image. */
+import { ignoreEngineError } from "../docker/api.ts";
 import { statPath, withUnstartedContainer } from "../docker/archive.ts";
 import type { Engine } from "../docker/engine.ts";
 import type { FoundContainer } from "../docker/found.ts";
 import { currentImage } from "../docker/images/currentImage.ts";
-import { findImage, ignoreEngineError } from "../docker/images/pull.ts";
+import { findImage } from "../docker/images/pull.ts";
 import { inspect } from "../docker/inventory.ts";
 import { appLabel, type Labels } from "../naming/labels.ts";
 import { shell } from "./entrypoint.ts";

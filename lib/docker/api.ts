@@ -20,6 +20,18 @@ export class EngineError extends Error {
   }
 }
 
+/**
+ * A `catch` handler that turns an engine or registry error into undefined, for example in a preview without an engine.
+ */
+export function ignoreEngineError(error: unknown): undefined {
+  if (!(error instanceof EngineError)) throw error;
+}
+
+/** A `catch` handler for an object that may have been removed. */
+export function ignoreRemoved(error: unknown): undefined {
+  if (!(error instanceof EngineError && error.status === 404)) throw error;
+}
+
 export interface EngineRequest {
   readonly method: "GET" | "HEAD" | "POST" | "PUT" | "DELETE";
   /** With the query, without the API's version, for example `/containers/json?all=1`. */

@@ -1,4 +1,5 @@
 /** A Docker engine as a value. A function that talks to Docker receives the engine that it uses. */
+import { UserError } from "../host/errors.ts";
 import { clientEnvironment, run } from "../host/run.ts";
 import { type EngineClient, httpClient } from "./api.ts";
 import { chosenEngine } from "./context.ts";
@@ -64,6 +65,16 @@ export async function listOnEach<T>(
 export async function pingEngine({ client }: Engine, timeout = 30_000): Promise<string> {
   const response = await client.request({ method: "GET", path: "/version", timeout });
   return (response as { readonly Version: string }).Version;
+}
+
+/** Timeout in milliseconds for pinging one of a stack's engines. */
+export const answerTime = 8000;
+
+/** Names the engine, since the error of a request does not say which of several has failed. */
+export async function requireEngine(engine: Engine): Promise<void> {
+  await pingEngine(engine, answerTime).catch((error: unknown) => {
+    throw new UserError(noAnswerMessage(engine, error));
+  });
 }
 
 /** What has selected the engine, as the beginning of a sentence. */

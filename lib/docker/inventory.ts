@@ -10,9 +10,8 @@ import {
   owns,
 } from "../naming/labels.ts";
 import { namesOf } from "../naming/names.ts";
-import { UserError } from "../host/errors.ts";
 import { query } from "./api.ts";
-import { type Engine, type Engines, noAnswerMessage, pingEngine } from "./engine.ts";
+import { type Engine, type Engines, requireEngine } from "./engine.ts";
 import type {
   EngineEndpoint,
   FoundContainer,
@@ -24,9 +23,6 @@ import type {
   Inventory,
 } from "./found.ts";
 import { hostPathOf, reportedData } from "./mounts.ts";
-
-/** Timeout in milliseconds for pinging one of a stack's engines. */
-export const answerTime = 8000;
 
 /**
  * Lists the containers, images and volumes on all engines of a stack.
@@ -55,7 +51,7 @@ export async function listAll(engines: Engines, labels: FoundLabels) {
  * read from the first engine only.
  */
 export async function readInventories(engines: Engines, owner: Owner): Promise<Inventory> {
-  await Promise.all(engines.filter(({ name }) => name !== undefined).map(requireReachable));
+  await Promise.all(engines.filter(({ name }) => name !== undefined).map(requireEngine));
   const [{ containers, images, volumes }, networks] = await Promise.all([
     listAll(engines, {}),
     listNetworks(engines[0]),
@@ -93,13 +89,6 @@ export async function readInventories(engines: Engines, owner: Owner): Promise<I
       volumes: volumes.filter((volume) => hasStackName(volume) && !isOwnVolume(volume)),
     },
   };
-}
-
-/** Names the engine, since the error of a request does not say which of several has failed. */
-async function requireReachable(engine: Engine): Promise<void> {
-  await pingEngine(engine, answerTime).catch((error: unknown) => {
-    throw new UserError(noAnswerMessage(engine, error));
-  });
 }
 
 /**

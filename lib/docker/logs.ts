@@ -4,7 +4,7 @@
  */
 import { type Mask, maskOf } from "../host/masking.ts";
 import { quoted } from "../host/printable.ts";
-import { EngineError, query } from "./api.ts";
+import { ignoreEngineError, query } from "./api.ts";
 import type { Engine } from "./engine.ts";
 import { demultiplex } from "./frames.ts";
 import { containerMask } from "./secrets.ts";
@@ -82,9 +82,7 @@ async function readLog(
   const path = `${source}/logs?${query({ stdout: "1", stderr: "1", ...range })}`;
   const log = await engine.client
     .request({ method: "GET", path, timeout })
-    .catch((error: unknown) => {
-      if (!(error instanceof EngineError)) throw error;
-    });
+    .catch(ignoreEngineError);
   if (!Buffer.isBuffer(log)) return "";
   const { stdout, stderr } = demultiplex(log);
   return [stdout, stderr]

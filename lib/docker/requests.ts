@@ -1,5 +1,5 @@
-/** Requests for Docker objects that may be gone, or may exist already. */
-import { EngineError, type EngineRequest } from "./api.ts";
+/** Requests that create, run and remove Docker objects. */
+import { EngineError, type EngineRequest, ignoreRemoved } from "./api.ts";
 import type { Engine } from "./engine.ts";
 import type { InspectedContainer } from "./found.ts";
 import { inspect } from "./inventory.ts";
@@ -15,8 +15,7 @@ export async function inspectIfExists(
   engine: Engine,
   container: string,
 ): Promise<InspectedContainer | undefined> {
-  const path = `/containers/${container}/json`;
-  return (await requestIfExists(engine, { method: "GET", path })) as InspectedContainer | undefined;
+  return await inspect(engine, container).catch(ignoreRemoved);
 }
 
 /** Sends a request, ignoring the error if the object was removed or is being removed. */
@@ -38,6 +37,24 @@ export async function requestIfExists(
   }
 }
 
+/** Returns the container's ID. `spec` is the body of the engine's request. */
+export async function createContainer(engine: Engine, spec: object): Promise<string> {
+  const path = "/containers/create";
+  const created = await engine.client.request({ method: "POST", path, body: spec });
+  return (created as { Id: string }).Id;
+}
+
+export async function startContainer(engine: Engine, id: string, timeout = 60_000): Promise<void> {
+  await engine.client.request({ method: "POST", path: `/containers/${id}/start`, timeout });
+}
+
+/** Waits up to `timeout` milliseconds for a container to exit. */
+export async function awaitExitCode(engine: Engine, id: string, timeout = 60_000): Promise<number> {
+  const path = `/containers/${id}/wait`;
+  const result = await engine.client.request({ method: "POST", path, timeout });
+  return (result as { StatusCode: number }).StatusCode;
+}
+
 /**
  * Runs `work` with a temporary container, then removes the container and its anonymous volumes. The container only runs
  * if `work` starts it: the engine exposes the files of an image or volume only through a container.
@@ -49,10 +66,7 @@ export async function withContainer<T>(
   spec: object,
   work: (container: string) => Promise<T>,
 ): Promise<T> {
-  const path = "/containers/create";
-  const { Id: id } = (await engine.client.request({ method: "POST", path, body: spec })) as {
-    Id: string;
-  };
+  const id = await createContainer(engine, spec);
   try {
     return await work(id);
   } finally {

@@ -5,8 +5,8 @@
 import { recordedApps } from "../../../lib/apps/recorded.ts";
 import { type OpenReleases, openReleases, readMarks } from "../../../lib/apps/release/marks.ts";
 import { readRecordedState, type RecordedState } from "../../../lib/cluster/state/recorded.ts";
+import { ignoreEngineError } from "../../../lib/docker/api.ts";
 import type { FoundContainer } from "../../../lib/docker/found.ts";
-import { ignoreEngineError } from "../../../lib/docker/images/pull.ts";
 import { stackData } from "../data.ts";
 import type { Stack } from "../stack/state.ts";
 import { type DriftObservation, inspectContainers, inspectServices } from "./inspect.ts";

@@ -1,11 +1,5 @@
 import { existsSync } from "node:fs";
-import {
-  clientEngine,
-  type Engine,
-  engineAt,
-  noAnswerMessage,
-  pingEngine,
-} from "../../../lib/docker/engine.ts";
+import { clientEngine, engineAt, pingEngine } from "../../../lib/docker/engine.ts";
 import { isMap, parseJson } from "../../../lib/host/json.ts";
 import { isInOtherProgram } from "../../../lib/host/usage.ts";
 import { labelsOf, stateLabel } from "../../../lib/naming/labels.ts";
@@ -112,12 +106,6 @@ function configuredEngine(settings: StackSettings): EngineHost | undefined {
     throw new UserError(`dockerHost must be ${allowedEngineHosts}, but is "${host}".`);
   }
   return { host: formatEngineHost(address), certPath: settings.value("dockerCertPath") };
-}
-
-export async function requireEngine(engine: Engine): Promise<void> {
-  await pingEngine(engine, 8000).catch((error: unknown) => {
-    throw new UserError(noAnswerMessage(engine, error));
-  });
 }
 
 /** Warns on standard error if the displayed cluster belongs to somebody else's stack of the same name. */

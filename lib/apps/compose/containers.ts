@@ -1,8 +1,8 @@
 /** The containers that Compose has created: which project they are, and whether they can still run beside a stack. */
 import { resolve } from "node:path";
+import { ignoreEngineError } from "../../docker/api.ts";
 import { type Engine, type Engines, listOnEach } from "../../docker/engine.ts";
 import type { FoundContainer, InspectedContainer } from "../../docker/found.ts";
-import { ignoreEngineError } from "../../docker/images/pull.ts";
 import { findContainers } from "../../docker/inventory.ts";
 import { inspectIfExists } from "../../docker/requests.ts";
 import { unsetAdvice } from "../../host/advice.ts";

@@ -1,8 +1,9 @@
 /** Asks the Docker engine for what a Compose file does not say. Nothing is pulled or started. */
+import { ignoreEngineError } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { findOrigin } from "../../docker/images/currentImage.ts";
-import { findImage, ignoreEngineError, isImageName } from "../../docker/images/pull.ts";
+import { findImage, isImageName } from "../../docker/images/pull.ts";
 import { listContainers, listVolumes } from "../../docker/inventory.ts";
 import { type ComposeContainer, composeLabel, inspectProject } from "./containers.ts";
 import { readDockerfile } from "./dockerfile.ts";

@@ -12,7 +12,7 @@ import { CandidateChecks } from "./candidateChecks.ts";
 import { drain } from "./drain.ts";
 import { retiredProxies, routeTo } from "../groupProxy.ts";
 import { type CheckedInstance, checkedInstances } from "../health.ts";
-import { dnsName, type InstanceState, instanceState, startContainer } from "../instances.ts";
+import { dnsName, type InstanceState, instanceState, startAppContainer } from "../instances.ts";
 import { runMigration } from "./migration.ts";
 import { groupsLeftAlone } from "./otherApps.ts";
 import { linkOwnNames } from "./ownNames.ts";
@@ -132,7 +132,7 @@ export class DockerSite implements Site {
       const names = [group, ...(this.#apps.get(group)?.aliases ?? [])];
       await linkOwnNames(engine, id, names, inherited.map(dnsName));
     }
-    await startContainer(engine, id, `groups.${group}.app`);
+    await startAppContainer(engine, id, `groups.${group}.app`);
   }
 
   async stop(id: string): Promise<void> {

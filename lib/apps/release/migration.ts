@@ -14,7 +14,7 @@ import {
   type InstanceContainer,
   type InstanceState,
   instanceState,
-  startContainer,
+  startAppContainer,
 } from "../instances.ts";
 import type { AppRelease, ReleaseCommand, ReleaseInput } from "./input.ts";
 import {
@@ -55,7 +55,7 @@ export async function runMigration(
   // After a failed release the container runs again, and its log still has the earlier runs.
   const since = Date.parse((await inspect(engine, container)).State.FinishedAt) + 1;
   const run = async () => {
-    await startContainer(engine, container, `groups.${group}.app`);
+    await startAppContainer(engine, container, `groups.${group}.app`);
     return await waitForExit(engine, container, timeout, stopTimeout);
   };
   const state = await (sharedVolumes.length > 0

@@ -1,9 +1,14 @@
-import { EngineError } from "../../docker/api.ts";
+import { EngineError, ignoreEngineError } from "../../docker/api.ts";
 import { type Engine, pingEngine } from "../../docker/engine.ts";
 import { containerLog } from "../../docker/logs.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { inspect, listOwnContainers } from "../../docker/inventory.ts";
-import { requestIgnoringGone, stateOf, stopContainer } from "../../docker/requests.ts";
+import {
+  requestIgnoringGone,
+  startContainer,
+  stateOf,
+  stopContainer,
+} from "../../docker/requests.ts";
 import { quoted } from "../../host/printable.ts";
 import { forEachParallel, pause } from "../../host/run.ts";
 import {
@@ -139,9 +144,7 @@ export async function logsOfExited(engine: Engine, containers: readonly string[]
   const descriptions: string[] = [];
   for (const container of containers) {
     if (descriptions.length === maxLogs) break;
-    const state = await stateOf(engine, container).catch((error: unknown) => {
-      if (!(error instanceof EngineError)) throw error;
-    });
+    const state = await stateOf(engine, container).catch(ignoreEngineError);
     if (!state || (state.isRunning && state.restarts === 0)) continue;
     const { name, restarts } = state;
     const status = restarts > 0 ? `exited and was restarted ${restarts} times` : "is not running";
@@ -170,11 +173,7 @@ export async function findUnstarted(containers: readonly FoundContainer[]) {
 export async function retryUnstarted(containers: readonly FoundContainer[]) {
   return await filterAsync(containers, async ({ id, engine }) => {
     try {
-      await engine.client.request({
-        method: "POST",
-        path: `/containers/${id}/start`,
-        timeout: startTimeout,
-      });
+      await startContainer(engine, id, startTimeout);
       return true;
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;

@@ -1,5 +1,5 @@
 /** Whether the workloads of members are ready. The first process of each container decides that; see docker/member. */
-import { EngineError } from "../../docker/api.ts";
+import { EngineError, ignoreEngineError } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { execute } from "../../docker/exec.ts";
 import type { FoundContainer } from "../../docker/found.ts";
@@ -153,13 +153,9 @@ export async function adviceOnLateWorkload(
 
 /** Whether a member is known to run without `joinFirst`. */
 async function joinsLater({ name, engine }: Container): Promise<boolean> {
-  try {
-    const { Config } = await inspect(engine, name);
-    return !Config.Env?.some((variable) => /^SERF_WORKLOAD=.*"joinFirst":true/.test(variable));
-  } catch (error) {
-    if (!(error instanceof EngineError)) throw error;
-    return false;
-  }
+  const found = await inspect(engine, name).catch(ignoreEngineError);
+  if (found === undefined) return false;
+  return !found.Config.Env?.some((variable) => /^SERF_WORKLOAD=.*"joinFirst":true/.test(variable));
 }
 
 /** A line for each member and its reason, to append to an error. */

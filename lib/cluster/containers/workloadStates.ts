@@ -1,5 +1,5 @@
 /** What a change needs to know about members with a workload: whether they are ready, and whether they have restarted. */
-import { EngineError } from "../../docker/api.ts";
+import { ignoreRemoved } from "../../docker/api.ts";
 import { type Engine, type Engines, listOnEach } from "../../docker/engine.ts";
 import { engineTime } from "../../docker/engineInfo.ts";
 import type { FoundContainer } from "../../docker/found.ts";
@@ -37,11 +37,8 @@ export async function readWorkloads(
   const states = new Map<string, WorkloadState>();
   const wanted = agents.filter(({ name }) => names.includes(name));
   await forEachParallel(wanted, maxParallelChecks, async (container) => {
-    try {
-      states.set(container.name, await readWorkload(container));
-    } catch (error) {
-      if (!(error instanceof EngineError && error.status === 404)) throw error;
-    }
+    const state = await readWorkload(container).catch(ignoreRemoved);
+    if (state !== undefined) states.set(container.name, state);
   });
   return states;
 }

@@ -1,7 +1,8 @@
 /** The folders that an image declares with VOLUME. Docker creates a new, empty volume there for each container. */
 import { basename } from "node:path/posix";
+import { ignoreEngineError } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
-import { findImage, ignoreEngineError } from "../../docker/images/pull.ts";
+import { findImage } from "../../docker/images/pull.ts";
 import { isSameFolder, isTemporary } from "../../docker/mounts.ts";
 import { onOneLine } from "../../host/printable.ts";
 import { namePart } from "../../naming/names.ts";

@@ -6,7 +6,7 @@ import { type ArchivedFile, filesOfArchive, getArchive, putFiles } from "../../d
 import type { Engine } from "../../docker/engine.ts";
 import { agentsAmong, type FoundContainer } from "../../docker/found.ts";
 import { inspect } from "../../docker/inventory.ts";
-import { withContainer } from "../../docker/requests.ts";
+import { awaitExitCode, startContainer, withContainer } from "../../docker/requests.ts";
 import { type Labels, roleLabel, workloadLabel } from "../../naming/labels.ts";
 
 /** The names of a container's volumes, by their paths in it. */
@@ -109,18 +109,9 @@ export async function removeFiles(
       Binds: [...names].map((name) => `${name}:/volumes/${name}`),
     },
   };
-  const { StatusCode: code } = await withContainer(engine, remover, async (id) => {
-    await engine.client.request({
-      method: "POST",
-      path: `/containers/${id}/start`,
-      timeout: 60_000,
-    });
-    const result = await engine.client.request({
-      method: "POST",
-      path: `/containers/${id}/wait`,
-      timeout: 60_000,
-    });
-    return result as { readonly StatusCode: number };
+  const code = await withContainer(engine, remover, async (id) => {
+    await startContainer(engine, id);
+    return await awaitExitCode(engine, id);
   });
   if (code !== 0) {
     throw new Error(

@@ -3,7 +3,7 @@ import { basename } from "node:path";
 import type { Engine } from "../../docker/engine.ts";
 import { containerLog } from "../../docker/logs.ts";
 import type { ContainerLimits } from "../../docker/limits.ts";
-import { stateOf, withContainer } from "../../docker/requests.ts";
+import { startContainer, stateOf, withContainer } from "../../docker/requests.ts";
 import { poll } from "../../host/poll.ts";
 import { quoted } from "../../host/printable.ts";
 import { type Labels, roleLabel } from "../../naming/labels.ts";
@@ -86,11 +86,7 @@ async function startAndCheck(
   timeout: number,
 ): Promise<string | undefined> {
   try {
-    await engine.client.request({
-      method: "POST",
-      path: `/containers/${container}/start`,
-      timeout: 60_000,
-    });
+    await startContainer(engine, container);
   } catch (error) {
     return `its container does not start (${(error as Error).message})`;
   }

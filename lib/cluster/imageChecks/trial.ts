@@ -1,7 +1,7 @@
 /** Runs a command of docker/member in an image, as the members would, but without a network. */
 import type { Engine } from "../../docker/engine.ts";
 import { containerLog } from "../../docker/logs.ts";
-import { withContainer } from "../../docker/requests.ts";
+import { awaitExitCode, startContainer, withContainer } from "../../docker/requests.ts";
 import { type Labels, roleLabel } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
 import { agentUser } from "../../serf/config.ts";
@@ -42,19 +42,13 @@ export async function runTrial(
     },
   };
   return await withContainer(engine, spec, async (container) => {
-    const post = (action: string) =>
-      engine.client.request({
-        method: "POST",
-        path: `/containers/${container}/${action}`,
-        timeout: 60_000,
-      });
     const files = scripts.map((file) => ({
       ...file,
       content: Buffer.from(file.content, "base64"),
     }));
     await writeFiles(engine, container, files);
-    await post("start");
-    const { StatusCode: code } = (await post("wait")) as { readonly StatusCode: number };
+    await startContainer(engine, container);
+    const code = await awaitExitCode(engine, container);
     return code === 0 ? undefined : (await containerLog(engine, container, lines)).split("\n");
   });
 }

@@ -1,5 +1,5 @@
 /** Whether a stack's seed has joined its `peers`, and the messages about them. The seed itself keeps joining the peers; see docker/member/internal/agent/peers.go. */
-import { EngineError } from "../../docker/api.ts";
+import { ignoreEngineError } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { execute } from "../../docker/exec.ts";
 import { parseJson } from "../../host/json.ts";
@@ -39,12 +39,9 @@ export async function checkPeers(
 ): Promise<PeerStatus[]> {
   if (peers.length === 0) return [];
   const answer = await execute(engine, seed, [memberProgram, "peers", ...peers], 20_000).catch(
-    (error: unknown) => {
-      if (!(error instanceof EngineError)) throw error;
-      return "";
-    },
+    ignoreEngineError,
   );
-  const errors = (parseJson(answer) ?? {}) as Readonly<Record<string, string>>;
+  const errors = (parseJson(answer ?? "") ?? {}) as Readonly<Record<string, string>>;
   return peers.flatMap((peer) => {
     const byAddress = Object.entries(errors).flatMap(([name, error]) => {
       const [listed, address] = name.split(" at ");

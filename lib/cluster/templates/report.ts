@@ -1,5 +1,5 @@
 /** What running members say of their templates. */
-import { EngineError } from "../../docker/api.ts";
+import { ignoreEngineError } from "../../docker/api.ts";
 import { execute } from "../../docker/exec.ts";
 import { type FoundContainer, runningAgentContainers } from "../../docker/found.ts";
 import { containerMask } from "../../docker/secrets.ts";
@@ -51,9 +51,7 @@ export async function readTemplateReports(
 /** The workload can write the report too; see docker/member/internal/templates/templates.go. */
 async function readReport({ name: member, engine }: TemplateMember): Promise<TemplateReport> {
   const output = await execute(engine, member, [memberProgram, "templates"], 10_000, 2 ** 20).catch(
-    (error: unknown) => {
-      if (!(error instanceof EngineError)) throw error;
-    },
+    ignoreEngineError,
   );
   const report = parseJson(output ?? "");
   const { revision, problems } = isMap(report) ? report : {};

@@ -1,11 +1,12 @@
 /** Explains images that the Docker engine's processor cannot run. */
 import { onOneLine } from "../../host/printable.ts";
 import { type Labels, roleLabel } from "../../naming/labels.ts";
+import { ignoreEngineError } from "../api.ts";
 import { type ArchivedFile, putFiles } from "../archive.ts";
 import type { Engine } from "../engine.ts";
 import { containerLog } from "../logs.ts";
-import { withContainer } from "../requests.ts";
-import { type EngineImage, ignoreEngineError } from "./pull.ts";
+import { awaitExitCode, startContainer, withContainer } from "../requests.ts";
+import type { EngineImage } from "./pull.ts";
 
 /** What the container runtime prints if the kernel can neither run a program nor hand it to an emulator. */
 export const execFormatError = "exec format error";
@@ -63,11 +64,9 @@ export async function architectureProblem(
   };
   const log = await withContainer(engine, spec, async (id) => {
     if (files.length > 0) await putFiles(engine, id, "/", files);
-    const post = (action: string, timeout: number) =>
-      engine.client.request({ method: "POST", path: `/containers/${id}/${action}`, timeout });
     // A start that fails and a program that keeps running say nothing against the architecture.
-    await post("start", 60_000)
-      .then(() => post("wait", trialTime))
+    await startContainer(engine, id)
+      .then(() => awaitExitCode(engine, id, trialTime))
       .catch(ignoreEngineError);
     return await containerLog(engine, id);
   });

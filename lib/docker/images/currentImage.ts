@@ -1,6 +1,7 @@
 /** Resolves the image that a tag currently points to. A push to the registry or a local build can move a tag. */
 import { isDeepStrictEqual } from "node:util";
 import { CommandError } from "../../host/run.ts";
+import { ignoreEngineError } from "../api.ts";
 import type { Engine } from "../engine.ts";
 import type { RegistryLogin } from "./logins.ts";
 import {
@@ -10,7 +11,6 @@ import {
   hasUnknownOrigin,
   pullWithClient,
   repositoryOf,
-  ignoreEngineError,
 } from "./pull.ts";
 import { queryRegistry, type RegistryAnswer } from "./registry.ts";
 import { type RegistryFailure, registryFailure } from "./registryFailure.ts";

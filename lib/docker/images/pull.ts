@@ -1,5 +1,4 @@
 import { CommandError } from "../../host/run.ts";
-import { EngineError } from "../api.ts";
 import { type Engine, runDocker } from "../engine.ts";
 import { requestIfExists } from "../requests.ts";
 import { type RegistryLogin, withLogin } from "./logins.ts";
@@ -145,13 +144,6 @@ export function repositoryOf(image: string): string {
 export function normalizeImageName(image: string): string {
   const name = image.replace(/^(index\.)?docker\.io\/(library\/)?/, "").replace(/^library\//, "");
   return /:[^:/]*$/.test(name) ? name : `${name}:latest`;
-}
-
-/**
- * A `catch` handler that turns an engine or registry error into undefined, for example in a preview without an engine.
- */
-export function ignoreEngineError(error: unknown): undefined {
-  if (!(error instanceof EngineError)) throw error;
 }
 
 /** Whether a string from a file can be an image's name, and so a part of a request's path. */

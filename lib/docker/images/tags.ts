@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { unknownString } from "../../naming/resourceTypes.ts";
 import { UserError } from "../../host/errors.ts";
+import { ignoreEngineError } from "../api.ts";
 import type { Engine } from "../engine.ts";
 import { type CurrentImage, currentImage, isSameImage } from "./currentImage.ts";
 import type { RegistryLogin } from "./logins.ts";
@@ -11,7 +12,6 @@ import {
   normalizeImageName,
   pullImage,
   repositoryOf,
-  ignoreEngineError,
 } from "./pull.ts";
 import { warnOrRefuse } from "./registryFailure.ts";
 

@@ -9,6 +9,7 @@ import type { Engine } from "../../../docker/engine.ts";
 import { buildImage } from "../../../docker/images/build.ts";
 import { hashBuild } from "../../../docker/images/buildContext.ts";
 import { findImage } from "../../../docker/images/pull.ts";
+import { startContainer, awaitExitCode } from "../../../docker/requests.ts";
 import { packageFolder } from "../../../host/packageFolder.ts";
 import { onOneLine, printNote } from "../../../host/printable.ts";
 
@@ -61,14 +62,10 @@ export async function runAttributes(
   container: string,
   signal: AbortSignal,
 ): Promise<AttributeReport> {
-  const path = `/containers/${container}`;
-  await engine.client.request({ method: "POST", path: `${path}/start`, timeout: 60_000 });
+  await startContainer(engine, container);
   signal.throwIfAborted();
   // After an interruption, the removal of the container ends the request.
-  await Promise.race([
-    engine.client.request({ method: "POST", path: `${path}/wait`, timeout: runTimeout }),
-    once(signal, "abort"),
-  ]);
+  await Promise.race([awaitExitCode(engine, container, runTimeout), once(signal, "abort")]);
   signal.throwIfAborted();
   const [file] = await filesOfArchive(await getArchive(engine, container, "/report.json"));
   if (file === undefined) throw new Error("the program that copies them was killed");

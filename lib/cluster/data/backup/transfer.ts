@@ -4,7 +4,7 @@ import { once } from "node:events";
 import type { Readable, Writable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { type Engine, environmentFor } from "../../../docker/engine.ts";
-import { requestIgnoringGone } from "../../../docker/requests.ts";
+import { createContainer, requestIgnoringGone } from "../../../docker/requests.ts";
 import { UserError } from "../../../host/errors.ts";
 import { printNote } from "../../../host/printable.ts";
 import { run } from "../../../host/run.ts";
@@ -45,12 +45,7 @@ export async function withVolumes<T>(
   };
   let container: string | undefined;
   try {
-    const created = await engine.client.request({
-      method: "POST",
-      path: "/containers/create",
-      body,
-    });
-    container = (created as { readonly Id: string }).Id;
+    container = await createContainer(engine, body);
     return await work(container);
   } finally {
     if (container !== undefined) await cleanUp(engine, "container", container);

@@ -1,9 +1,10 @@
 /** Keeps containers from writing to volumes while they are copied. */
-import { EngineError } from "../../../docker/api.ts";
+import { ignoreRemoved } from "../../../docker/api.ts";
 import { pauseContainer, unpauseContainer } from "../../../docker/containerChanges.ts";
 import type { Engine } from "../../../docker/engine.ts";
 import type { FoundContainer, InspectedContainer } from "../../../docker/found.ts";
-import { findContainers, inspect, listContainers } from "../../../docker/inventory.ts";
+import { findContainers, listContainers } from "../../../docker/inventory.ts";
+import { inspectIfExists } from "../../../docker/requests.ts";
 import { UserError } from "../../../host/errors.ts";
 import { print, printNote } from "../../../host/printable.ts";
 import {
@@ -67,7 +68,7 @@ async function findWriters(
 ): Promise<FoundContainer[]> {
   const writers: FoundContainer[] = [];
   for (const container of await findContainers(engine, { volume: volumes })) {
-    const { Mounts = [] } = (await inspect(engine, container.id).catch(ignoreRemoved)) ?? {};
+    const { Mounts = [] } = (await inspectIfExists(engine, container.id)) ?? {};
     const canWrite = Mounts.some(({ Name = "", RW }) => RW && volumes.includes(Name));
     if (canWrite && container.id !== copier) writers.push(container);
   }
@@ -88,7 +89,7 @@ function mayHaveRun(before: State | undefined, after: State | undefined): boolea
 }
 
 async function stateOf(engine: Engine, { id }: FoundContainer): Promise<State | undefined> {
-  return (await inspect(engine, id).catch(ignoreRemoved))?.State;
+  return (await inspectIfExists(engine, id))?.State;
 }
 
 /** A failure here must not cost the backup, which may be complete. */
@@ -102,9 +103,4 @@ async function resume({ id, name, engine }: FoundContainer): Promise<boolean> {
     );
     return false;
   }
-}
-
-function ignoreRemoved(error: unknown): undefined {
-  if (error instanceof EngineError && error.status === 404) return undefined;
-  throw error;
 }
