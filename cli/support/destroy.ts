@@ -18,14 +18,7 @@ import { readInventories } from "../../lib/docker/inventory.ts";
 import { ownCommand } from "../../lib/host/advice.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { print } from "../../lib/host/printable.ts";
-import {
-  labelsOf,
-  type Owner,
-  owns,
-  projectLabel,
-  stackLabel,
-  stateLabel,
-} from "../../lib/naming/labels.ts";
+import { ofAnyState, type Owner, owns, stateLabel } from "../../lib/naming/labels.ts";
 import { type RecordedResource, volumeType } from "../../lib/naming/resourceTypes.ts";
 import { unlabelledData } from "./data.ts";
 import { refuseGuests } from "./destroyChecks.ts";
@@ -142,8 +135,7 @@ async function checkVolumes(target: Stack, owner: Owner): Promise<void> {
 
 /** A state's Docker objects, including the data volumes inherited from earlier states. */
 async function ownObjects(owner: Owner, engines: Engines): Promise<DockerObjects> {
-  const { [projectLabel]: project, [stackLabel]: stack } = owner.labels;
-  const all = await readObjects(labelsOf(project, stack), engines);
+  const all = await readObjects(ofAnyState(owner.labels), engines);
   const owned = selectObjects(all, (found) => owns(owner, found));
   return { ...owned, volumes: [...owned.volumes, ...inheritedVolumes(all, owner.labels)] };
 }

@@ -4,8 +4,8 @@ import type { GroupVolume } from "../../lib/cluster/data/groupVolumes.ts";
 import { type DockerObjects, keptVolumeNotes } from "../../lib/cluster/observe/leftovers.ts";
 import type { Engines } from "../../lib/docker/engine.ts";
 import { print } from "../../lib/host/printable.ts";
-import { type Labels, projectLabel, stackLabel } from "../../lib/naming/labels.ts";
-import { namesOf } from "../../lib/naming/names.ts";
+import type { Labels } from "../../lib/naming/labels.ts";
+import { namesFromLabels } from "../../lib/naming/names.ts";
 
 export function printKeptVolumes(
   { volumes }: DockerObjects,
@@ -26,7 +26,7 @@ export async function keepAppData(
   engines: Engines,
   isKept: (volume: string) => boolean,
 ): Promise<void> {
-  const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
+  const { prefix } = namesFromLabels(labels);
   // Either all data volumes are kept or none, so any such name works here.
   if (isKept(`${prefix}-app-1-data`))
     await Promise.all(engines.map((engine) => migrateAnonymousVolumes(engine, labels)));

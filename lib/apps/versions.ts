@@ -20,13 +20,12 @@ import {
   appLabel,
   appRole,
   groupLabel,
-  projectLabel,
   roleLabel,
   specLabel,
   stackLabel,
   stateLabel,
 } from "../naming/labels.ts";
-import { isAppImage, namesOf } from "../naming/names.ts";
+import { isAppImage, namesFromLabels } from "../naming/names.ts";
 import type { InstanceContainer } from "./instances.ts";
 import type { ReleaseInput } from "./release/input.ts";
 
@@ -200,7 +199,7 @@ async function removeOldImagesOn(
   earlier: readonly Version[],
   sparedIds: readonly string[] = [],
 ): Promise<void> {
-  const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
+  const { prefix } = namesFromLabels(labels);
   const imagesOf = (versions: readonly Version[]) => versions.flatMap(Object.values<AppImage>);
   // Containerd's image store forgets an image's repository when its tag moves on. The digest is the ID there.
   const findByReference = async ({ reference }: AppImage) =>

@@ -1,15 +1,14 @@
 import {
   hasLabels,
   type Labels,
-  labelsOf,
-  projectLabel,
+  ofAnyState,
+  type Owner,
+  owns,
   roleLabel,
   stackLabel,
   stateLabel,
-  type Owner,
-  owns,
 } from "../naming/labels.ts";
-import { namesOf } from "../naming/names.ts";
+import { namesFromLabels } from "../naming/names.ts";
 import { query } from "./api.ts";
 import { type Engine, type Engines, requireEngine } from "./engine.ts";
 import type {
@@ -60,7 +59,7 @@ export async function readInventories(engines: Engines, owner: Owner): Promise<I
   const isOwn = (container: FoundContainer) =>
     owns(owner, container) && isManagedContainer(container);
   const isOwnVolume = ({ name, labels }: FoundVolume) => owns(owner, { id: name, labels });
-  const anyState = labelsOf(owner.labels[projectLabel], owner.labels[stackLabel]);
+  const anyState = ofAnyState(owner.labels);
   const hasStackName = ({ labels }: Pick<FoundVolume, "labels">) => hasLabels(labels, anyState);
   return {
     containers: containers.filter(isOwn),
@@ -105,7 +104,7 @@ export function isManagedContainer({ labels }: FoundContainer): boolean {
  */
 export function stackImage(image: FoundImage, labels: Labels): FoundImage | undefined {
   if (!hasLabels(image.labels, labels)) return undefined;
-  const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
+  const { prefix } = namesFromLabels(labels);
   const names = image.names.filter((name) => name.startsWith(`${prefix}:`));
   // A user's image that was built from the stack's image inherits its labels.
   return names.length === 0 && image.names.length > 0 ? undefined : { ...image, names };

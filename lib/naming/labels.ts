@@ -20,6 +20,11 @@ export function labelsOf(project: string, stack: string, state?: string): Labels
   };
 }
 
+/** The labels that all states of the stack have in common. */
+export function ofAnyState(labels: Labels): Labels {
+  return labelsOf(labels[projectLabel], labels[stackLabel]);
+}
+
 /** On a container: the role of its agent, `writer`, `trial`, or one of the roles below. */
 export const roleLabel = "serf.role";
 

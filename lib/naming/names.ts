@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { ownFolder } from "../host/ownFolder.ts";
+import { type Labels, projectLabel, stackLabel } from "./labels.ts";
 
 /** The characters that are valid in both Docker and Serf names. */
 export const allowedStackNames =
@@ -34,6 +35,10 @@ export function namesOf(project: string, stack: string): Names {
     clock: `${prefix}-clock`,
     hostAgentDir: `${ownFolder}/host/${stack}`,
   };
+}
+
+export function namesFromLabels(labels: Labels): Names {
+  return namesOf(labels[projectLabel], labels[stackLabel]);
 }
 
 export interface Names {

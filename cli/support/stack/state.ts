@@ -12,8 +12,14 @@ import { UserError } from "../../../lib/host/errors.ts";
 import { projectName } from "../../../lib/host/projectFiles.ts";
 import { CommandError } from "../../../lib/host/run.ts";
 import { isInOtherProgram } from "../../../lib/host/usage.ts";
-import { type Owner, projectLabel, stackLabel } from "../../../lib/naming/labels.ts";
-import { namePart, eventsVolume, namesOf, project, volumesOn } from "../../../lib/naming/names.ts";
+import type { Owner } from "../../../lib/naming/labels.ts";
+import {
+  eventsVolume,
+  namePart,
+  namesFromLabels,
+  project,
+  volumesOn,
+} from "../../../lib/naming/names.ts";
 import { type RecordedResource, volumeType } from "../../../lib/naming/resourceTypes.ts";
 import { passphraseError, passphraseSource } from "./passphrase.ts";
 import { readSettings, type StackSettings } from "./settings.ts";
@@ -236,11 +242,7 @@ export function keptVolumes(
       ({ type, retainOnDelete, id = "" }) =>
         type === volumeType && retainOnDelete && !holdsData(id),
     );
-  const {
-    prefix,
-    volumes,
-    lease: ownershipRecord,
-  } = namesOf(labels[projectLabel], labels[stackLabel]);
+  const { prefix, volumes, lease: ownershipRecord } = namesFromLabels(labels);
   const engines = [undefined, ...settings.engines.map(({ name }) => name)];
   const recreated = [
     ownershipRecord,

@@ -162,5 +162,5 @@ async function agentsToRotate(
 }
 
 async function runningAgents(engine: Engine, labels: Labels): Promise<FoundContainer[]> {
-  return runningAgentContainers(await listContainers(engine, { ...labels }));
+  return runningAgentContainers(await listContainers(engine, labels));
 }

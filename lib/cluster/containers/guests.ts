@@ -1,11 +1,11 @@
 /** Finds foreign containers that use a stack's network or volumes. */
-import { type Engine, listOnEach } from "../../docker/engine.ts";
+import type { Engine } from "../../docker/engine.ts";
 import type { NamedEngine } from "../../docker/host.ts";
 import { enginesFrom, removedEngines } from "../../docker/storedEngines.ts";
 import { hasLabels, type Labels, roleLabel } from "../../naming/labels.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { findContainers } from "../../docker/inventory.ts";
-import { agentContainers } from "./lifecycle.ts";
+import { agentContainersOn } from "./lifecycle.ts";
 
 /** The foreign containers on a network. Stopped containers are not attached, so they are not listed. */
 export async function foreignContainersOnNetwork(
@@ -93,6 +93,6 @@ export async function findLeavingMembers(
 ): Promise<EngineRosterResult> {
   const recorded = "engines" in previous ? previous.engines : previous;
   const removed = removedEngines(recorded, enginesFrom(engines, engine));
-  const agents = await listOnEach(removed, (engine) => agentContainers(engine, labels));
+  const agents = await agentContainersOn(removed, labels);
   return { engines, leaving: agents.map(({ name }) => name) };
 }

@@ -1,5 +1,5 @@
 import { EngineError, ignoreEngineError } from "../../docker/api.ts";
-import { type Engine, pingEngine } from "../../docker/engine.ts";
+import { type Engine, listOnEach, pingEngine } from "../../docker/engine.ts";
 import { containerLog } from "../../docker/logs.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { inspect, listOwnContainers } from "../../docker/inventory.ts";
@@ -52,6 +52,13 @@ export async function agentContainers(engine: Engine, labels: Labels): Promise<F
   return (await listOwnContainers(engine, labels)).filter((container) =>
     isAgentRole(container.labels[roleLabel]),
   );
+}
+
+export function agentContainersOn(
+  engines: readonly Engine[],
+  labels: Labels,
+): Promise<FoundContainer[]> {
+  return listOnEach(engines, (engine) => agentContainers(engine, labels));
 }
 
 /**

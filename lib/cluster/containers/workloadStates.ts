@@ -1,13 +1,13 @@
 /** What a change needs to know about members with a workload: whether they are ready, and whether they have restarted. */
 import { ignoreRemoved } from "../../docker/api.ts";
-import { type Engine, type Engines, listOnEach } from "../../docker/engine.ts";
+import type { Engine, Engines } from "../../docker/engine.ts";
 import { engineTime } from "../../docker/engineInfo.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { inspect } from "../../docker/inventory.ts";
 import { isCrashLooping } from "../../docker/restarts.ts";
 import { forEachParallel } from "../../host/run.ts";
 import type { Labels } from "../../naming/labels.ts";
-import { agentContainers } from "./lifecycle.ts";
+import { agentContainersOn } from "./lifecycle.ts";
 import {
   hasWorkload,
   maxParallelChecks,
@@ -33,7 +33,7 @@ export async function readWorkloads(
   { engines, labels }: { readonly engines: Engines; readonly labels: Labels },
   names: readonly string[],
 ): Promise<WorkloadStates> {
-  const agents = await listOnEach(engines, (engine) => agentContainers(engine, labels));
+  const agents = await agentContainersOn(engines, labels);
   const states = new Map<string, WorkloadState>();
   const wanted = agents.filter(({ name }) => names.includes(name));
   await forEachParallel(wanted, maxParallelChecks, async (container) => {

@@ -17,14 +17,13 @@ import {
   hasLabels,
   jobRole,
   type Labels,
-  labelsOf,
+  ofAnyState,
   pathLabel,
-  projectLabel,
   roleLabel,
   stackLabel,
   workloadLabel,
 } from "../../naming/labels.ts";
-import { joinerName, namesOf } from "../../naming/names.ts";
+import { joinerName, namesFromLabels } from "../../naming/names.ts";
 import { configFolder, eventsFolder } from "../../serf/config.ts";
 import type { Program } from "../../settings/program/program.ts";
 
@@ -134,7 +133,7 @@ export function enginesWithData(
   stack: StackGroups,
   volumes: readonly FoundVolume[],
 ): Map<string, NamedEngine> {
-  const { prefix } = namesOf(stack.labels[projectLabel], stack.labels[stackLabel]);
+  const { prefix } = namesFromLabels(stack.labels);
   const oldestFirst = volumes.toSorted((a, b) => (a.created ?? 0) - (b.created ?? 0));
   return new Map(
     groupVolumes(stack, [], oldestFirst).flatMap(({ group, index, engine }) => {
@@ -173,7 +172,7 @@ interface Reading {
 
 /** All readings of a name, the shortest group first. */
 function readingsOf({ labels, groups, resourcePrefix = "" }: StackGroups, name: string): Reading[] {
-  const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
+  const { prefix } = namesFromLabels(labels);
   const prefixes = [...new Set([`${prefix}-${resourcePrefix}`, `${prefix}-`])];
   const rests = prefixes.flatMap((start) =>
     name.startsWith(start) ? name.slice(start.length) : [],
@@ -230,8 +229,4 @@ function ownersOf(
   if (isOfStack) return [(namedGroup ?? likely[0] ?? readings[0])?.group ?? []].flat();
   // Without containers it is unknown which folders the image declares, so the group may well mount this volume.
   return namedGroup && !deployed.has(namedGroup.group) ? [namedGroup.group] : [];
-}
-
-function ofAnyState(labels: Labels): Labels {
-  return labelsOf(labels[projectLabel], labels[stackLabel]);
 }

@@ -1,5 +1,5 @@
 /** The convergence check for members in containers: an `up` finishes when they have formed a cluster. */
-import { type Engine, type Engines, listOnEach } from "../../docker/engine.ts";
+import type { Engine, Engines } from "../../docker/engine.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import type { NamedEngine } from "../../docker/host.ts";
 import { enginesFrom, type Stored } from "../../docker/storedEngines.ts";
@@ -10,7 +10,12 @@ import type { Labels } from "../../naming/labels.ts";
 import type { ExpectedMember, Member } from "../../serf/members.ts";
 import { agentIn } from "../../serf/stackAgent.ts";
 import type { Profile } from "../../serf/start.ts";
-import { agentContainers, logsOfExited, reloadAgent } from "../containers/lifecycle.ts";
+import {
+  agentContainers,
+  agentContainersOn,
+  logsOfExited,
+  reloadAgent,
+} from "../containers/lifecycle.ts";
 import { awaitWorkloads, hasWorkload, type ReadyTimeouts } from "../containers/readiness.ts";
 import {
   adviceOnUnexpected,
@@ -154,7 +159,7 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
 }
 
 async function agentsOf({ engines, labels }: ConvergenceInput): Promise<FoundContainer[]> {
-  return await listOnEach(engines, (engine) => agentContainers(engine, labels));
+  return await agentContainersOn(engines, labels);
 }
 
 /**

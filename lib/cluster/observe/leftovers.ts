@@ -20,11 +20,10 @@ import {
   type Labelled,
   type Labels,
   ownerLabel,
-  projectLabel,
   stackLabel,
   stateLabel,
 } from "../../naming/labels.ts";
-import { namesOf } from "../../naming/names.ts";
+import { namesFromLabels } from "../../naming/names.ts";
 import { removeContainers } from "../containers/lifecycle.ts";
 import { objectsInSwarm, removeFromSwarm } from "../swarm/inventory.ts";
 
@@ -43,7 +42,7 @@ export async function readObjects(labels: Labels, engines: Engines): Promise<Doc
   const [{ containers, volumes, images }, networks, swarm] = await Promise.all([
     listAll(engines, labels),
     listNetworks(engines[0]),
-    objectsInSwarm(engines[0], { ...labels }),
+    objectsInSwarm(engines[0], labels),
   ]);
   const isOurs = (found: Pick<FoundVolume, "labels">) => hasLabels(found.labels, labels);
   return {
@@ -106,7 +105,7 @@ export async function removeObjects(labels: Labels, objects: DockerObjects): Pro
   await Promise.all(
     engines.map((engine) => removeContainers(engine, containers.filter(isOn(engine)))),
   );
-  const { network } = namesOf(labels[projectLabel], labels[stackLabel]);
+  const { network } = namesFromLabels(labels);
   await removeFromSwarm(engines[0], { network, labels }, objects.swarm);
   for (const { id, engine } of networks) await removeIfExists(engine, `/networks/${id}`);
   // Remove images by name, so that an image that a user has also tagged survives under the other tag.
@@ -173,7 +172,7 @@ export function describeOwner(stack: string, { owner, backend, since }: FoundSta
  * has a number between dashes. The index is 0 for a volume that all instances share.
  */
 export function isDataVolume(labels: Labels, name: string): boolean {
-  const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
+  const { prefix } = namesFromLabels(labels);
   return name.startsWith(`${prefix}-`) && /^.+-\d+-./.test(name.slice(prefix.length + 1));
 }
 

@@ -105,7 +105,7 @@ async function listRemaining(engine: Engine, { network, labels }: SwarmPart): Pr
   const path = `/networks/${network}?verbose=true`;
   const [{ tasks }, containers, networkDetails] = await Promise.all([
     readSwarm(engine, { network, labels }),
-    listContainers(engine, { ...labels }),
+    listContainers(engine, labels),
     requestIfExists(engine, { method: "GET", path }) as Promise<
       { readonly Services?: Readonly<Record<string, unknown>> | null } | undefined
     >,

@@ -126,7 +126,7 @@ function memberOf(
 
 /** At most three agents on this Docker engine whose views are compared, the host agent first. */
 export async function localViews(engine: Engine, labels: Labels): Promise<View[]> {
-  const agents = runningAgentContainers(await listContainers(engine, { ...labels }));
+  const agents = runningAgentContainers(await listContainers(engine, labels));
   const isHost = ({ labels }: FoundContainer) => labels[roleLabel] === "host";
   const hostFirst = agents.toSorted((a, b) => Number(isHost(b)) - Number(isHost(a)));
   return hostFirst.slice(0, 3).map(containerView);

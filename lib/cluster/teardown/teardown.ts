@@ -24,9 +24,9 @@ import {
   stackLabel,
   stateLabel,
 } from "../../naming/labels.ts";
-import { namesOf, volumesOn } from "../../naming/names.ts";
+import { namesFromLabels, volumesOn } from "../../naming/names.ts";
 import { findBlockingContainers } from "../containers/guests.ts";
-import { agentContainers, removeContainers } from "../containers/lifecycle.ts";
+import { agentContainers, agentContainersOn, removeContainers } from "../containers/lifecycle.ts";
 import type { HostAgentIdentity } from "../hostAgent/hostAgent.ts";
 import { findListeners } from "./listeners.ts";
 import { removeMembers } from "./sharedCluster.ts";
@@ -76,7 +76,7 @@ export async function refuseBlockingContainers(input: TeardownInput): Promise<vo
 }
 
 async function guestsOn(engine: Engine, { labels, retainData = true }: TeardownInput) {
-  const names = namesOf(labels[projectLabel], labels[stackLabel]);
+  const names = namesFromLabels(labels);
   const { config, data } = volumesOn(names.volumes, engine.name);
   const removedVolumes = [config, ...(retainData ? [] : [data])];
   const [networks, volumes] = await Promise.all([listNetworks(engine), listVolumes(engine)]);
@@ -112,7 +112,7 @@ export async function removeAgentsUsingVolume(
   { labels, volume, host, retainData = true }: DissolveInput,
   prepareDestroy: PrepareDestroy,
 ): Promise<void> {
-  const names = namesOf(labels[projectLabel], labels[stackLabel]);
+  const names = namesFromLabels(labels);
   const readers = new Set((await findContainers(engine, { volume: [volume] })).map(({ id }) => id));
   const agents = await agentContainers(engine, labels);
   const leaving = agents.filter(({ id }) => readers.has(id));
@@ -151,7 +151,7 @@ export async function removeAllAgents(
 export async function removeUnrecorded({ labels, engines }: TeardownInput): Promise<void> {
   // Without an identity, ownership cannot be proven.
   if (labels[stateLabel] === undefined) return;
-  const agents = await listOnEach(engines, (engine) => agentContainers(engine, labels));
+  const agents = await agentContainersOn(engines, labels);
   // An `up` deletes this step as well, if the members become services or an older version of the program runs.
   if (agents.some(({ isRunning }) => isRunning)) return;
   await Promise.all(

@@ -1,6 +1,6 @@
 /** Gives edited templates to running members, and waits until they have rendered them and reloaded their workloads. */
 import { EngineError } from "../../docker/api.ts";
-import { type Engine, listOnEach } from "../../docker/engine.ts";
+import type { Engine } from "../../docker/engine.ts";
 import { execute } from "../../docker/exec.ts";
 import type { NamedEngine } from "../../docker/host.ts";
 import { enginesFrom } from "../../docker/storedEngines.ts";
@@ -11,7 +11,7 @@ import { forEachParallel } from "../../host/run.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
 import type { TemplatesConfig } from "../../serf/config.ts";
-import { agentContainers } from "../containers/lifecycle.ts";
+import { agentContainersOn } from "../containers/lifecycle.ts";
 import { maxParallelChecks } from "../containers/readiness.ts";
 import {
   describeTemplateProblems,
@@ -40,7 +40,7 @@ const retryTime = 5000;
 export async function awaitTemplates(only: Engine, input: TemplatesInput): Promise<void> {
   const { members, labels } = input;
   const engines = enginesFrom(input.engines, only);
-  const agents = await listOnEach(engines, (engine) => agentContainers(engine, labels));
+  const agents = await agentContainersOn(engines, labels);
   const containers = agents.filter(({ name }) => members.includes(name));
   await forEachParallel(containers, maxParallelChecks, async (container) => {
     await takeEdits(container, input.startTimeout);

@@ -10,8 +10,8 @@ import { maskOf } from "../../host/masking.ts";
 import { quoted } from "../../host/printable.ts";
 import { proxyVariables } from "../../host/proxies.mjs";
 import { clientEnvironment, CommandError, run } from "../../host/run.ts";
-import { type Labels, projectLabel, roleLabel, stackLabel } from "../../naming/labels.ts";
-import { isAppImage, namesOf } from "../../naming/names.ts";
+import { type Labels, roleLabel } from "../../naming/labels.ts";
+import { isAppImage, namesFromLabels } from "../../naming/names.ts";
 import { query } from "../api.ts";
 import { buildEnvironmentFor, type Engine } from "../engine.ts";
 import { listContainers, listImages } from "../inventory.ts";
@@ -166,10 +166,10 @@ export async function removeImage(
   if (dependents !== undefined && dependents.length > 0) return;
   // Only the stack's images: the name may since have moved to somebody else's image.
   const names = (await listImages(engine, labels)).flatMap(({ names }) => names);
-  const containers = await listContainers(engine, { ...labels });
+  const containers = await listContainers(engine, labels);
   const isStackEmpty = containers.every((container) => container.labels[roleLabel] === undefined);
   // The release keeps the images of recent versions for rollbacks; see `lib/apps/versions.ts`.
-  const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
+  const { prefix } = namesFromLabels(labels);
   if (!isStackEmpty && isAppImage(prefix, image)) return;
   if (isStackEmpty) await removeKeptTags(engine, labels);
   // An image that a container still uses is kept.

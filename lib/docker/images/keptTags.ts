@@ -4,8 +4,8 @@
  * deletes the image at once, and `removeImage` deletes the stack's untagged images in any store. The classic store keeps
  * a user's untagged image, but does not list it if another was built on it without BuildKit, so the provider misses it.
  */
-import { type Labels, projectLabel, stackLabel, stateLabel } from "../../naming/labels.ts";
-import { imageName, namesOf } from "../../naming/names.ts";
+import { type Labels, stackLabel, stateLabel } from "../../naming/labels.ts";
+import { imageName, namesFromLabels } from "../../naming/names.ts";
 import { query } from "../api.ts";
 import type { Engine } from "../engine.ts";
 import { listImages } from "../inventory.ts";
@@ -15,7 +15,7 @@ import { type EngineImage, findImage } from "./pull.ts";
 
 /** The prefix of the kept tags. Includes the state's ID, since a user's image has none of the stack's labels. */
 function namePrefix(labels: Labels): string {
-  const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
+  const { prefix } = namesFromLabels(labels);
   return imageName(prefix, `kept.${labels[stateLabel] ?? ""}.`);
 }
 

@@ -2,13 +2,13 @@
  * A workload is paused together with its agent, which the other members then mark as failed. By itself Serf takes up to
  * a minute to notice that it is back.
  */
-import { type Engines, listOnEach } from "../../../docker/engine.ts";
+import type { Engines } from "../../../docker/engine.ts";
 import { runningAgentContainers } from "../../../docker/found.ts";
 import { poll } from "../../../host/poll.ts";
 import { onOneLine, printNote } from "../../../host/printable.ts";
 import { groupLabel, type Labels, workloadLabel } from "../../../naming/labels.ts";
 import type { Member } from "../../../serf/members.ts";
-import { agentContainers } from "../../containers/lifecycle.ts";
+import { agentContainersOn } from "../../containers/lifecycle.ts";
 import { namedAgent, ownMembers } from "../../membership/own.ts";
 import { closeViews, containerView, membersSeenBy, synchronize } from "../../membership/views.ts";
 
@@ -34,9 +34,7 @@ export async function rejoinMembers(
 }
 
 async function findStillFailed(engines: Engines, labels: Labels, group: string): Promise<string[]> {
-  const running = runningAgentContainers(
-    await listOnEach(engines, (engine) => agentContainers(engine, labels)),
-  );
+  const running = runningAgentContainers(await agentContainersOn(engines, labels));
   const resumed = running
     .filter(({ labels }) => workloadLabel in labels && labels[groupLabel] === group)
     .map(({ name }) => name);

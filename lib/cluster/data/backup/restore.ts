@@ -11,12 +11,11 @@ import { destroyCommand } from "../../../host/advice.ts";
 import { UserError } from "../../../host/errors.ts";
 import { onOneLine, printNote } from "../../../host/printable.ts";
 import {
-  hasLabels,
   groupLabel,
+  hasLabels,
   type Labels,
-  labelsOf,
+  ofAnyState,
   pathLabel,
-  projectLabel,
   stackLabel,
 } from "../../../naming/labels.ts";
 import { attributesFile, type Manifest, manifestFile, volumesFolder } from "./archive.ts";
@@ -170,7 +169,7 @@ async function emptyVolumesAmong(
   labels: Labels,
 ): Promise<string[]> {
   const existing = (await listVolumes(engine)).filter(({ name }) => names.includes(name));
-  const stack = labelsOf(labels[projectLabel], labels[stackLabel]);
+  const stack = ofAnyState(labels);
   // The group would mount a volume without labels, so it counts as the stack's.
   const foreign = existing.find(
     (volume) => stackLabel in volume.labels && !hasLabels(volume.labels, stack),

@@ -2,8 +2,8 @@
 import { isAnonymous } from "../../../docker/mounts.ts";
 import { destroyCommand, upCommand } from "../../../host/advice.ts";
 import { UserError } from "../../../host/errors.ts";
-import { groupLabel, pathLabel, projectLabel, stackLabel } from "../../../naming/labels.ts";
-import { namesOf } from "../../../naming/names.ts";
+import { groupLabel, pathLabel } from "../../../naming/labels.ts";
+import { namesFromLabels } from "../../../naming/names.ts";
 import {
   type GroupVolume,
   groupVolumes,
@@ -63,7 +63,7 @@ export function volumesToRestore(
   manifest: Manifest,
   group: string,
 ): { readonly part: Manifest; readonly others: readonly GroupVolume<KnownVolume>[] } {
-  const { prefix } = namesOf(stack.labels[projectLabel], stack.labels[stackLabel]);
+  const { prefix } = namesFromLabels(stack.labels);
   const wouldBe = manifest.volumes.map(({ name, path, group: archivedGroup }) => ({
     name: `${prefix}-${name}`,
     labels: {
