@@ -25,7 +25,7 @@ import { listContainers, listNetworks, listVolumes } from "../../lib/docker/inve
 import { UserError } from "../../lib/host/errors.ts";
 import { foreground } from "../../lib/host/foreground.mjs";
 import { onOneLine, print } from "../../lib/host/printable.ts";
-import { forEachParallel } from "../../lib/host/run.ts";
+import { mapParallel } from "../../lib/host/run.ts";
 import { formatTable } from "../../lib/host/table.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { ttlSeconds } from "../../lib/settings/ownership.ts";
@@ -99,11 +99,10 @@ export async function readStacks(engine: Engine, env: NodeJS.ProcessEnv) {
     ]);
   const now = Date.parse((info as { readonly SystemTime: string }).SystemTime);
   const found = stacksIn({ containers, networks, volumes, swarmOwnershipRecords }, now);
-  const stacks: ListedStack[] = [];
-  await forEachParallel([...found.entries()], readConcurrency, async ([index, { stack, ids }]) => {
+  const stacks = await mapParallel(found, readConcurrency, async ({ stack, ids }) => {
     const isUp = up.includes(stack.name);
     const state = isUp ? await locateState(stack.name, ids, env) : "elsewhere";
-    stacks[index] = { ...(state === "here" ? withHostAgent(stack) : stack), state };
+    return { ...(state === "here" ? withHostAgent(stack) : stack), state };
   });
   const kept = unused.filter((volume) => {
     const stack = stackOf(volume);

@@ -3,7 +3,7 @@ import { EngineError } from "../docker/api.ts";
 import type { Engine } from "../docker/engine.ts";
 import { poll } from "../host/poll.ts";
 import { type BalancerStatus, balancerStatus } from "./balancer/control.ts";
-import { forEachParallel } from "../host/run.ts";
+import { mapParallel } from "../host/run.ts";
 import { awaitHealthy, type CheckedInstance, describeFailure } from "./health.ts";
 import type { Balancing } from "./release/input.ts";
 
@@ -18,18 +18,13 @@ export async function findUnhealthy(
   instances: readonly CheckedInstance[],
   balancers: Balancing["balancers"] = [],
 ): Promise<string[]> {
-  const failures = new Map<CheckedInstance, string>();
-  const healthy = new Set<string>();
-  await forEachParallel(instances, parallelChecks, async (instance) => {
-    const failure = await instanceFailure(instance);
-    if (failure !== undefined) failures.set(instance, failure);
-    else healthy.add(instance.id);
-  });
+  const failures = await mapParallel(instances, parallelChecks, instanceFailure);
+  const healthy = new Set(instances.filter((_, index) => !failures[index]).map(({ id }) => id));
   const balancerChecks = balancers.map(({ container, engine }) =>
     balancerFailures(engine, container, healthy),
   );
   return [
-    ...instances.flatMap((instance) => failures.get(instance) ?? []),
+    ...failures.filter((failure) => failure !== undefined),
     ...(await Promise.all(balancerChecks)).flat(),
   ];
 }

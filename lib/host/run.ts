@@ -72,25 +72,31 @@ export function clientEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 export { pause };
 
 /**
- * Processes at most `limit` items at once. After an error no new item is started, and the first error is thrown when
- * the running items have finished.
+ * Processes at most `limit` items at once, and returns the results in the order of the items. After an error no new item
+ * is started, and the first error is thrown when the running items have finished.
  */
-export async function forEachParallel<T>(
+export async function mapParallel<T, Result>(
   items: readonly T[],
   limit: number,
-  work: (item: T) => Promise<void>,
-): Promise<void> {
+  work: (item: T) => Promise<Result>,
+): Promise<Result[]> {
+  const results: Result[] = [];
   const errors: unknown[] = [];
   // The workers share one iterator, so each takes the next item when it is free.
-  const queue = items.values();
+  const queue = items.entries();
   const worker = async () => {
-    for (const item of queue) {
-      await work(item).catch((error: unknown) => errors.push(error));
+    for (const [index, item] of queue) {
+      try {
+        results[index] = await work(item);
+      } catch (error) {
+        errors.push(error);
+      }
       if (errors.length > 0) return;
     }
   };
   await Promise.all(Array.from({ length: Math.min(limit, items.length) }, worker));
   if (errors.length > 0) throw errors[0];
+  return results;
 }
 
 /** Returns a function that serializes work by key: each call waits until earlier work has succeeded or failed. */

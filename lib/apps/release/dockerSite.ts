@@ -5,7 +5,7 @@ import { agentsAmong, type FoundContainer, isOn } from "../../docker/found.ts";
 import { inspect } from "../../docker/inventory.ts";
 import { stopContainer } from "../../docker/requests.ts";
 import { printNote } from "../../host/printable.ts";
-import { forEachParallel, serializeByKey } from "../../host/run.ts";
+import { mapParallel, serializeByKey } from "../../host/run.ts";
 import { groupLabel, memberLabel, stopFirstLabel } from "../../naming/labels.ts";
 import { switchTraffic } from "./balancing.ts";
 import { CandidateChecks } from "./candidateChecks.ts";
@@ -176,7 +176,7 @@ export class DockerSite implements Site {
   async #setRestartPolicy(ids: readonly string[], restartsAlways: boolean): Promise<void> {
     const policy = restartsAlways ? "always" : "no";
     const differing = ids.filter((id) => this.#restartsAlways.get(id) !== restartsAlways);
-    await forEachParallel(differing, parallelUpdates, async (id) => {
+    await mapParallel(differing, parallelUpdates, async (id) => {
       await setRestartPolicy(this.#found.get(id)!.engine, id, policy);
       this.#restartsAlways.set(id, restartsAlways);
     });

@@ -2,7 +2,7 @@
 import type { Engine } from "../../docker/engine.ts";
 import type { FoundContainer, InspectedContainer } from "../../docker/found.ts";
 import { inspectIfExists } from "../../docker/requests.ts";
-import { forEachParallel } from "../../host/run.ts";
+import { mapParallel } from "../../host/run.ts";
 import type { ContainerInputs } from "./args.ts";
 import { isAgentVariable, processLimit } from "./description.ts";
 
@@ -219,18 +219,16 @@ async function findEditsOnEngine(
   engine: Engine,
   containers: readonly { id: string; name: string; inputs: ExpectedContainer }[],
 ): Promise<(readonly [name: string, edits: Edit[]])[]> {
-  const inspected = new Map<string, InspectedContainer>();
-  await forEachParallel(containers, maxParallelInspections, async ({ id }) => {
-    // Skips a container that is being removed.
-    const details = await inspectIfExists(engine, id);
-    if (details !== undefined) inspected.set(id, details);
-  });
-  const edited = containers.flatMap(({ id, name, inputs }) => {
-    const details = inspected.get(id);
-    const edits = details === undefined ? [] : findContainerDrift(inputs, details);
-    return edits.length === 0 ? [] : [[name, edits] as const];
-  });
-  if (edited.length === 0) return [];
+  const compared = await mapParallel(
+    containers,
+    maxParallelInspections,
+    async ({ id, name, inputs }) => {
+      const details = await inspectIfExists(engine, id);
+      // Skips a container that is being removed.
+      return [name, details === undefined ? [] : findContainerDrift(inputs, details)] as const;
+    },
+  );
+  if (compared.every(([, edits]) => edits.length === 0)) return [];
   const info = (await engine.client.request({ method: "GET", path: "/info" })) as Record<
     string,
     unknown
@@ -238,7 +236,7 @@ async function findEditsOnEngine(
   const unsupportedLimits = Object.entries(optionalLimits).flatMap(([key, limits]) =>
     info[key] === false ? limits : [],
   );
-  return edited
+  return compared
     .map(
       ([name, edits]) =>
         [name, edits.filter(({ what }) => !unsupportedLimits.includes(what))] as const,

@@ -10,7 +10,7 @@ import {
   stopContainer,
 } from "../../docker/requests.ts";
 import { quoted } from "../../host/printable.ts";
-import { forEachParallel, pause } from "../../host/run.ts";
+import { mapParallel, pause } from "../../host/run.ts";
 import {
   isAgentRole,
   isAppRole,
@@ -75,7 +75,7 @@ export async function removeContainers(
   mode: StopMode = "leave",
 ): Promise<void> {
   const apps = containers.filter(({ labels }) => isAppRole(labels[roleLabel]));
-  await forEachParallel(apps, fewContainers, ({ id }) => stopContainer(engine, id));
+  await mapParallel(apps, fewContainers, ({ id }) => stopContainer(engine, id));
   const running = containers.filter((found) => found.isRunning && !apps.includes(found));
   const areMany = running.length > fewContainers;
   const hasEndpointFix = areMany && Number.parseInt(await pingEngine(engine)) >= endpointBugFixedIn;
@@ -88,10 +88,10 @@ export async function removeContainers(
       }
     }));
   if (areMany && mode === "leave") {
-    await forEachParallel(running, fewContainers, (container) => signalAgent(container, "leave"));
+    await mapParallel(running, fewContainers, (container) => signalAgent(container, "leave"));
     await pause(leaveTime);
   }
-  await forEachParallel(containers, fewContainers, async (container) => {
+  await mapParallel(containers, fewContainers, async (container) => {
     if (areMany && !hasEndpointFix && running.includes(container)) await disconnectNext(container);
     const path = `/containers/${container.id}?force=1&v=1`;
     if (mode === "leave") await stopMember(container);
@@ -215,7 +215,7 @@ export async function limitProcesses(
   engine: Engine,
   { containers, limit }: ProcessLimitsInput,
 ): Promise<void> {
-  await forEachParallel(containers, maxParallelUpdates, async (container) => {
+  await mapParallel(containers, maxParallelUpdates, async (container) => {
     const path = `/containers/${container}/update`;
     try {
       await engine.client.request({ method: "POST", path, body: { PidsLimit: limit } });

@@ -10,7 +10,7 @@ import { containerMask } from "../../docker/secrets.ts";
 import { isMap, parseJson } from "../../host/json.ts";
 import { poll } from "../../host/poll.ts";
 import { onOneLine, quoted } from "../../host/printable.ts";
-import { forEachParallel } from "../../host/run.ts";
+import { mapParallel } from "../../host/run.ts";
 import { groupLabel, workloadLabel } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
@@ -108,7 +108,7 @@ export async function awaitWorkloads(
     const seconds = (Date.now() - start) / 1000;
     const failures = new Map<Container, NotReady>();
     const crashing = new Map<Container, string>();
-    await forEachParallel(waiting, maxParallelChecks, async (container) => {
+    await mapParallel(waiting, maxParallelChecks, async (container) => {
       const { name, engine } = container;
       const reason = await whyWorkloadIsNotReady(container);
       if (reason === undefined) return;

@@ -5,7 +5,7 @@ import { engineTime } from "../../docker/engineInfo.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { inspect } from "../../docker/inventory.ts";
 import { isCrashLooping } from "../../docker/restarts.ts";
-import { forEachParallel } from "../../host/run.ts";
+import { mapParallel } from "../../host/run.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { agentContainersOn } from "./lifecycle.ts";
 import {
@@ -36,7 +36,7 @@ export async function readWorkloads(
   const agents = await agentContainersOn(engines, labels);
   const states = new Map<string, WorkloadState>();
   const wanted = agents.filter(({ name }) => names.includes(name));
-  await forEachParallel(wanted, maxParallelChecks, async (container) => {
+  await mapParallel(wanted, maxParallelChecks, async (container) => {
     const state = await readWorkload(container).catch(ignoreRemoved);
     if (state !== undefined) states.set(container.name, state);
   });

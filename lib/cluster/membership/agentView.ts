@@ -1,6 +1,6 @@
 import { basename, dirname } from "node:path";
 import type { FoundContainer } from "../../docker/found.ts";
-import { firstAnswer, forEachParallel } from "../../host/run.ts";
+import { firstAnswer, mapParallel } from "../../host/run.ts";
 import { configFolder, keyringPath, ownKeyringPath } from "../../serf/config.ts";
 import { parseKeyring } from "../../serf/keyring.ts";
 import type { Member } from "../../serf/members.ts";
@@ -92,7 +92,7 @@ export async function readLeadingView(
   // The first view stands for all members that it sees.
   const seen = ownMembers(first.members, named).filter(({ status }) => status === "alive");
   const views = new Map(seen.map(({ name }) => [name, first]));
-  await forEachParallel(running, 16, async (agent) => {
+  await mapParallel(running, 16, async (agent) => {
     if (views.has(agent.name)) return;
     const view = await readAgentView(agent, 5000).catch(() => undefined);
     if (view !== undefined) views.set(agent.name, view);

@@ -3,7 +3,7 @@ import type { FoundContainer } from "../../docker/found.ts";
 import { upCommand } from "../../host/advice.ts";
 import { UserError } from "../../host/errors.ts";
 import { onOneLine } from "../../host/printable.ts";
-import { forEachParallel } from "../../host/run.ts";
+import { mapParallel } from "../../host/run.ts";
 import { shellQuote } from "../../host/shellQuote.ts";
 import { probeKey, type UsesKey } from "../../serf/keyProbe.ts";
 import { type ListedMember, type Member, summarizeNames } from "../../serf/members.ts";
@@ -26,7 +26,7 @@ export async function probeKeys(
   );
   const endpoints = new Set([...peers, ...sample.map(gossipEndpoint)]);
   const answers = new Map<string, UsesKey>();
-  await forEachParallel([...endpoints], maxConcurrentProbes, async (endpoint) => {
+  await mapParallel([...endpoints], maxConcurrentProbes, async (endpoint) => {
     const usesKey = await probeKey(from.engine, from.name, endpoint);
     if (usesKey !== undefined) answers.set(endpoint, usesKey);
   });

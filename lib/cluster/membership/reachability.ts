@@ -8,7 +8,7 @@ import type { Engine } from "../../docker/engine.ts";
 import { ConnectionError, openTunnel } from "../../docker/tunnel.ts";
 import { findProxyDefect } from "../../docker/proxyDefects.ts";
 import { onOneLine } from "../../host/printable.ts";
-import { forEachParallel } from "../../host/run.ts";
+import { mapParallel } from "../../host/run.ts";
 import { RpcError } from "../../serf/connection.ts";
 import { type ExpectedMember, type Member, summarizeNames } from "../../serf/members.ts";
 import type { SerfRpc } from "../../serf/rpc.ts";
@@ -71,7 +71,7 @@ const maxConcurrentPings = 16;
 /** By the agent's name; undefined for an agent that does not answer. */
 async function pingFromEach(views: readonly View[]): Promise<Map<string, Ping | undefined>> {
   const pings = new Map<string, Ping | undefined>(views.map(({ name }) => [name, undefined]));
-  await forEachParallel(views, maxConcurrentPings, async (view) => {
+  await mapParallel(views, maxConcurrentPings, async (view) => {
     try {
       pings.set(view.name, await withAgent(view, ping));
     } catch (error) {
@@ -113,7 +113,7 @@ async function machinesWithoutTcp(
   );
   const endpoints = new Map(others.map((member) => [member.address, gossipEndpoint(member)]));
   const closed: PeerStatus[] = [];
-  await forEachParallel([...endpoints.values()], maxConcurrentPings, async (peer) => {
+  await mapParallel([...endpoints.values()], maxConcurrentPings, async (peer) => {
     try {
       (await openTunnel(engine, seed.name, ["connect", peer])).stream.destroy();
     } catch (error) {

@@ -5,26 +5,22 @@
 import type { FoundContainer, InspectedContainer, Inventory } from "../../docker/found.ts";
 import { inspectIfExists } from "../../docker/requests.ts";
 import { isBackedOff } from "../../docker/restarts.ts";
-import { forEachParallel } from "../../host/run.ts";
+import { mapParallel } from "../../host/run.ts";
 
 const maxConcurrentRequests = 16;
 
 /** The inventory, in which such containers are restarting also during their short runs, and have their ports also between them. */
 export async function withCrashLoopsDown(inventory: Inventory): Promise<Inventory> {
-  const looping = new Map<string, FoundContainer>();
-  const suspects = inventory.containers.filter(
-    ({ hasJustStarted, state }) => state === "restarting" || hasJustStarted,
-  );
-  await forEachParallel(suspects, maxConcurrentRequests, async (container) => {
-    const { engine, id, state } = container;
-    const found = await inspectIfExists(engine, id);
-    if (found !== undefined && (state === "restarting" || isLooping(found))) {
-      const published = configuredPorts(found);
-      looping.set(id, { ...container, isRunning: false, state: "restarting", published });
-    }
-  });
-  const containers = inventory.containers.map((listed) => looping.get(listed.id) ?? listed);
+  const containers = await mapParallel(inventory.containers, maxConcurrentRequests, downIfLooping);
   return { ...inventory, containers };
+}
+
+async function downIfLooping(container: FoundContainer): Promise<FoundContainer> {
+  const { engine, id, state, hasJustStarted } = container;
+  if (state !== "restarting" && !hasJustStarted) return container;
+  const found = await inspectIfExists(engine, id);
+  if (found === undefined || (state !== "restarting" && !isLooping(found))) return container;
+  return { ...container, isRunning: false, state: "restarting", published: configuredPorts(found) };
 }
 
 function isLooping({ State, RestartCount }: InspectedContainer): boolean {

@@ -13,7 +13,7 @@ import {
   type FoundContainer,
   type Inventory,
 } from "../../docker/found.ts";
-import { firstAnswer, forEachParallel } from "../../host/run.ts";
+import { firstAnswer, mapParallel } from "../../host/run.ts";
 import { type AgentView, canTalk, leadingView, readAgentView } from "../membership/agentView.ts";
 import { byName, findUnexpectedMembers, withGracefulLeaves } from "../membership/compare.ts";
 import {
@@ -78,7 +78,7 @@ export async function observeCluster(
   const lost = agents.filter((agent) => !isAlive(agent));
   const keys = new Map<string, readonly string[] | undefined>();
   const views = view ? [view] : [];
-  await forEachParallel(lost, maxConcurrentRequests, async (agent) => {
+  await mapParallel(lost, maxConcurrentRequests, async (agent) => {
     const agentView = await readAgentView(agent, timeout).catch(() => undefined);
     keys.set(agent.name, agentView?.keys);
     if (agentView) views.push(agentView);

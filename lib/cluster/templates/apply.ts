@@ -7,7 +7,7 @@ import { enginesFrom } from "../../docker/storedEngines.ts";
 import { isMap, parseJson } from "../../host/json.ts";
 import { poll } from "../../host/poll.ts";
 import { printNote } from "../../host/printable.ts";
-import { forEachParallel } from "../../host/run.ts";
+import { mapParallel } from "../../host/run.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
 import type { TemplatesConfig } from "../../serf/config.ts";
@@ -42,7 +42,7 @@ export async function awaitTemplates(only: Engine, input: TemplatesInput): Promi
   const engines = enginesFrom(input.engines, only);
   const agents = await agentContainersOn(engines, labels);
   const containers = agents.filter(({ name }) => members.includes(name));
-  await forEachParallel(containers, maxParallelChecks, async (container) => {
+  await mapParallel(containers, maxParallelChecks, async (container) => {
     await takeEdits(container, input.startTimeout);
   });
   for (const sentence of describeTemplateProblems(await awaitRevision(containers, input)))

@@ -5,7 +5,7 @@ import { type FoundContainer, runningAgentContainers } from "../../docker/found.
 import { containerMask } from "../../docker/secrets.ts";
 import { isMap, parseJson } from "../../host/json.ts";
 import { onOneLine } from "../../host/printable.ts";
-import { forEachParallel } from "../../host/run.ts";
+import { mapParallel } from "../../host/run.ts";
 import { groupLabel } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
 import type { GroupConfig } from "../../serf/config.ts";
@@ -41,11 +41,7 @@ const maxParallelReads = 8;
 export async function readTemplateReports(
   members: readonly TemplateMember[],
 ): Promise<TemplateReport[]> {
-  const reports = new Map<TemplateMember, TemplateReport>();
-  await forEachParallel(members, maxParallelReads, async (member) => {
-    reports.set(member, await readReport(member));
-  });
-  return members.map((member) => reports.get(member)!);
+  return await mapParallel(members, maxParallelReads, readReport);
 }
 
 /** The workload can write the report too; see docker/member/internal/templates/templates.go. */

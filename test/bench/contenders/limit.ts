@@ -4,7 +4,7 @@ import { stopGrace } from "../../../lib/serf/stop.ts";
 import { withWriter, writeConfigVolume } from "../../../lib/cluster/containers/configVolume.ts";
 import { engineMounts, engineContainer } from "../../../lib/cluster/containers/description.ts";
 import { query } from "../../../lib/docker/api.ts";
-import { forEachParallel } from "../../../lib/host/run.ts";
+import { mapParallel } from "../../../lib/host/run.ts";
 import { type Agent, agents, configFiles } from "../support/agents.ts";
 import { commandTimeout } from "../support/child.ts";
 import type { Contender } from "../support/contender.ts";
@@ -32,13 +32,13 @@ export function limit(atOnce: number): Contender {
           await makeNetwork(cluster);
           await createVolumes(cluster);
           // Create all before starting the first, which is faster: running agents use CPU time.
-          await forEachParallel(wanted, atOnce, (agent) => make(agent, cluster));
-          await forEachParallel(wanted, atOnce, start);
+          await mapParallel(wanted, atOnce, (agent) => make(agent, cluster));
+          await mapParallel(wanted, atOnce, start);
           const { user, system } = process.cpuUsage(before);
           return (user + system) / 1e6;
         },
         destroy: async () => {
-          await forEachParallel(wanted, stopsAtOnce, async ({ name }) => {
+          await mapParallel(wanted, stopsAtOnce, async ({ name }) => {
             const path = `/containers/${name}/stop?t=${stopGrace}`;
             await clientEngine().client.request({ method: "POST", path, timeout: commandTimeout });
             await clientEngine().client.request({

@@ -12,7 +12,7 @@ import {
   listNetworks,
   listVolumes,
 } from "../../../lib/docker/inventory.ts";
-import { forEachParallel, pause } from "../../../lib/host/run.ts";
+import { mapParallel, pause } from "../../../lib/host/run.ts";
 import { benchLabel, keptImage, stack } from "../support/place.ts";
 import { folderPrefix } from "../support/projectCopy.ts";
 import { say } from "../support/run.ts";
@@ -36,11 +36,11 @@ export async function removeLeftovers(): Promise<number> {
 
 async function removeOnce(): Promise<number> {
   const containers = (await listContainers(clientEngine(), {})).filter(isOfBench);
-  await forEachParallel(containers, 8, ({ id }) => removeContainer(id));
+  await mapParallel(containers, 8, ({ id }) => removeContainer(id));
   const networks = (await listNetworks(clientEngine())).filter(isOfBench);
   const volumes = (await listVolumes(clientEngine())).filter(isOfBench);
   for (const { name } of volumes) await remove(`/volumes/${name}`);
-  await forEachParallel(networks, 4, ({ id }) => removeNetwork(id));
+  await mapParallel(networks, 4, ({ id }) => removeNetwork(id));
   const gone = networks.filter(({ id }) => !stuck.has(id));
   return containers.length + volumes.length + gone.length;
 }

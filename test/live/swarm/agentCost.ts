@@ -1,6 +1,6 @@
 import { listContainers } from "../../../lib/docker/inventory.ts";
 import { listedEngine } from "../../../lib/docker/storedEngines.ts";
-import { forEachParallel, pause } from "../../../lib/host/run.ts";
+import { mapParallel, pause } from "../../../lib/host/run.ts";
 import { withAgent, closeViews, type View } from "../../../lib/cluster/membership/views.ts";
 import type { BedEngine } from "./bed/bedEngine.ts";
 
@@ -46,8 +46,8 @@ export async function agentCost(
 async function usages(engines: readonly BedEngine[], stack: string): Promise<Map<string, Usage>> {
   const places = engines.map(({ name, socketHost }) => listedEngine({ name, host: socketHost }));
   const found = new Map<string, Usage>();
-  await forEachParallel(places, places.length, async (engine) => {
-    await forEachParallel(await listContainers(engine, { "serf.stack": stack }), 8, async (one) => {
+  await mapParallel(places, places.length, async (engine) => {
+    await mapParallel(await listContainers(engine, { "serf.stack": stack }), 8, async (one) => {
       const path = `/containers/${one.id}/stats?stream=false&one-shot=true`;
       const stats = (await engine.client.request({ method: "GET", path })) as {
         readonly cpu_stats: { readonly cpu_usage: { readonly total_usage: number } };

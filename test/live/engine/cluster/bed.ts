@@ -28,7 +28,7 @@ import { findImage } from "../../../../lib/docker/images/pull.ts";
 import { listContainers, listNetworks, readInventories } from "../../../../lib/docker/inventory.ts";
 import { createVolume } from "../../../../lib/docker/requests.ts";
 import { readText } from "../../../../lib/host/localFiles.ts";
-import { forEachParallel } from "../../../../lib/host/run.ts";
+import { mapParallel } from "../../../../lib/host/run.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { eventsVolume, namesOf } from "../../../../lib/naming/names.ts";
 import { withJoinAddress } from "../../../../lib/serf/config.ts";
@@ -97,7 +97,7 @@ export class ClusterBed {
     const startHost = () =>
       settings.hostAgent && agents.isHostProcess && startHostAgent(engine, this.hostAgent);
     if (agents.isHostFirst) await startHost();
-    await forEachParallel(missing, 4, (member) => this.#create(member));
+    await mapParallel(missing, 4, (member) => this.#create(member));
     if (!agents.isHostFirst) await startHost();
     const { expected, views } = agents;
     const { profile, convergenceTimeout: timeout } = settings;
