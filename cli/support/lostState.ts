@@ -1,11 +1,12 @@
 /** Removes the Docker objects of a lost state by their labels, after confirming that nobody else has the state. */
 import {
   describeObjects,
+  describeOwner,
+  type FoundState,
   readObjects,
   removeObjects,
   selectObjects,
   statesOfObjects,
-  describeOwner,
   withoutVolumes,
 } from "../../lib/cluster/observe/leftovers.ts";
 import type { FoundContainer } from "../../lib/docker/found.ts";
@@ -36,10 +37,7 @@ interface Consent {
 }
 
 /** The backend and the identity of the state that created an object. */
-interface StateOrigin {
-  readonly backend?: string | undefined;
-  readonly identity?: string | undefined;
-}
+type StateOrigin = Partial<Pick<FoundState, "backend" | "identity">>;
 
 /** The user-facing state ID of objects that were created before states had identities. */
 export const unidentified = "none";

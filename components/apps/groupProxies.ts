@@ -8,7 +8,7 @@ import type { NamedEngine } from "../../lib/docker/host.ts";
 import { storedEngine, storedVariables } from "../../lib/docker/storedEngines.ts";
 import { proxyRole } from "../../lib/naming/labels.ts";
 import { perEngineName } from "../../lib/naming/names.ts";
-import type { AppPort } from "../../lib/settings/program/publishedPorts.ts";
+import type { PublishedPort } from "../../lib/settings/program/publishedPorts.ts";
 import { runScript, type ScriptInput } from "../stack/runScript.ts";
 import { declareAppImage } from "./appImages.ts";
 import { supportArgs, type SupportContainer } from "./supportContainer.ts";
@@ -47,7 +47,7 @@ interface PlannedProxy extends SupportContainer {
   /** Undefined for the proxy that has the group's own name. */
   readonly alias: string | undefined;
   /** The host ports that lead to the group. */
-  readonly ports: readonly AppPort[];
+  readonly ports: readonly PublishedPort[];
 }
 
 /** The group proxies. A new proxy forwards to all running instances, until the release sends it the list of instances. */

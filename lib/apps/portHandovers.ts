@@ -7,11 +7,13 @@ import { groupLabel, proxyRole, roleLabel } from "../naming/labels.ts";
 import { type Names, proxyId } from "../naming/names.ts";
 import { balancedApps } from "../settings/apps/groups.ts";
 import { wantedPorts } from "../settings/apps/ports.ts";
-import { type AppPort, publishedPorts } from "../settings/program/publishedPorts.ts";
+import { type PublishedPort, publishedPorts } from "../settings/program/publishedPorts.ts";
 import type { Settings } from "../settings/types.ts";
 
 type Holder = Pick<FoundContainer, "name" | "labels" | "published">;
-type WantedPort = Pick<AppPort, "address" | "port" | "protocol"> & { readonly setting: string };
+type WantedPort = Pick<PublishedPort, "address" | "port" | "protocol"> & {
+  readonly setting: string;
+};
 
 /** @param members the names of the declared members without a workload, which are replaced before any proxy is. */
 export function portHandoverErrors(

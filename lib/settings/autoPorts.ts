@@ -1,6 +1,6 @@
 /** Fills in the published ports that are `auto`. */
 import { type AutoPorts, chooseFree, portPools, unchosenPort } from "./allocate.ts";
-import type { AppPort } from "./program/publishedPorts.ts";
+import type { PublishedPort } from "./program/publishedPorts.ts";
 import type { Configured } from "./types.ts";
 
 type Publishers = Pick<Configured, "balancer" | "groups">;
@@ -21,7 +21,7 @@ export function withAutoPorts(
     return autoPorts[key];
   };
   // The key has no index, so that an entry keeps its port when the list is edited.
-  const chooseEach = (group: string, ports: readonly AppPort[]) =>
+  const chooseEach = (group: string, ports: readonly PublishedPort[]) =>
     ports.map((entry) => ({
       ...entry,
       port: choose(`groups.${group} ${entry.internal}/${entry.protocol}`, entry.port),

@@ -1,8 +1,8 @@
 /** Which container publishes which of the balancer's ports. */
-import type { PublishedPort } from "../../cluster/containers/description.ts";
 import type { BalancedApp } from "../../settings/apps/balancedApps.ts";
 import type { Balancer } from "../../settings/apps/balancer.ts";
 import { firstTcpPort, statsPort, tcpPorts, wantedPorts } from "../../settings/apps/ports.ts";
+import type { PublishedPort } from "../../settings/program/publishedPorts.ts";
 
 /**
  * Keeps each app's container port stable. A new container runs the previous configuration until the release, so a

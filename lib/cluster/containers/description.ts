@@ -16,6 +16,7 @@ import {
 import { type AgentStart, startArguments } from "../../serf/start.ts";
 import { stopGrace } from "../../serf/stop.ts";
 import { type Metrics, metricsPort } from "../../settings/metrics.ts";
+import type { PublishedPort } from "../../settings/program/publishedPorts.ts";
 import type { CommonDescription } from "./userContainer.ts";
 import { type MemberWorkload, workloadOverrides } from "./workload.ts";
 
@@ -89,13 +90,6 @@ export interface AgentContainer extends AgentStart {
   readonly extraStopTime?: number;
   /** The user's program, which the image has. Default: only the agent runs. */
   readonly workload?: MemberWorkload;
-}
-
-export interface PublishedPort {
-  readonly protocol: "tcp" | "udp";
-  readonly internal: number;
-  readonly address: string;
-  readonly port: number;
 }
 
 export interface ContainerDescription extends CommonDescription {

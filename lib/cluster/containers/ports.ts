@@ -1,7 +1,7 @@
 /** How the published ports of a container reach the provider. */
 import { isDeepStrictEqual } from "node:util";
 import { containerType, type RecordedResource } from "../../naming/resourceTypes.ts";
-import type { AppPort } from "../../settings/program/publishedPorts.ts";
+import type { PublishedPort } from "../../settings/program/publishedPorts.ts";
 
 export interface PortArgs {
   readonly internal: number;
@@ -10,7 +10,12 @@ export interface PortArgs {
   readonly protocol: "tcp" | "udp";
 }
 
-export function portArgs({ internal, port: external, address: ip, protocol }: AppPort): PortArgs {
+export function portArgs({
+  internal,
+  port: external,
+  address: ip,
+  protocol,
+}: PublishedPort): PortArgs {
   return { internal, external, ip, protocol };
 }
 

@@ -1,7 +1,8 @@
 /** The interface through which a layer, such as the apps, extends the cluster without the cluster depending on it. */
 import type { Engine } from "../../docker/engine.ts";
 import type { ContainerLimits } from "../../docker/limits.ts";
-import type { AgentContainer, PublishedPort } from "../containers/description.ts";
+import type { PublishedPort } from "../../settings/program/publishedPorts.ts";
+import type { AgentContainer } from "../containers/description.ts";
 
 export interface ClusterExtension {
   /** By the name of the group. */

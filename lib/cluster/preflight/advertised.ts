@@ -7,18 +7,15 @@ import type { Names } from "../../naming/names.ts";
 import { runningAgents } from "../../serf/stackAgent.ts";
 import { formatRange } from "../../settings/advertise.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
+import type { DesiredStack } from "../desiredStack.ts";
 import { namesIn } from "../membership/failedMembers.ts";
 import { checkKeyChange } from "../keys/keyChange.ts";
 import { agentDrift, type ObservedCluster } from "../observe/observedCluster.ts";
 import { type AdvertisedPort, advertisedPorts } from "../plan/advertised.ts";
-import { type Agents, allContainers } from "../plan/agents.ts";
+import { allContainers } from "../plan/agents.ts";
 import { portError, tryPublishing, tryTcp, tryUdp } from "./ports.ts";
 
-interface AdvertisingStack {
-  readonly settings: ClusterSettings;
-  readonly names: Names;
-  readonly agents: Agents;
-}
+type AdvertisingStack = Pick<DesiredStack, "settings" | "names" | "agents">;
 
 /**
  * The error for an address that the host does not have, or for the first of the members' ports that is taken.

@@ -13,7 +13,6 @@ import {
   imageType,
   labelIn,
   networkType,
-  type Outputs,
   type RecordedResource,
   volumeType,
 } from "../../naming/resourceTypes.ts";
@@ -26,15 +25,9 @@ import { configurationsIn } from "../configuration/configurationVariables.ts";
 import type { ConvergenceInput, StoredConvergenceInput } from "../membership/convergence.ts";
 import { decodeSecret } from "./secrets.ts";
 
-interface RecordedObject {
-  readonly id: string;
-  readonly inputs: Outputs;
-  readonly name: string;
-}
-
 export interface DeclaredState {
   /** Excludes the containers that ran an app's `release` command: they have exited and may be gone. */
-  readonly containers: (RecordedObject & { readonly role: string | undefined })[];
+  readonly containers: readonly { readonly id: string; readonly name: string }[];
   readonly networks: { readonly id: string; readonly name: string; readonly subnets: string[] }[];
   readonly volumes: string[];
   readonly images: string[];

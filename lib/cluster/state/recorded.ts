@@ -37,7 +37,7 @@ import {
   swarmOwnershipType,
   volumeType,
 } from "../../naming/resourceTypes.ts";
-import type { ImageBuilder } from "../../serf/image.ts";
+import type { FallbackImages, ImageBuilder } from "../../serf/image.ts";
 import type { ExpectedMember } from "../../serf/members.ts";
 import type { RecordedAllocation } from "../../settings/allocate.ts";
 import type { HostAgentKind } from "../../settings/types.ts";
@@ -119,10 +119,7 @@ export interface RecordedState {
   readonly hostAgentIn: HostAgentKind | undefined;
   readonly builder: ImageBuilder | undefined;
   /** The fallback base images, if the image was built on a host that cannot reach a registry. */
-  readonly fallbacks: {
-    readonly builderImage: string | undefined;
-    readonly runtimeImage: string | undefined;
-  };
+  readonly fallbacks: FallbackImages;
 }
 
 export function readRecordedState(allResources: readonly RecordedResource[]): RecordedState {

@@ -3,13 +3,13 @@ import { isIPv4 } from "node:net";
 import { hostPort } from "../allocate.ts";
 import { json } from "../values/kinds.ts";
 
-export interface AppPort {
+export interface PublishedPort {
   readonly protocol: "tcp" | "udp";
   /** The host's address. */
   readonly address: string;
   /** The host's port. */
   readonly port: number;
-  /** The app's port. */
+  /** The container's port. */
   readonly internal: number;
 }
 
@@ -19,7 +19,7 @@ const form =
 const replacesProxy =
   "the group's proxy is replaced, and the app is unreachable by its name for some seconds";
 
-export const portsSetting = json<readonly AppPort[]>("array", {
+export const portsSetting = json<readonly PublishedPort[]>("array", {
   argument: "readonly string[]",
   description:
     "Further TCP or UDP ports to publish on the Docker host, by default on 127.0.0.1. They bypass the balancer",
@@ -28,13 +28,18 @@ export const portsSetting = json<readonly AppPort[]>("array", {
   read: (reader, key) => reader.readEach(key, form, parsePort),
 });
 
-export function parsePort(text: string): AppPort | undefined {
+export function parsePort(text: string): PublishedPort | undefined {
   const [, address = "127.0.0.1", written = "", internal, protocol = "tcp"] =
     /^(?:([\d.]+):)?(\w+):(\d+)(?:\/(tcp|udp))?$/.exec(text) ?? [];
   const port = hostPort.parse(written);
   const isInRange = Number(internal) >= 1 && Number(internal) <= 65_535;
   if (!isIPv4(address) || port === undefined || !isInRange) return undefined;
-  return { protocol: protocol as AppPort["protocol"], address, port, internal: Number(internal) };
+  return {
+    protocol: protocol as PublishedPort["protocol"],
+    address,
+    port,
+    internal: Number(internal),
+  };
 }
 
 type Kind = "app" | "workload";
@@ -42,10 +47,10 @@ type Kind = "app" | "workload";
 /** The published ports of all groups' apps or workloads, or both, each with its setting. */
 export function publishedPorts(
   groups: readonly ({ readonly name: string } & {
-    readonly [K in Kind]?: { readonly ports: readonly AppPort[] };
+    readonly [K in Kind]?: { readonly ports: readonly PublishedPort[] };
   })[],
   kinds: readonly Kind[] = ["app", "workload"],
-): (AppPort & { readonly setting: string })[] {
+): (PublishedPort & { readonly setting: string })[] {
   return groups.flatMap((group) =>
     kinds.flatMap((kind) =>
       (group[kind]?.ports ?? []).map((port, index) => ({
