@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { scriptLine } from "../../lib/host/advice.ts";
+import { parseJson } from "../../lib/host/json.ts";
 import { ownFolder } from "../../lib/host/ownFolder.ts";
 import { printNote } from "../../lib/host/printable.ts";
 import { stackFileOf, configFiles, yamlText } from "../../lib/host/projectFiles.ts";
@@ -135,12 +136,8 @@ function secretsAmong(args: readonly string[]): string[] {
 
 /** @param text JSON in the format of `pulumi config --json`; Pulumi rejects anything else. */
 function secretsInJson(text: string): string[] {
-  try {
-    const settings = JSON.parse(text) as Record<string, { readonly secret?: boolean } | null>;
-    return Object.keys(settings).filter((key) => settings[key]?.secret === true);
-  } catch {
-    return [];
-  }
+  const settings = (parseJson(text) ?? {}) as Record<string, { secret?: boolean } | null>;
+  return Object.keys(settings).filter((key) => settings[key]?.secret === true);
 }
 
 export function takesValueFromInput(args: readonly string[]): boolean {

@@ -63,8 +63,7 @@ export function refuseProtected({ stack, settings, resources }: Stack): void {
  * @returns whether the engine's address or certificate folder has changed since the stack was brought up.
  */
 export async function refuseOtherEngine(target: Stack, isSure: boolean): Promise<boolean> {
-  const { engine } = target;
-  const { stack, env, settings, resources } = target;
+  const { stack, env, settings, resources, engine } = target;
   const { engineHost, ids } = readRecordedState(resources);
   const currentHost = engine.address.host;
   if (engineHost === undefined || hasEngineList(settings) || ids.size === 0) return false;

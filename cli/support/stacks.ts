@@ -30,6 +30,7 @@ import { formatTable } from "../../lib/host/table.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { ttlSeconds } from "../../lib/settings/ownership.ts";
 import { listSwarmOwnershipRecords } from "../../lib/cluster/swarm/inventory.ts";
+import { interruptible } from "./interruptible.ts";
 import { confirmAtTerminal } from "./stack/question.ts";
 import { keptVolumes, ownerOf, readStack, readState, stacksThatAreUp } from "./stack/state.ts";
 
@@ -256,17 +257,14 @@ export async function prune(
 
 /** Destroys stacks sequentially. After a termination signal, the stacks not yet started are skipped. */
 export async function takeDown(names: readonly string[], run: (name: string) => Promise<number>) {
-  const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-  const interruption = new AbortController();
-  const interrupt = () => interruption.abort();
-  for (const signal of signals) process.on(signal, interrupt);
   const failed: string[] = [];
   const left: string[] = [];
-  for (const name of names) {
-    if (interruption.signal.aborted) left.push(name);
-    else if ((await run(name)) !== 0) failed.push(name);
-  }
-  for (const signal of signals) process.off(signal, interrupt);
+  await interruptible(async (signal) => {
+    for (const name of names) {
+      if (signal.aborted) left.push(name);
+      else if ((await run(name)) !== 0) failed.push(name);
+    }
+  });
   return { failed, left };
 }
 

@@ -38,8 +38,7 @@ export type UpListener = (addresses: string, members: string) => Promise<void>;
 
 /** @param plan the file of a saved plan that constrains the update. */
 export async function bringUp(target: Stack, plan?: string, onUp?: UpListener): Promise<number> {
-  const { engine } = target;
-  const { stack } = target;
+  const { stack, engine } = target;
   await begin(stack);
   const code = await (plan === undefined ? deployUp(target) : applyPlan(target, plan));
   if (code !== 0) return code;
@@ -88,8 +87,7 @@ async function finishSite({ stack, env, settings, engines }: Stack): Promise<str
  * need no refresh: the Pulumi program inspects them, which is faster.
  */
 async function deployUp(target: Stack): Promise<number> {
-  const { engine } = target;
-  const { stack, env, resources } = target;
+  const { stack, env, resources, engine } = target;
   const refreshFlags = await refreshOptions(engine, resources);
   if (refreshFlags.length === 0) {
     if (await hasMoved(engine, resources)) await recordCurrentEngine(target);

@@ -11,7 +11,6 @@ import { commonArgs } from "../../lib/cluster/containers/args.ts";
 import { describeUserContainer } from "../../lib/cluster/containers/userContainer.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import type { Mount } from "../../lib/docker/mounts.ts";
-import { printable } from "../../lib/host/printable.ts";
 import {
   appLabel,
   appRole,
@@ -34,6 +33,7 @@ import { noCheck } from "../../lib/settings/program/commands.ts";
 import { hostFoldersOf } from "../../lib/settings/apps/mounts.ts";
 import { uploadArgs } from "../cluster/userContainer.ts";
 import { refuseLosses } from "../stack/dataChecks.ts";
+import { warn } from "../stack/preflight.ts";
 import { isUnitTest } from "../stack/runMode.ts";
 import type { MountedVolume } from "./appVolumes.ts";
 import { commandArgs, type ShellCheck } from "./commandArgs.ts";
@@ -227,7 +227,7 @@ async function foldersOf(
     recorded,
   );
   refuseLosses(losses);
-  for (const warning of warnings) void pulumi.log.warn(printable(warning));
+  warn(warnings);
   return mounts;
 }
 

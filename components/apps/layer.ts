@@ -29,7 +29,6 @@ import type { ClusterExtension } from "../../lib/cluster/plan/extension.ts";
 import type { SwarmObject } from "../../lib/cluster/swarm/nameLimits.ts";
 import { listOnEach } from "../../lib/docker/engine.ts";
 import type { Inventory } from "../../lib/docker/found.ts";
-import { printable } from "../../lib/host/printable.ts";
 import { wantedPorts } from "../../lib/settings/apps/ports.ts";
 import { appNotes, appWarnings } from "../../lib/settings/apps/rules.ts";
 import type { Settings } from "../../lib/settings/types.ts";
@@ -37,6 +36,7 @@ import { chooseBaseImage } from "../stack/baseImages.ts";
 import { checkData, refuseLosses } from "../stack/dataChecks.ts";
 import type { Layer, LayerInput } from "../stack/layer.ts";
 import { claimPorts } from "../stack/portClaims.ts";
+import { warn } from "../stack/preflight.ts";
 import { isReadOnlyRun, savedPlan } from "../stack/runMode.ts";
 import type { StackPlan } from "../stack/stackPlan.ts";
 import { ignoredTagWarnings, refreshTags } from "./refreshTags.ts";
@@ -54,7 +54,7 @@ export interface AppsPlan extends StackPlan, AppContext {
 export async function createAppsLayer(input: LayerInput): Promise<Layer<AppsPlan>> {
   // An interrupted release outlives Pulumi, and changes the engine until it has finished or rolled back.
   if (!isReadOnlyRun()) await awaitRunningRelease(input.owner.labels);
-  for (const warning of appWarnings(input.settings)) void pulumi.log.warn(printable(warning));
+  warn(appWarnings(input.settings));
   for (const note of appNotes(input.settings)) void pulumi.log.info(note);
   const haproxyFallback = input.settings.balancer && (await chooseHaproxyImage(input));
   return new AppsLayer(input, planBalancer({ ...input, haproxyFallback }));

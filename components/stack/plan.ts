@@ -18,7 +18,6 @@ import type { FoundVolume } from "../../lib/docker/found.ts";
 import { removedEngines } from "../../lib/docker/storedEngines.ts";
 import { currentUser } from "../../lib/host/backend.ts";
 import { platformError } from "../../lib/host/platform.mjs";
-import { printable } from "../../lib/host/printable.ts";
 import { namesOf } from "../../lib/naming/names.ts";
 import { recordFact } from "../../lib/review/facts.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
@@ -36,7 +35,7 @@ import { backendToRecord, resolveOwner, readClusterState } from "./identity.ts";
 import type { Layer, LayerFactory, LayerInput } from "./layer.ts";
 import { loadSettings } from "./loadSettings.ts";
 import { claimGossipPort, claimPorts } from "./portClaims.ts";
-import { checkEngines, checkReplacements, checkSharedCluster, refuse } from "./preflight.ts";
+import { checkEngines, checkReplacements, checkSharedCluster, refuse, warn } from "./preflight.ts";
 import { reconcile, reserveAddresses } from "./reconcile.ts";
 import { describeChange } from "./review.ts";
 import { isUnitTest, savedPlan } from "./runMode.ts";
@@ -65,7 +64,7 @@ export async function planStack<Plan, Chosen extends Topology>(
   const settings = await reserveAddresses(engines[0], source, recordedOwner(cluster, recorded));
   const { isReachable } = source;
   const topology = chooseTopology(settings);
-  for (const warning of source.warningsAbout(settings)) void pulumi.log.warn(printable(warning));
+  warn(source.warningsAbout(settings));
   if (pulumi.runtime.isDryRun()) {
     for (const note of outsideSourceNotes(settings)) {
       void pulumi.log.info(note);

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import { describePreflightErrors } from "../../lib/cluster/preflight/singleEngine.ts";
 import { nameLengthErrors, type SwarmObject } from "../../lib/cluster/swarm/nameLimits.ts";
 import { readResources } from "./identity.ts";
+import { refuse } from "./preflight.ts";
 import { isRefreshOrDestroy } from "./runMode.ts";
 
 /**
@@ -20,6 +20,5 @@ export async function checkSwarmNames(objects: readonly SwarmObject[]): Promise<
   const existing = await readResources();
   const isNew = ({ type, resource }: SwarmObject) =>
     !existing.some(({ urn }) => urn.endsWith(`${type}::${resource}`));
-  const errors = nameLengthErrors(objects.filter(isNew), context);
-  if (errors.length > 0) throw new pulumi.RunError(describePreflightErrors(errors));
+  refuse(nameLengthErrors(objects.filter(isNew), context));
 }

@@ -1,5 +1,4 @@
 /** Finds what would make the apps or the balancer fail halfway, before anything is created. */
-import { statSync } from "node:fs";
 import { portInUseError, publishedPortErrors, tryPublishing } from "../cluster/preflight/ports.ts";
 import type { DesiredStack } from "../cluster/desiredStack.ts";
 import { type Engine, engineNamed } from "../docker/engine.ts";
@@ -9,6 +8,7 @@ import { chooseBuilder, neededFeature } from "../docker/images/builder.ts";
 import { inspect } from "../docker/inventory.ts";
 import { engineSocket } from "../docker/socket.ts";
 import { UserError } from "../host/errors.ts";
+import { isMissing } from "../host/optionalFiles.ts";
 import { groupLabel, portProxyRole, roleLabel } from "../naming/labels.ts";
 import { balancedApps, balancerGroup } from "../settings/apps/groups.ts";
 import { hostFoldersOf } from "../settings/apps/mounts.ts";
@@ -119,6 +119,7 @@ async function hostErrors(
 ): Promise<string[]> {
   const folderErrors = settings.groups.flatMap(({ name, app }) =>
     (app ? hostFoldersOf(app) : [])
+      // The engine may be able to read a path that this user cannot.
       .filter(({ source }) => isMissing(source))
       .map(
         ({ path, source }) =>
@@ -130,15 +131,6 @@ async function hostErrors(
     ...(await publishedPortErrors(publishedPorts(settings.groups, ["app"]), stackContainers)),
     ...folderErrors,
   ];
-}
-
-/** The engine may be able to read a path that this user cannot. */
-function isMissing(path: string): boolean {
-  try {
-    return statSync(path, { throwIfNoEntry: false }) === undefined;
-  } catch {
-    return false;
-  }
 }
 
 async function balancerPortErrors(

@@ -1,6 +1,7 @@
-import { readFileSync, realpathSync } from "node:fs";
+import { realpathSync } from "node:fs";
 import { hostname, release } from "node:os";
 import { UserError } from "../host/errors.ts";
+import { tryReadFile } from "../host/optionalFiles.ts";
 import { type EngineClient, EngineError, query } from "./api.ts";
 import type { Engine } from "./engine.ts";
 import { parseEngineHost } from "./host.ts";
@@ -168,9 +169,5 @@ function resolvedPath(path: string): string {
 }
 
 function readProc(name: string): string {
-  try {
-    return readFileSync(`/proc/self/${name}`, "utf8");
-  } catch {
-    return "";
-  }
+  return tryReadFile(`/proc/self/${name}`) ?? "";
 }

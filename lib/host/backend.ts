@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync, statSync } from "node:fs";
 import { homedir, hostname, userInfo } from "node:os";
 import { join } from "node:path";
+import { isMissing } from "./optionalFiles.ts";
 import { ownFolder } from "./ownFolder.ts";
 import { projectLocations } from "./projectFiles.ts";
 import { shellQuote } from "./shellQuote.ts";
@@ -71,15 +72,6 @@ export function wayToShare(name: string): string {
   if (clone === undefined) return `${advice} the passphrase of that state`;
   const passphrase = `${decodeURIComponent(clone)}/${ownFolder}/passphrase`;
   return `${advice} PULUMI_CONFIG_PASSPHRASE_FILE=${shellQuote(passphrase)}`;
-}
-
-/** False also for a path that this user may not inspect, such as one in another user's home folder. */
-function isMissing(path: string): boolean {
-  try {
-    return statSync(path, { throwIfNoEntry: false }) === undefined;
-  } catch {
-    return false;
-  }
 }
 
 /** The folder where an installed Pulumi keeps its plugins and its login. */

@@ -1,4 +1,5 @@
 import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { readFileSync, readlinkSync, realpathSync } from "node:fs";
 import { mkdir, readFile, rename, rm, truncate, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
@@ -133,9 +134,7 @@ export async function startAgent(
       detached: true,
       stdio: ["ignore", log, log],
     });
-    await new Promise<void>((resolve, reject) => {
-      child.once("spawn", resolve).once("error", reject);
-    });
+    await once(child, "spawn");
     child.unref();
     const agent = {
       pid: child.pid!,

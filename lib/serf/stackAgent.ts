@@ -2,10 +2,11 @@
  * Finds a stack's host agent, whether this clone or another clone with the same state started it. The search uses the
  * process list of this Linux host, not this clone's files.
  */
-import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { rm, rmdir } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import type { Engine } from "../docker/engine.ts";
+import { tryReadFile } from "../host/optionalFiles.ts";
 import { portsIn, tcpListen } from "../host/procNet.ts";
 import { labelsOf } from "../naming/labels.ts";
 import { type Names, namesOf, project, withoutSuffix } from "../naming/names.ts";
@@ -185,14 +186,5 @@ function openFilesOf(pid: number): string[] {
     return readdirSync(`/proc/${pid}/fd`).flatMap((fd) => linkOf(`/proc/${pid}/fd/${fd}`) ?? []);
   } catch {
     return [];
-  }
-}
-
-/** Undefined if the file is missing, or unreadable for this user. */
-function tryReadFile(path: string): string | undefined {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return undefined;
   }
 }

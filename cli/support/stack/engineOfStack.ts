@@ -129,8 +129,7 @@ export async function requireOwnCluster(
   target: Stack,
   outcome = "Nothing was sent",
 ): Promise<void> {
-  const { engine } = target;
-  const { stack, stateError } = target;
+  const { stack, stateError, engine } = target;
   // Without the state, the cluster's owner cannot be determined.
   if (stateError !== undefined) return;
   const { labels } = ownerOf(target);

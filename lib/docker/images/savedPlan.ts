@@ -2,7 +2,7 @@
  * What a saved plan says about apps and workloads. Their tags may have moved since it was reviewed, and the settings
  * that other resources provide were not known then.
  */
-import { readFileSync } from "node:fs";
+import { tryReadFile } from "../../host/optionalFiles.ts";
 import { containerType, imageType, unknownString } from "../../naming/resourceTypes.ts";
 import { isMap, parseJson } from "../../host/json.ts";
 
@@ -15,11 +15,7 @@ interface InputDiff {
 
 /** Undefined if the file cannot be read; Pulumi says why. */
 export function readSavedPlan(file: string): unknown {
-  try {
-    return parseJson(readFileSync(file, "utf8"));
-  } catch {
-    return undefined;
-  }
+  return parseJson(tryReadFile(file) ?? "");
 }
 
 /**

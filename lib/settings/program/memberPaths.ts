@@ -43,9 +43,7 @@ export function reservedPathErrors(files: readonly SourceFile[]): string[] {
 /** An error for each entry of `volumes` that would hide such a path or lie in one, without the workload's key. */
 export function reservedFolderErrors(volumes: Readonly<Record<string, string>>): string[] {
   return Object.entries(volumes).flatMap(([key, folder]) => {
-    const taken = reservedPaths.find(
-      (path) => isAtOrBelow(path, folder) || isAtOrBelow(folder, path),
-    );
+    const taken = reservedPathAt(folder);
     return taken === undefined
       ? []
       : `.volumes.${key} is ${folder}, but the stack needs ${taken} in each member; choose a folder that neither holds it nor lies in it`;
