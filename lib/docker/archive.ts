@@ -76,17 +76,16 @@ export async function filesOfArchive(archive: Buffer | undefined): Promise<Archi
   return files;
 }
 
-/** @param files with paths relative to the folder. Missing parent folders are created. */
+/** @param files with paths relative to the container's root. Missing parent folders are created. */
 export async function putFiles(
   engine: Engine,
   container: string,
-  folder: string,
   files: readonly ArchivedFile[],
 ): Promise<void> {
   const archive = pack();
   for (const { path, content, mode = 0o644 } of files) archive.entry({ name: path, mode }, content);
   archive.finalize();
-  await putArchive(engine, container, folder, await buffer(archive));
+  await putArchive(engine, container, "/", await buffer(archive));
 }
 
 /** Docker reads the files of an image only through a container. */

@@ -80,7 +80,7 @@ export async function writeFiles(
   files: readonly ArchivedFile[],
 ): Promise<void> {
   const entries = files.map((file) => ({ ...file, path: file.path.slice(1) }));
-  if (entries.length > 0) await putFiles(engine, container, "/", entries);
+  if (entries.length > 0) await putFiles(engine, container, entries);
 }
 
 /**

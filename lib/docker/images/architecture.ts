@@ -63,7 +63,7 @@ export async function architectureProblem(
     },
   };
   const log = await withContainer(engine, spec, async (id) => {
-    if (files.length > 0) await putFiles(engine, id, "/", files);
+    if (files.length > 0) await putFiles(engine, id, files);
     // A start that fails and a program that keeps running say nothing against the architecture.
     await startContainer(engine, id)
       .then(() => awaitExitCode(engine, id, trialTime))

@@ -44,7 +44,7 @@ export async function createContainer(inputs: Inputs & { name: string }): Promis
     path: file.slice(1),
     content: content === undefined ? Buffer.from(contentBase64, "base64") : Buffer.from(content),
   }));
-  if (files.length > 0) await putFiles(clientEngine(), id, "/", files);
+  if (files.length > 0) await putFiles(clientEngine(), id, files);
   if (start) await post(`/containers/${id}/start`);
   return id;
 }

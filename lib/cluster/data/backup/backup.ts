@@ -143,7 +143,7 @@ async function copyPart(
     })),
     ...details,
   };
-  await putFiles(engine, container, "/", [
+  await putFiles(engine, container, [
     { path: manifestFile, content: Buffer.from(JSON.stringify(manifest)) },
   ]);
   await copy(engine, [`${container}:/${rootFolder}`, "-"], ({ stdout }) => {
