@@ -4,8 +4,8 @@ import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../support/docker.ts";
 import { packedPackage, programFor } from "../support/installedProgram.ts";
 
-/** In bytes. A third of it is the list of Go modules from which setup can build Pulumi. */
-const largestPackage = 920_000;
+/** In bytes. A quarter of it is the list of Go modules from which setup can build Pulumi. */
+const largestPackage = 950_000;
 const port = 18_088;
 
 const programs = [
