@@ -65,6 +65,9 @@ function parseReason(output: string): NotReady {
   return { kind: memberKinds.find((known) => known === kind) ?? "opaque", text };
 }
 
+export const adviceOnExits =
+  "A workload keeps exiting. Fix it or restore the previous configuration, and run `up` again.";
+
 export const maxParallelChecks = 8;
 
 /** When many workloads fail, the reason is usually the same. */
@@ -118,8 +121,7 @@ export async function awaitWorkloads(
       if (keepsExiting(restarts, initialRestarts.get(name)))
         crashing.set(container, `its container exited ${restarts} times`);
     });
-    if (crashing.size > 0)
-      throw new Error(`A workload keeps exiting.${await describeWorkloads(crashing)}`);
+    if (crashing.size > 0) throw new Error(`${adviceOnExits}${await describeWorkloads(crashing)}`);
     waiting = waiting.filter((container) => failures.has(container));
     const late = waiting.find(({ labels }) => seconds > (timeouts[labels[groupLabel]!] ?? 0));
     if (late === undefined) return;

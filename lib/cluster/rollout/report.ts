@@ -1,7 +1,7 @@
 /** Puts the progress and the failures of a schedule into words. */
 import { howOften } from "../../docker/restarts.ts";
 import { summarizeNames } from "../../serf/members.ts";
-import { adviceOnLateWorkload, describeWorkloads } from "../containers/readiness.ts";
+import { adviceOnExits, adviceOnLateWorkload, describeWorkloads } from "../containers/readiness.ts";
 import type { ObservedMembers } from "./health.ts";
 import type { ScheduledMember } from "./member.ts";
 import type { Schedule } from "./schedule.ts";
@@ -82,10 +82,7 @@ async function describeDown(
   const details = await describeMembers(down, observed);
   if (group.hasWorkload) {
     const isExiting = down.some(({ keepsExiting }) => keepsExiting);
-    return (
-      (isExiting ? "A workload keeps exiting." : await describeLateWorkload(down[0]!, observed)) +
-      details
-    );
+    return (isExiting ? adviceOnExits : await describeLateWorkload(down[0]!, observed)) + details;
   }
   const [stay, them] = down.length === 1 ? ["stays", "it"] : ["stay", "them"];
   const limit = group.isSerial ? "nobody else would take requests" : `maxUnavailable is ${budget}`;

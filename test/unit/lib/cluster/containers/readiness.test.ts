@@ -137,7 +137,7 @@ test("a workload that keeps exiting fails the wait before the deadline", async (
     return closedPort;
   };
   await expect(wait()).rejects.toThrow(
-    /^A workload keeps exiting\.\nweb: its container exited 3 times\. Its log ends:\n.*panic/,
+    /^A workload keeps exiting\. Fix it .* again\.\nweb: its container exited 3 times\. Its log ends:\n.*panic/,
   );
 });
 

@@ -66,7 +66,9 @@ describe("a restart", () => {
     await vi.advanceTimersByTimeAsync(60_000);
     while (model().isReady("web-1")) await vi.advanceTimersByTimeAsync(1000);
     while (!model().isReady("web-1")) await vi.advanceTimersByTimeAsync(1000);
-    expect(await up(groups)).toMatch(/keeps exiting\.\nweb-1: .*exited \d times.*log of web-1/s);
+    expect(await up(groups)).toMatch(
+      /keeps exiting\. Fix it .* again\.\nweb-1: .*exited \d times.*log of web-1/s,
+    );
   });
 
   test("of a member that is new counts only once it has been ready", async () => {
