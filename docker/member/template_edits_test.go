@@ -1,6 +1,7 @@
 package main
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -85,6 +86,8 @@ func TestAFileIsWrittenOnlyIfItsOutputChangesOrItIsMissing(t *testing.T) {
 	web.setTag("v", "changed")
 	lb.awaitText("/notes", "reload web-1 changed;")
 	lb.awaitText("/run/serf/templates.json", `"problems":[{"target":"`+serversPath+`","kind":"overwritten"`)
+	folder, name := filepath.Split(serversPath)
+	expect.Equal(t, "the copy", lb.read(folder+"."+name+".overwritten"), "its own")
 	expect.Equal(t, "the file that is written once", lb.read("/once"), "its own")
 	for _, path := range []string{serversPath, "/once"} {
 		lb.remove(path)

@@ -150,9 +150,7 @@ func (f *renderedFile) write(template *group.Template) *templateProblem {
 		writeBeside(template.Target, sumSuffix, sum)
 	}
 	if !isSame && err == nil && previousSum != "" && previousSum != checksum(previous) {
-		const reason = "another program had changed it; if the workload keeps its state there, set once to true in the template"
-		f.overwritten = &templateProblem{template.Target, kindOverwritten, reason}
-		logs.Printf("WARN", "the file %s was overwritten, although %s", template.Target, reason)
+		f.reportOverwritten(previous)
 	}
 	switch {
 	case f.unloaded != nil:
@@ -163,6 +161,21 @@ func (f *renderedFile) write(template *group.Template) *templateProblem {
 		f.unloaded = &replacement{template, previous, previousSum}
 	}
 	return nil
+}
+
+// reportOverwritten keeps a copy of what another program had written, which may include its secrets.
+func (f *renderedFile) reportOverwritten(content []byte) {
+	target := f.wanted.Target
+	reason := "another program had changed it before " + time.Now().UTC().Format(time.RFC3339)
+	if file, err := createBeside(linkedFile(target), "overwritten", 0o600); err == nil {
+		if _, err := file.Write(content); err == nil {
+			reason += "; that version is in " + file.Name()
+		}
+		file.Close()
+	}
+	reason += ". If the workload keeps its state there, put the file in a volume and set once to true"
+	f.overwritten = &templateProblem{target, kindOverwritten, reason}
+	logs.Printf("WARN", "the file %s was overwritten, although %s", target, reason)
 }
 
 // finishReload keeps the new file, or puts the previous one back if the reload has failed.
