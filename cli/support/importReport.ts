@@ -24,6 +24,7 @@ interface Source extends ParsedProject, Pick<ImportOptions, "stack" | "isDeploye
 
 const ofAllApps = [
   "all services: containers get other host names, always restart, cannot gain privileges, and must become healthy.",
+  "all services: files that a container has written outside its volumes stay behind. `docker diff CONTAINER` lists them.",
   "all services: old and new containers overlap in a release, so a scheduler may fire twice. stopFirst or unshared volumes prevent that.",
 ];
 
@@ -128,7 +129,8 @@ function stepsOf(source: Source, { moves, tags }: ImportedStack): string {
   const title = `${when}, retire Compose's containers${moves.length > 0 ? " and copy their data" : ""}, on the Docker host:`;
   const revival = revivalOf(source, compose);
   const rollback = ` To go back, run ${own("stop")} and \`${revival}\`.${moves.length > 0 ? " What the stack has written to its volumes stays behind." : ""}`;
-  return `${list(title, commands, "    ")}\n\nThen read the file, and run ${own("preview")}.${revival && onOneLine(rollback)}`;
+  const first = `\n\nRead the file, and run ${own("preview")} before you stop anything.`;
+  return `${first}${list(title, commands, "    ")}\n\nThen run ${own("start")}.${revival && onOneLine(rollback)}`;
 }
 
 /**
