@@ -35,9 +35,9 @@ await main(async () => {
   if (withWorkflows) await mkdir(".github/workflows", { recursive: true });
   for (const [file, text] of Object.entries(files)) await writeFile(file, text, { flag: "wx" });
   print(`Wrote ${Object.keys(files).join(", ")}. Commit these files.`);
-  if (keepsProject) return 0;
   for (const [file, rules] of await addIgnoreRules())
     print(`Added to ${file}: ${rules.join(", ")}.`);
+  if (keepsProject) return 0;
   print(
     `\nDescribe your site in Pulumi.dev.yaml, or convert a Compose file with ${ownCommand("import", "compose.yaml")}. ` +
       `Then run ${ownCommand("start")}.`,

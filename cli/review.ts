@@ -57,8 +57,10 @@ await command(
     const code = await startStack(await target.readAgain(), undefined, (...blocks) =>
       write(markdownReport("Stack", target.stack, "The review stack is up.", [origin], blocks)),
     );
-    if (code !== 0) throw new UserError("The deployment failed; Pulumi's output says why.");
-    return 0;
+    if (code === 0) return 0;
+    throw new UserError(
+      "The deployment failed, so the stack may still run an earlier commit. Pulumi's output says why.",
+    );
   },
   {
     onError: ({ stack, options }, { message }) =>

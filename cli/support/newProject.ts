@@ -60,7 +60,7 @@ export async function addIgnoreRules(): Promise<Map<string, string[]>> {
   // BuildKit prefers a Dockerfile's own ignore file.
   const perDockerfile = readdirSync(".").filter((name) => /.\.dockerignore$/.test(name));
   const wanted = [
-    [".gitignore", [ownFolder, "node_modules"]] as const,
+    [".gitignore", [ownFolder, "node_modules", "Pulumi.pr-*.yaml"]] as const,
     ...[".dockerignore", ...perDockerfile].map((file) => [file, notInImages] as const),
   ];
   const added = new Map<string, string[]>();

@@ -1,4 +1,5 @@
 /** Derives the settings of a review stack from those of another stack. */
+import { mayBeIgnored } from "../host/gitIgnore.ts";
 import { isMap, parseJson } from "../host/json.ts";
 import { unknownString } from "../naming/resourceTypes.ts";
 import { advertiseSettings } from "../settings/advertise.ts";
@@ -43,13 +44,16 @@ export function reviewSettings(
     const isEncrypted = !isMap(value) && JSON.stringify(value).includes(unknownString);
     const isUnmanaged = setting === "groups.*.app" && isMap(parsed) && "container" in parsed;
     // A key with a namespace configures a provider, as `docker:host` does.
-    if (notInherited.has(setting) || isEncrypted || isUnmanaged || /^[\w-]+:/.test(path)) {
+    const isForeign = isUnmanaged || /^[\w-]+:/.test(path);
+    if (notInherited.has(setting) || isEncrypted || isForeign || isPrivateFile(setting, parsed)) {
       leftOut.push(path);
       return undefined;
     }
     if (setting === "groups.*.app.tcp") return auto;
     if (/^groups\.\*\.(app|workload)\.ports$/.test(setting) && Array.isArray(parsed))
       return [...new Set(parsed.map((entry) => String(entry).replace(/^.*:/, `${auto}:`)))];
+    if (localFile.test(setting) && Array.isArray(parsed))
+      return parsed.filter((file, index) => inherit(`${path}[${index}]`, file) !== undefined);
     if (mainHosts.has(path)) return [hostname, ...mainHosts.get(path)!];
     const map = [...notInherited].some((key) => key.startsWith(`${setting}.`)) ? parsed : value;
     return isMap(map) ? inheritAll(map, `${path}.`) : value;
@@ -63,6 +67,13 @@ export function reviewSettings(
   const settings = inheritAll(source);
   if (balancer) settings["balancer"] = { ...(settings["balancer"] as object), port: auto, address };
   return { settings: { ...settings, ttl: "3d" }, leftOut };
+}
+
+const localFile = /^groups\.\*\.(app|workload)\.(envFile|files\.)/;
+
+/** A file that is not part of the branch, such as `.env` or a certificate, has the real deployment's secrets. */
+function isPrivateFile(setting: string, value: unknown): boolean {
+  return localFile.test(setting) && typeof value === "string" && mayBeIgnored(value, ".");
 }
 
 /** If every route has a host name, the review's URL would lead nowhere. These `host` settings are those of the first site. */

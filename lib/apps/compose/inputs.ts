@@ -2,9 +2,9 @@
  * Finds the files that Compose reads while it loads a project. Its output has their content, but not their names, so this
  * follows the same references. One that it cannot follow is reported as unknown.
  */
-import { spawnSync } from "node:child_process";
-import { basename, delimiter, dirname, isAbsolute, resolve } from "node:path";
+import { delimiter, dirname, isAbsolute, resolve } from "node:path";
 import { parseAllDocuments } from "yaml";
+import { mayBeIgnored } from "../../host/gitIgnore.ts";
 import { isMap } from "../../host/json.ts";
 import { expandHome, readText } from "../../host/localFiles.ts";
 import { realPath } from "../../host/secretFiles.ts";
@@ -133,14 +133,6 @@ class Search {
       return found;
     });
   }
-}
-
-/** Also true if Git cannot read the repository. Without `core.fsmonitor`, it runs no program that the repository names. */
-function mayBeIgnored(file: string): boolean {
-  const args = ["-c", "core.fsmonitor=", "check-ignore", "--quiet", `./${basename(file)}`];
-  const env = { ...process.env, LC_ALL: "C" };
-  const { status, stderr } = spawnSync("git", args, { cwd: dirname(file), env, encoding: "utf8" });
-  return status === 0 || (status === 128 && !stderr.includes("not a git repository"));
 }
 
 /** Without the paths that Compose would expand or download, even if a local file has that very name. */

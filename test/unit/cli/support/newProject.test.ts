@@ -24,7 +24,9 @@ test("ignore rules are added once, after the user's own, also to a Dockerfile's 
     ".dockerignore",
     "Dockerfile.dockerignore",
   ]);
-  expect(readFileSync(".gitignore", "utf8")).toBe("/node_modules/\r\nlog\n.serf\n");
+  expect(readFileSync(".gitignore", "utf8")).toBe(
+    "/node_modules/\r\nlog\n.serf\nPulumi.pr-*.yaml\n",
+  );
   expect(readFileSync("Dockerfile.dockerignore", "utf8")).toBe(
     "*\n!src\n.serf\nPulumi.*\nnode_modules\n.git\n",
   );

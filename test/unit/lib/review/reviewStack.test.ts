@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { globSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -10,6 +11,7 @@ import {
   readWrittenConfig,
 } from "../../../../lib/settings/writtenConfig.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
+import { enterEmptyFolder } from "../apps/compose/converted.ts";
 
 const site = { address: "0.0.0.0", hostname: "reviews.example" };
 
@@ -72,6 +74,31 @@ config:
       "groups.db.app.environment.KEY",
       "groups.dns.workload.build.ssh",
     ],
+  ]);
+});
+
+test("files that are not part of the branch are left out and named", () => {
+  enterEmptyFolder();
+  execFileSync("git", ["init", "--quiet"]);
+  writeFileSync(".gitignore", ".env\ncerts\n");
+  const files = { "/site.pem": "./certs/site.pem", "/key": "../key", "/app.ini": "./app.ini" };
+  const groups = {
+    web: { count: 1, app: { image: "web", envFile: ["public.env", "./.env"], files } },
+    db: { count: 1, workload: { image: "db", envFile: ".env" } },
+  };
+  const { settings, leftOut } = reviewSettings({ groups }, site);
+  expect(settings["groups"]).toEqual({
+    web: {
+      count: 1,
+      app: { image: "web", envFile: ["public.env"], files: { "/app.ini": "./app.ini" } },
+    },
+    db: { count: 1, workload: { image: "db" } },
+  });
+  expect(leftOut).toEqual([
+    "groups.web.app.envFile[1]",
+    "groups.web.app.files./site.pem",
+    "groups.web.app.files./key",
+    "groups.db.workload.envFile",
   ]);
 });
 
