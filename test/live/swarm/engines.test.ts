@@ -27,6 +27,7 @@ describeUnless(whyHostsUnavailable(), "a stack of containers on three engines", 
       ...bed.registrySettings,
       engines,
       convergenceTimeout: 120,
+      metrics: { port: 9746, address: bed.engines[0]!.address },
       joiners: 4,
       groups: { web: { count: 2, tags: { rack: "a7" }, on: { disk: "ssd" } } },
       ...more,
@@ -77,6 +78,11 @@ describeUnless(whyHostsUnavailable(), "a stack of containers on three engines", 
       (all) => Object.keys(all).filter((item) => item.includes("-joiner-")).length,
     );
     expect(joiners.toSorted()).toEqual([1, 1, 2]);
+  });
+
+  test("the first engine's host has the metrics of all members", async () => {
+    const text = await (await fetch(`http://${bed.engines[0]!.address}:9746/metrics`)).text();
+    expect(text.match(/^serf_member_ready\S+ 1$/gm)).toHaveLength(10);
   });
 
   test("the cluster looks the same from another engine", async () => {
