@@ -25,7 +25,8 @@ export function declareDataVolume(
       ...opts,
       deleteBeforeReplace: true,
       retainOnDelete: true,
-      ignoreChanges: isAdopted ? ["labels"] : [],
+      // A user may have created the volume with options, which a refresh records.
+      ignoreChanges: ["driverOpts", ...(isAdopted ? ["labels"] : [])],
     },
   );
 }
