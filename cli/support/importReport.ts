@@ -129,7 +129,9 @@ function stepsOf(source: Source, { moves, tags }: ImportedStack): string {
   const title = `${when}, retire Compose's containers${moves.length > 0 ? " and copy their data" : ""}, on the Docker host:`;
   const revival = revivalOf(source, compose);
   const rollback = ` To go back, run ${own("stop")} and \`${revival}\`.${moves.length > 0 ? " What the stack has written to its volumes stays behind." : ""}`;
-  const first = `\n\nRead the file, and run ${own("preview")} before you stop anything.`;
+  // Compose still has the ports, which any other preview would refuse.
+  const preview = ownCommand("preview", `--offline --stack ${stack}`);
+  const first = `\n\nRead the file, and run ${preview} before you stop anything.`;
   return `${first}${list(title, commands, "    ")}\n\nThen run ${own("start")}.${revival && onOneLine(rollback)}`;
 }
 

@@ -92,6 +92,7 @@ describeUnless(program ? undefined : "Docker Compose is not installed", "a secon
   test("the import names the backup tool for both sources", async () => {
     printed = await importFile(2);
     expect(printed.match(new RegExp(`mounted by .*${stack}-backup`, "g"))).toHaveLength(2);
+    await serf(0, "preview", /run `npm run preview -- (\S+) --stack/.exec(printed)![1]!);
     for (const line of commands()) await sh(line);
     const [, kept] = /keep it there: create (\S+) with the same ones/.exec(printed)!;
     const options = Object.entries(driverOptions()).map(([key, value]) => `--opt ${key}=${value}`);
