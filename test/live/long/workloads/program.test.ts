@@ -10,6 +10,7 @@ import { packedPackage, programFor } from "../../support/installedProgram.ts";
 const program = programFor("workload", 600_000);
 const image = "serf-e2e-workload-program:latest";
 const member = "workload-test-app-web-1";
+const metricsPort = 18_974;
 const imageIds: string[] = [];
 
 async function moveTag(content: string): Promise<void> {
@@ -42,6 +43,7 @@ async function declare(revision: number): Promise<void> {
     };
     new SerfCluster("app", {
       joiners: 0,
+      metrics: { port: ${metricsPort} },
       handlerFolder: "./handlers",
       secrets: { password: version },
       groups: { web: { count: 1, workload }, idle: { count: 1, app } },
@@ -67,6 +69,11 @@ test("a workload of SerfCluster gets an output of another resource", async () =>
   await program.pulumi("up", "--yes");
   const tagged = ["serf", "members", "-tag", "version=1.2.3"];
   expect(await docker(["exec", "workload-test-app-seed", ...tagged])).toContain("app-web-1");
+});
+
+test("the cluster serves its metrics", async () => {
+  const metrics = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();
+  expect(metrics).toContain(`serf_member_ready{group="web",member="${member}"} 1`);
 });
 
 test("a saved plan deploys the reviewed image, also if what it did not know turns out to be the same", async () => {
