@@ -12,12 +12,12 @@ const filesByProject = new Map(
 const projectsOf = (file: string) =>
   [...filesByProject].flatMap(([name, files]) => (files.includes(file) ? [name] : []));
 
-test("every test file is in one project, and a random walk is in the soak as well", () => {
+test("every test file is in one project, and that of a random walk with Pulumi is the soak", () => {
   const files = globSync("test/**/*.test.ts");
   expect(files.length).toBeGreaterThan(400);
   for (const file of files) {
-    const isWalk = /^test\/live\/.*walk(\.exclusive)?\.test\.ts$/i.test(file);
-    const expected = [expect.any(String), ...(isWalk ? ["soak"] : [])];
+    const isWalk = /^test\/live\/long\/.*walk\.[\w.]*test\.ts$/i.test(file);
+    const expected: unknown[] = [isWalk ? "soak" : expect.any(String)];
     expect(projectsOf(file), file).toEqual(expected);
   }
 });

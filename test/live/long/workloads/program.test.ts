@@ -10,7 +10,7 @@ import { packedPackage, programFor } from "../../support/installedProgram.ts";
 const program = programFor("workload", 600_000);
 const image = "serf-e2e-workload-program:latest";
 const member = "workload-test-app-web-1";
-const metricsPort = 18_974;
+const metricsPort = 18_751;
 const imageIds: string[] = [];
 
 async function moveTag(content: string): Promise<void> {

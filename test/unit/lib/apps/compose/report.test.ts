@@ -42,7 +42,7 @@ test("even a project without data is retired, unless the stack has started alrea
 
 test("what the user has to do comes before the other differences", () => {
   expect(report({ web: { image, gpus: "all", logging: {} } })).toMatch(
-    /Decide before[^]*gpus[^]*retire[^]*preview[^]*What else[^]*logging[^]*scheduler may fire twice/,
+    /Decide before[^]*gpus[^]*preview[^]*retire[^]*npm start[^]*What else[^]*logging[^]*scheduler may fire twice/,
   );
 });
 
