@@ -4,18 +4,8 @@
 import module from "node:module";
 import { fileURLToPath } from "node:url";
 
-/**
- * Modules that the SDK always loads but few programs need: a compiler and a dependency solver, for programs that
- * send functions to a provider, and the automation API. They are loaded when one of their properties is first read.
- */
-const lazy = ["typescript", "@npmcli/arborist", "./automation"];
-
-/**
- * Packages from which the SDK reads functions and classes as soon as it loads them: a package.json normalizer and
- * the trace exporters. They are loaded at the first call.
- */
+/** The trace exporters. The SDK reads their functions and classes as soon as it loads them, so they are loaded at the first call. */
 const lazyFunctions = [
-  "normalize-package-data",
   "@opentelemetry/exporter-zipkin",
   "@opentelemetry/instrumentation",
   "@opentelemetry/instrumentation-grpc",
@@ -32,7 +22,8 @@ const stubs = new Map([
   // Attaches an inspector to the process, which costs a message for each loaded script. The hooks only locate functions
   // that cannot be serialized for a provider, and the SDK loads them anyway when it serializes a function.
   ["../../runtime/closure/v8Hooks", () => "exports.isInitializedAsync = () => Promise.resolve();"],
-  ...lazy.map((name) => /** @type {const} */ ([name, lazyModule])),
+  // Loaded when one of its properties is first read.
+  ["./automation", lazyModule],
   ...lazyFunctions.map((name) => /** @type {const} */ ([name, lazyFunction])),
 ]);
 

@@ -76,17 +76,6 @@ test("traces are sent when Pulumi is asked for them", () => {
   expect(runPreloaded(script)).toEqual([false, true, "/spans"]);
 });
 
-test("a package is read when a serialized function needs it", () => {
-  const isLoaded = has("/normalize-package-data/lib/normalize.js");
-  const script = `
-    const { runtime } = require("@pulumi/pulumi");
-    const before = ${isLoaded};
-    runtime.computeCodePaths().then((paths) => {
-      console.log(JSON.stringify([before, paths.size > 0, ${isLoaded}]));
-    });`;
-  expect(runPreloaded(script)).toEqual([false, true, true]);
-});
-
 test("a program exits when its output is closed", async () => {
   // As the SDK does it.
   const script = `
