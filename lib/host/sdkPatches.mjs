@@ -22,7 +22,8 @@ const stubs = new Map([
   // Attaches an inspector to the process, which costs a message for each loaded script. The hooks only locate functions
   // that cannot be serialized for a provider, and the SDK loads them anyway when it serializes a function.
   ["../../runtime/closure/v8Hooks", () => "exports.isInitializedAsync = () => Promise.resolve();"],
-  // Loaded when one of its properties is first read.
+  // Few programs need a compiler or the Automation API. They are loaded when one of their properties is first read.
+  ["typescript", lazyModule],
   ["./automation", lazyModule],
   ...lazyFunctions.map((name) => /** @type {const} */ ([name, lazyFunction])),
 ]);
