@@ -1,8 +1,9 @@
-import { cpSync, mkdirSync, rmSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type CommandError, run } from "../../../../lib/host/run.ts";
 import { offlineVariable } from "../../../../lib/cluster/preflight/offline.ts";
+import { factsVariable, parseFacts } from "../../../../lib/review/facts.ts";
 import { parsePreview, type Preview } from "../../../../lib/review/preview.ts";
 import { pulumiTools } from "../../../../cli/setup/toolchain.ts";
 import { Project } from "../../support/project.ts";
@@ -39,7 +40,7 @@ export class Offline {
   }
 
   /**
-   * Previews a recorded stack.
+   * Previews a recorded stack as a review does, with the facts that the program records.
    *
    * @param changes to its configuration.
    */
@@ -55,12 +56,15 @@ export class Offline {
       JSON.stringify({ config: Object.fromEntries(keys) }),
     );
     const flags = ["--json", "--show-sames", "--non-interactive", "--cwd", this.project.dir];
-    const options = { env: await this.#env, timeout: 240_000 };
+    const factsName = `.serf/${stack}-facts.json`;
+    this.project.write(factsName, "");
+    const facts = this.project.path(factsName);
+    const options = { env: { ...(await this.#env), [factsVariable]: facts }, timeout: 240_000 };
     const printed = await run("pulumi", ["preview", ...flags, "--stack", stack], options).catch(
       (error: unknown) => (error as CommandError).stdout,
     );
     const preview = parsePreview(printed);
     if (preview === undefined) throw new Error(`The preview of ${stack} printed: ${printed}`);
-    return preview;
+    return { ...preview, facts: parseFacts(readFileSync(facts, "utf8")) };
   }
 }

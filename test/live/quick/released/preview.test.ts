@@ -65,6 +65,7 @@ const newScheduler = [...rebuilt("clock-image"), "replace clock (image)"];
 const newProxies = [
   ...rebuilt("group.proxy-image"),
   ...["api", "db", "my_api", "web"].map((name) => `replace ${name}-proxy (image)`),
+  "update proxy-check (stdin)",
 ];
 
 /** The changes that a stack's preview shows. No existing app, job, volume, key or address is among them. */
