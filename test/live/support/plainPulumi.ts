@@ -24,7 +24,7 @@ export class PlainPulumi {
   /** Prepares the shell, and creates the stack unless it exists. */
   async select(): Promise<void> {
     await toolchain(clientEngine(), { haproxy: true });
-    const exports = await this.#project.succeed("setup", "--env");
+    const exports = await this.#project.standardOutput("setup", "--env");
     const inherited = Object.entries(process.env).filter(([name]) => !/^(PULUMI|SERF)_/.test(name));
     const script = `${exports}\nexec node -p 'JSON.stringify(process.env)'`;
     const printed = await run("sh", ["-c", script], { env: Object.fromEntries(inherited) });

@@ -175,14 +175,19 @@ export class Project {
     return await this.exit(0, name, ...args);
   }
 
-  /** Runs a command that must succeed with `--json`, and parses its standard output, without the notes on standard error. */
+  /** Runs a command that must succeed with `--json`, and parses its standard output. */
   async json<T>(name: string, ...args: string[]): Promise<T> {
-    const { child, ended } = this.start(name, "--json", ...args);
+    return JSON.parse(await this.standardOutput(name, "--json", ...args)) as T;
+  }
+
+  /** Like {@link succeed}, but without the notes on standard error. */
+  async standardOutput(name: string, ...args: string[]): Promise<string> {
+    const { child, ended } = this.start(name, ...args);
     let printed = "";
     child.stdout!.on("data", (text: string) => (printed += text));
     const { code, output } = await ended;
-    if (code !== 0) throw new Error(`${name} --json exited with ${code}:\n${output}`);
-    return JSON.parse(printed) as T;
+    if (code !== 0) throw new Error(`${name} ${args.join(" ")} exited with ${code}:\n${output}`);
+    return printed;
   }
 
   /** Runs a command that must exit with this code, and returns its output. */
