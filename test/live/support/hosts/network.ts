@@ -131,7 +131,8 @@ async function removeLink(link: string): Promise<void> {
   const isThere = () => existsSync(`/sys/class/net/${link}`);
   if (!isThere()) return;
   await run("ip", ["link", "delete", link]).catch((error: unknown) => {
-    if (isThere()) throw error;
+    // Its entry in /sys outlives it for a moment.
+    if (isThere() && !String(error).includes("Cannot find device")) throw error;
   });
 }
 
