@@ -12,12 +12,14 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
-import { afterAll, expect } from "vitest";
+import { afterAll, beforeAll, expect } from "vitest";
 import { clientEngine } from "../../../lib/docker/engine.ts";
 import { type CommandError, run, type RunOptions } from "../../../lib/host/run.ts";
+import { projectLabel, stackLabel } from "../../../lib/naming/labels.ts";
 import { npmCommand } from "../../../cli/setup/npm.mjs";
 import { toolchain } from "../../../cli/setup/toolchain.ts";
 import { docker } from "../../support/docker.ts";
+import { removeRemainsIn } from "./project.ts";
 import { madeOnce } from "./run/once.ts";
 
 const usualTimeout = 240_000;
@@ -56,8 +58,26 @@ export async function repositoryIn(folder: string): Promise<string> {
 /** A program that exists during the tests of one file or block. */
 export function programFor(name: string, timeout?: number): Program {
   const program = new Program(name, timeout);
+  beforeAll(() => removeRemainsOfProject(name));
   afterAll(() => program.remove());
   return program;
+}
+
+/** A killed run leaves its clusters behind, and a program with a new state would refuse to touch them. */
+async function removeRemainsOfProject(project: string): Promise<void> {
+  const lines = async (...args: string[]) => (await docker(args)).split("\n").filter(Boolean);
+  const ofProject = `--filter=label=${projectLabel}=${project}`;
+  // A program's own containers have no labels, and would keep the network in use.
+  for (const network of await lines("network", "ls", ofProject, "--format={{.Name}}")) {
+    const containers = await lines("ps", "--all", "--quiet", `--filter=network=${network}`);
+    if (containers.length > 0) await docker(["rm", "--force", ...containers]);
+  }
+  const stackFormat = `--format={{.Label "${stackLabel}"}}`;
+  const stacks = [
+    ...(await lines("network", "ls", ofProject, stackFormat)),
+    ...(await lines("volume", "ls", ofProject, stackFormat)),
+  ];
+  for (const stack of new Set(stacks)) await removeRemainsIn(project, stack);
 }
 
 /** Runs a command in a folder. */

@@ -247,17 +247,20 @@ function codeOf({ code, signal }: ExecFileException): number {
 
 /** Removes what is left of stacks, whichever state it belongs to. Only tests use stacks of these names. */
 export async function removeRemains(...stacks: readonly string[]): Promise<void> {
+  for (const stack of stacks) await removeRemainsIn("serf", stack);
+}
+
+/** The same for a stack or a cluster of any Pulumi project. */
+export async function removeRemainsIn(project: string, stack: string): Promise<void> {
   const engine = clientEngine();
-  for (const stack of stacks) {
-    const labels = labelsOf("serf", stack);
-    const objects = await readObjects(labels, [engine]);
-    const agents = runningAgents(namesOf("serf", stack).host);
-    await Promise.all(agents.map((agent) => terminateAgent(agent)));
-    await removeObjects(labels, objects);
-    for (const { identity } of statesOfObjects(objects)) {
-      const ofState = { ...labels, ...(identity !== undefined && { [stateLabel]: identity }) };
-      await removeKeptTags(engine, ofState);
-      await releaseEntries(engine, claimantOf(ofState));
-    }
+  const labels = labelsOf(project, stack);
+  const objects = await readObjects(labels, [engine]);
+  const agents = runningAgents(namesOf(project, stack).host);
+  await Promise.all(agents.map((agent) => terminateAgent(agent)));
+  await removeObjects(labels, objects);
+  for (const { identity } of statesOfObjects(objects)) {
+    const ofState = { ...labels, ...(identity !== undefined && { [stateLabel]: identity }) };
+    await removeKeptTags(engine, ofState);
+    await releaseEntries(engine, claimantOf(ofState));
   }
 }
