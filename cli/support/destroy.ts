@@ -61,7 +61,7 @@ export async function destroy(
   const isKeptByChoice = keptVolumes(target, removesData);
   const isKept = (name: string) =>
     isKeptByChoice(name) || foreignVolumes.some((volume) => volume.name === name);
-  await refuseGuests(stack, owner.labels, withoutVolumes(found, isKept));
+  await refuseGuests(stack, owner.labels, withoutVolumes(found, isKept), owner.recorded);
   print(
     `Destroying stack ${stack} on ${engine.source === undefined ? "the local engine" : engine.address.host}.`,
   );

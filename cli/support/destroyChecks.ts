@@ -2,7 +2,7 @@
 import { listOnEach } from "../../lib/docker/engine.ts";
 import { ownCommand } from "../../lib/host/advice.ts";
 import type { Labels } from "../../lib/naming/labels.ts";
-import { blockingContainerErrors } from "../../lib/cluster/containers/guests.ts";
+import { findBlockingContainers } from "../../lib/cluster/containers/guests.ts";
 import type { DockerObjects } from "../../lib/cluster/observe/leftovers.ts";
 import { readInventories } from "../../lib/docker/inventory.ts";
 import { UserError } from "../../lib/host/errors.ts";
@@ -18,20 +18,23 @@ import { hasMoved } from "./up.ts";
 /**
  * Refuses to remove a stack while other containers use its network or volumes. Docker would refuse too, but only after
  * the members are gone.
+ *
+ * @param recorded the IDs in the state. Pulumi removes those containers too, such as one that `index.ts` has added.
  */
 export async function refuseGuests(
   stack: string,
   labels: Labels,
   { networks, volumes, engines }: DockerObjects,
+  recorded: ReadonlySet<string> = new Set(),
 ): Promise<void> {
   const removed = {
     networks: networks.map(({ name }) => name),
     volumes: volumes.map(({ name }) => name),
   };
   const guests = await listOnEach(engines, (engine) =>
-    blockingContainerErrors(engine, removed, labels, "is removed with the stack"),
+    findBlockingContainers(engine, removed, labels, "is removed with the stack"),
   );
-  const lines = guests.map((guest) => `  - ${guest}\n`);
+  const lines = guests.filter(({ id }) => !recorded.has(id)).map(({ advice }) => `  - ${advice}\n`);
   if (lines.length === 0) return;
   throw new UserError(
     `Stack ${stack} was not removed, since other containers use its network or its volumes:\n` +

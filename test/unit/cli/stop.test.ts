@@ -171,6 +171,14 @@ test.each([
   },
 );
 
+test("a container that index.ts has added to the network is left to Pulumi", async () => {
+  engine.addContainer("hello", { addresses: { [network]: "172.30.0.200" } });
+  const hello = { ...stateOf([[types.container, "hello", { name: "hello" }]])[0]!, id: "hello" };
+  vi.mocked(deploy).mockResolvedValue(255);
+  expect(await stop({ resources: [...stateWith(), hello] }, "--yes")).toBe(255);
+  expect(engine.changes).toEqual([]);
+});
+
 test("what a lost state has left is listed, and removed only with --yes", async () => {
   await expect(stop({ resources: [] })).rejects.toThrow("Nothing was removed.");
   expect(printed.join()).toContain("  - container seed\n");
