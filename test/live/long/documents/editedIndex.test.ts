@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { codeBlocksIn } from "../../../unit/support/documents.ts";
-import { containersOf, fieldOf } from "../../support/inspect.ts";
+import { containersOf, fieldOf, remainsOf } from "../../support/inspect.ts";
 import { atOnce, PlainPulumi } from "../../support/plainPulumi.ts";
 import { projectWith } from "../../support/stack.ts";
 
@@ -49,9 +49,9 @@ test.each([
 });
 
 test("what a transform changes is no drift, and an edit by hand is undone even after a refresh", async () => {
-  const transform = `pulumi.runtime.registerResourceTransform(({ type, name, props, opts }) => {
-    if (!type.endsWith(":Container") || name === "hello") return undefined;
-    const more = { envs: [...props.envs, "TZ=UTC"], memory: 96, memorySwap: 96, cpuShares: 512, memoryReservation: 32, restart: "unless-stopped" };
+  const transform = `pulumi.runtime.registerResourceTransform(({ type, props, opts }) => {
+    if (!type.endsWith(":Container")) return undefined;
+    const more = { envs: [...(props.envs ?? []), "TZ=UTC"], memory: 96, memorySwap: 96, cpuShares: 512, memoryReservation: 32, restart: "unless-stopped" };
     return { props: { ...props, ...more }, opts };
   });\n`;
   project.write("index.ts", project.read("index.ts").replace("export default", `${transform}$&`));
@@ -78,4 +78,10 @@ test("a refused destroy says what to do, and that works", async () => {
   await pulumi.succeed("up", ...atOnce, "--config", "protect=false");
   await pulumi.succeed("destroy", ...atOnce);
   expect(await containersOf(stack)).toEqual({});
+});
+
+test("`npm stop` removes the own container too", async () => {
+  await pulumi.succeed("up", ...atOnce, "--config", "joiners=0");
+  await project.succeed("stop", "--stack", stack);
+  expect(await remainsOf(stack)).toEqual([]);
 });
