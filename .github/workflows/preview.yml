@@ -25,6 +25,7 @@ jobs:
     timeout-minutes: 10
     outputs:
       stacks: ${{ steps.concerned.outputs.stacks }}
+      encrypted: ${{ steps.dev.outputs.encrypted }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -39,6 +40,12 @@ jobs:
         run: |
           stacks="$(node github/concernedStacks.ts --base HEAD^1)"
           echo "stacks=$stacks" >>"$GITHUB_OUTPUT"
+      - id: dev
+        name: Look for encrypted values, which the job fork cannot read
+        run: |
+          if git grep --quiet --word-regexp 'secure:' HEAD HEAD^1 -- Pulumi.dev.yaml; then
+            echo encrypted=true >>"$GITHUB_OUTPUT"
+          fi
 
   # Compared with the state in the shared backend.
   deployed:
@@ -106,6 +113,7 @@ jobs:
       - name: Use the runner's engine
         run: sed -i '/^ *serf:docker\(Host\|CertPath\):/d' Pulumi.dev.yaml
       - name: Bring the base up
+        if: needs.stacks.outputs.encrypted != 'true'
         run: npm start -- --stack dev
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -116,7 +124,16 @@ jobs:
       - name: Use the runner's engine
         run: sed -i '/^ *serf:docker\(Host\|CertPath\):/d' Pulumi.dev.yaml
       - name: Preview
+        if: needs.stacks.outputs.encrypted != 'true'
         run: npm run preview -- --stack dev --markdown review-dev.md
+      - name: Say why there is no preview
+        if: needs.stacks.outputs.encrypted == 'true'
+        run: |
+          cat >review-dev.md <<'END'
+          ### Stack `dev`
+
+          **Not previewed, because its file has encrypted values, and this run has no passphrase.**
+          END
       - name: Show the review
         if: ${{ !cancelled() }}
         run: |

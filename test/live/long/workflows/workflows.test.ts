@@ -5,6 +5,7 @@ import { docker } from "../../../support/docker.ts";
 import { execute } from "../../../workflows/machine.ts";
 import type { RunResult, Trigger } from "../../../workflows/runner.ts";
 import { containersOf } from "../../support/inspect.ts";
+import { configText } from "../../support/project.ts";
 import type { Proposal } from "./origin.ts";
 import {
   config,
@@ -38,6 +39,14 @@ test("Dependabot's change is previewed without secrets, like a fork's", async ()
   const trigger = pullRequest(2, await origin.propose(withJoiners(2)));
   const review = await previewOnRunner({ ...trigger, actor: "dependabot[bot]" });
   expect(review).toContain("1 member joins");
+});
+
+test("without a passphrase, a stack with encrypted values is built, and said not to be previewed", async () => {
+  await startApi();
+  const file = `${configText(config)}  serf:secrets:\n    word:\n      secure: v1:c2FsdA==:c2VjcmV0\n`;
+  const trigger = pullRequest(2, await origin.propose({ [configFile]: file }));
+  const review = await previewOnRunner({ ...trigger, actor: "dependabot[bot]" });
+  expect(review).toContain("**Not previewed, because its file has encrypted values");
 });
 
 describe("a fork's change", () => {
