@@ -59,7 +59,7 @@ await command(
     );
     if (code === 0) return 0;
     throw new UserError(
-      "The deployment failed, so the stack may still run an earlier commit. Pulumi's output says why.",
+      "The deployment failed, so the stack may be down, or still run an earlier commit. Pulumi's output says why.",
     );
   },
   {

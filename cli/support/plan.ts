@@ -158,6 +158,10 @@ export class PlanOutput {
     return !this.#isHidden;
   }
 
+  get isBuildViolated(): boolean {
+    return this.#resource?.endsWith("-build") ?? false;
+  }
+
   /** What differs from the plan, as the start of a sentence; undefined when nothing does. */
   get violation(): string | undefined {
     if (!this.#isViolated) return undefined;
@@ -187,7 +191,10 @@ export async function applyPlan({ stack, env }: Stack, file: string): Promise<nu
   const code = await pulumi(args, variables, { stdio: ["ignore", "pipe", "pipe"], started });
   await Promise.all(forwarding);
   if (output.violation === undefined) return code;
-  throw new UserError(`${output.violation}; ${previewAgainHint(stack, file)}`);
+  const note = output.isBuildViolated
+    ? " A plan or a review in a build context changes that image, so save them elsewhere."
+    : "";
+  throw new UserError(`${output.violation}; ${previewAgainHint(stack, file)}${note}`);
 }
 
 async function forwardLines(

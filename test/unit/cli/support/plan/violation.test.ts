@@ -41,6 +41,15 @@ test.each([
 });
 
 test.each([
+  ["web-app-build", true],
+  ["joiner-1", false],
+])("whether a violation of %s can come from a file in a build context", (name, isBuild) => {
+  const output = new PlanOutput();
+  output.accepts(`error: resource ${urn.replace("joiner-1", name)} violates plan: properties`);
+  expect(output.isBuildViolated).toBe(isBuild);
+});
+
+test.each([
   "error: replace is not allowed by the plan: no steps were expected for this resource",
   "    error: resource violates plan: properties changed: ++members[{[]}]",
 ])("a violation that names no resource and stopped the `up`: %s", (line) => {
