@@ -106,7 +106,7 @@ async function keepPageUpdated(
     events.unshift(event);
     events.splice(maxEvents);
     state = { ...state, status: applyEvent(event, state.status) };
-    page.publish({ ...state, events });
+    publish();
     wakeUp.resolve(undefined);
   };
   void keepFollowing(async () => {
@@ -123,7 +123,8 @@ async function keepPageUpdated(
       target.engines.map(async (engine) => {
         for await (const line of containerEvents(engine, stack, signal)) {
           const [action = "", name = ""] = line.split(" ");
-          recordEvent(`container-${action}`, [name]);
+          // Temporary containers have random names.
+          if (name.startsWith(prefix)) recordEvent(`container-${action}`, [name]);
         }
       }),
     );
@@ -136,8 +137,13 @@ async function keepPageUpdated(
         void readAgain();
       state = stateOf(await read(target).catch((error: unknown) => error as Error));
     }
-    page.publish({ ...state, events });
+    publish();
     await Promise.race([wakeUp.promise, pause(pollInterval)]);
+  }
+
+  /** Without a viewer, the state is not read and may be old. */
+  function publish(): void {
+    if (page.isWatched) page.publish({ ...state, events });
   }
 
   function stateOf(result: Status | Error) {

@@ -161,10 +161,13 @@ function show() {
   Object.assign(find("#site"), { href: siteUrl, hidden: siteUrl === "" });
   setText("#site", siteUrl);
   const alive = sum(groups.map((group) => group.alive));
-  renderRows(find("#sums"), [
-    ["members", `${alive} of ${sum(groups.map(({ expected }) => expected))}`],
+  const requests = /** @type {[string, string][]} */ ([
     ["requests/s", String(curve.at(-1))],
     ["failed requests", String(sum(members.map(({ app }) => app?.failed)))],
+  ]);
+  renderRows(find("#sums"), [
+    ["members", `${alive} of ${sum(groups.map(({ expected }) => expected))}`],
+    ...(groups.some(({ app }) => app) ? requests : []),
   ]);
   const items = notes.map((note) => /** @type {const} */ ([note.text, note.details]));
   renderList(find("#notes"), "note", items, (element, details, text) => {

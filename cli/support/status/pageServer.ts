@@ -105,7 +105,11 @@ export class PageServer {
     response.writeHead(200, { ...headers, "content-type": "text/event-stream" });
     response.write(this.#latest);
     this.#viewers.add(response);
-    response.once("close", () => this.#viewers.delete(response));
+    response.once("close", () => {
+      this.#viewers.delete(response);
+      // Nothing polls the cluster without a viewer, so the next one must not see this state.
+      if (!this.isWatched) this.#latest = "";
+    });
     this.onViewer();
   }
 }

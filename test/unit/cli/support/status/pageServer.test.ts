@@ -72,6 +72,24 @@ test("a subscriber gets the latest state, then each update", async () => {
   await vi.waitFor(() => expect(page.isWatched).toBe(false));
 });
 
+test("a subscriber does not get the state that the previous one has left behind", async () => {
+  const publish = (title: string) =>
+    page.publish({ ...pageState("dev", "serf-", new Error(title), false), events: [] });
+  const first = get(new URL("/state", page.url)).on("error", () => undefined);
+  await vi.waitFor(() => expect(page.isWatched).toBe(true));
+  publish("old");
+  first.destroy();
+  await vi.waitFor(() => expect(page.isWatched).toBe(false));
+
+  page.onViewer = () => publish("new");
+  let seen = "";
+  get(new URL("/state", page.url), (response) => {
+    response.on("data", (chunk: Buffer) => (seen += chunk.toString())).on("error", () => undefined);
+  });
+  await vi.waitFor(() => expect(seen).toContain('"title":"new"'));
+  expect(seen).not.toContain('"title":"old"');
+});
+
 test("the server starts even if the port is in use", async () => {
   const other = await PageServer.start(Number(new URL(page.url).port));
   expect(other.url).not.toBe(page.url);
