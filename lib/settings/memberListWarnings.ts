@@ -13,7 +13,8 @@ export function memberListWarnings(settings: Relevant): string[] {
       ...Object.values(own).flatMap((handler) =>
         handler ? missedJoinWarning(`groups.${name}.`, handler) : [],
       ),
-      ...(workload?.templates.length && !workload.joinFirst
+      ...(workload?.templates.some(({ text }) => tokensOf(text).some(listsMembers)) &&
+      !workload.joinFirst
         ? [
             `groups.${name}.workload has templates, but not joinFirst, so a new member's workload starts with files that ` +
               "list no other member. Set joinFirst to true.",
@@ -49,16 +50,24 @@ function unknownGroupWarnings({ groups, advertise, guests }: Relevant): string[]
   );
 }
 
-/** The string literals that directly follow `members` or `allMembers` in the actions of a template. */
-function groupsNamedIn(template: string): string[] {
+/** The comments, string literals, words and other characters in the actions of a template. */
+function tokensOf(template: string): string[] {
   const actions = template.match(/\{\{.*?\}\}/gs) ?? [];
-  const tokens = actions.flatMap(
+  return actions.flatMap(
     (action) => action.match(/\/\*.*|"(?:\\.|[^"\\])*"|`[^`]*`|[$\w]+|\S/gs) ?? [],
   );
+}
+
+function listsMembers(token: string): boolean {
+  return token === "members" || token === "allMembers";
+}
+
+/** The string literals that directly follow `members` or `allMembers`. */
+function groupsNamedIn(template: string): string[] {
   let isArgument = false;
-  return tokens.flatMap((token) => {
+  return tokensOf(template).flatMap((token) => {
     if (isArgument && /^["`]/.test(token)) return [token.slice(1, -1)];
-    isArgument = token === "members" || token === "allMembers";
+    isArgument = listsMembers(token);
     return [];
   });
 }

@@ -7,6 +7,7 @@ const texts: Readonly<Record<string, string>> = {
   "a.tmpl": "\ufeff{{ self.Name }}",
   "groups.tmpl": `members "text" {{/* members "comment" */}}{{ members "lb" "seed" "host" "wbe" }}
     {{- range (allMembers "wbe" \`bd\`).Names }}{{ printf "members %s" "x" }}{{ end }}`,
+  "list.tmpl": "{{ range members }}{{ .Name }}{{ end }}",
   "large.tmpl": "x".repeat(70_000),
 };
 const facts = { ...place, readText: (path: string) => texts[path] };
@@ -66,8 +67,13 @@ test("a source must not hold the deployment's secrets", () => {
 });
 
 test.for([
-  [{ templates: { "/a": { source } } }, {}, /^groups.lb.workload has templates, but not joinFirst/],
-  [{ templates: { "/a": { source } }, joinFirst: true }, {}, undefined],
+  [
+    { templates: { "/a": { source: "list.tmpl" } } },
+    {},
+    /^groups.lb.workload has templates, but not joinFirst/,
+  ],
+  [{ templates: { "/a": { source: "list.tmpl" } }, joinFirst: true }, {}, undefined],
+  [{ templates: { "/a": { source } } }, {}, undefined],
   [{}, { a: "member-join,member-leave" }, /^groups.lb.handlers.a has the event member-join, but/],
   [{}, { a: "member-join,member-update", b: "*", c: "member-leave", load: false }, undefined],
 ] as const)("the warning for %j with the handlers %j", ([workload, handlers, warning]) => {
