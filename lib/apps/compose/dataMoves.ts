@@ -68,10 +68,12 @@ function checked(conversion: Conversion, service: Service, move: DataMove): Data
     );
   const target = conversion.engine?.volumes.get(to);
   // A custom volume may be the data itself instead of a copy, and its driver may delete that with the volume.
-  if (target && !target.isCustom)
-    service.requireDecision(
-      `volumes: ${to} exists already, and may be outdated or half copied. If Compose has the current data, run \`docker volume rm ${to}\` first, which discards what the stack has written there. Otherwise skip its copy command.`,
-    );
+  if (!target || target.isCustom) return move;
+  const blocking = otherUsers(conversion, to);
+  const first = blocking.length > 0 ? `remove ${blocking.join(", ")} and ` : "";
+  service.requireDecision(
+    `volumes: ${to} exists already, and may be outdated or half copied. If Compose has the current data, ${first}run \`docker volume rm ${to}\` first, which discards what the stack has written there. Otherwise skip its copy command.`,
+  );
   return move;
 }
 

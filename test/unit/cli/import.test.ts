@@ -272,6 +272,9 @@ test("a target that exists is a decision, unless it is the only copy", async () 
   engine.addVolume("shop_data");
   await importServices(services);
   expect(printed.at(-1)).toMatch(/Decide[^]*`docker volume rm serf-test-db-1-data`[^]*retire/);
+  engine.addContainer("dump", { volumes: { "/source": "serf-test-db-1-data" } });
+  await importServices({ db: { image, volumes: [volume("data", "/data")] } });
+  expect(printed.join()).toContain("remove dump and run `docker volume rm serf-test-db-1-data`");
 });
 
 test("a service that never had a container is a decision", async () => {
