@@ -132,7 +132,7 @@ config:
     description: "Whether to protect the stack from being destroyed: true or false."
     default: "false"
   retainData:
-    description: "Whether to keep the agents' data volume when the stack is destroyed: true or false."
+    description: "Whether a destroy keeps the agents' data volume, and `stop --volumes` keeps all volumes: true or false."
     default: "false"
   owner:
     description: "The owner of the stack, as shown by `npm run stacks`: at most 64 letters, digits, spaces and characters of . _ @ + -. Default: the user who first deployed the stack."

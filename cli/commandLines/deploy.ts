@@ -99,8 +99,8 @@ export const appCommands = {
     name: "rollback",
     summary: "Gives apps their previous images.",
     details:
-      "Without APP it takes all apps except those with volumes of their own, or with data and stopFirst. Jobs with the same " +
-      "image or build go along. All other settings stay as configured. A second rollback undoes the first.",
+      "Without APP it takes the apps of the last release, except those with volumes of their own, or with data and stopFirst. " +
+      "Jobs with the same image or build go along. All other settings stay as configured. A second rollback undoes the first.",
     example: "web --stack shop",
     positionals: ["[APP...]"],
     options: {

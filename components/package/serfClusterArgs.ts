@@ -161,7 +161,7 @@ export interface SerfClusterArgs {
    * set with --secret. Default: none.
    */
   readonly secrets?: Readonly<Record<string, pulumi.Input<string>>>;
-  /** Whether to keep the agents' data volume when the stack is destroyed. Default: false. */
+  /** Whether a destroy keeps the agents' data volume, and `stop --volumes` keeps all volumes. Default: false. */
   readonly retainData?: boolean;
   /** Whether to allow enlarging the kernel's neighbour table to the size that the agents need. Default: false. */
   readonly tuneKernel?: boolean;

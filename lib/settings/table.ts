@@ -242,7 +242,8 @@ export const table = {
   }),
   protect: flag(false, { description: "Whether to protect the stack from being destroyed" }),
   retainData: flag(false, {
-    description: "Whether to keep the agents' data volume when the stack is destroyed",
+    description:
+      "Whether a destroy keeps the agents' data volume, and `stop --volumes` keeps all volumes",
   }),
   ...ownershipSettings,
   importedFrom: optionalText({
