@@ -121,13 +121,14 @@ describe("a change from a branch of the same repository", () => {
     expect(outcome(results)).toEqual({
       stacks: "success",
       [`deployed (${stack})`]: "failure",
-      [`build (${stack})`]: "success",
+      [`build (${stack})`]: "failure",
       comment: "success",
       previews: "failure",
     });
     expect(github.commentsOf(6)[0]?.body).toContain(
       'joiners must be a whole number from 0 to 1000, but is "many"',
     );
+    expect(github.commentsOf(6)[0]?.body).toContain("The build check could not run.");
   });
 
   test("has no secret in its plan", async () => {
