@@ -36,6 +36,7 @@ const (
 // its log, so there is none while the peers stay joined, or stay down.
 func (a *Agent) keepJoiningPeers() {
 	var departures departureWatch
+	hadDeparture := false
 	isJoined, lastErrors := map[string]bool{}, map[string]string{}
 	note := func(name string, err error) {
 		if err != nil && logs.CauseOf(err) != lastErrors[name] {
@@ -45,9 +46,12 @@ func (a *Agent) keepJoiningPeers() {
 	}
 	for ; ; time.Sleep(peerInterval) {
 		config, _ := group.ReadConfig(a.File)
-		if len(config.Peers) > 0 && departures.haveHappened() {
+		hasDeparture := len(config.Peers) > 0 && departures.haveHappened()
+		// An agent that has left accepts joins for a few more seconds, so the next round checks again.
+		if hasDeparture || hadDeparture {
 			clear(isJoined)
 		}
+		hadDeparture = hasDeparture
 		round := map[string]bool{}
 		for _, peer := range config.Peers {
 			addresses, err := resolve(peer)
