@@ -19,6 +19,7 @@ import { runError } from "./stack/inputError.ts";
 import type { LayerFactory } from "./stack/layer.ts";
 import { loadSettings } from "./stack/loadSettings.ts";
 import type { DeclaredCluster, StackOutputs } from "./stack/outputs.ts";
+import { watchOwnResources } from "./stack/ownResources.ts";
 import { planStack } from "./stack/plan.ts";
 import { withProviderEngine } from "./stack/providerEngine.ts";
 import { removeUnrecordedObjects } from "./stack/reconcile.ts";
@@ -63,7 +64,7 @@ export function stackProgram<Plan extends StackPlan>(
 }
 
 async function runStack(
-  declare: DeclareCluster<unknown>,
+  declare: DeclareCluster<StackPlan>,
   chooseTopology: (settings: Settings) => Topology,
 ): Promise<Partial<StackOutputs>> {
   if (!patchLoadedSdk(pulumi)) {
@@ -72,14 +73,17 @@ async function runStack(
     );
   }
   try {
-    const cluster = await withProviderEngine(stackCluster());
+    // Before the first `await`, or the resources at the top of `index.ts` would be under way unseen.
+    const ownResources = watchOwnResources(stackCluster());
+    const cluster = await withProviderEngine(ownResources.cluster);
     if (process.env[destroyVariable]) {
       await reconcileForDestroy(cluster, chooseTopology);
       return {};
     }
     const warning = configSizeWarning(pulumi.runtime.allConfig());
     if (warning !== undefined) void pulumi.log.warn(warning);
-    const { outputs, isDone } = await declare(cluster);
+    const { outputs, isDone, plan } = await declare(cluster);
+    if (plan.generations.recorded.containers.size > 0) ownResources.keepApart();
     await isDone;
     return outputs;
   } catch (error) {

@@ -154,6 +154,45 @@ export function hasMocks(): boolean {
   throw unsupported("the resource monitor of its SDK");
 }
 
+/** A resource whose inputs have all resolved. */
+export interface Registration {
+  readonly type: string;
+  readonly name: string;
+  readonly isCustom: boolean;
+  /** Its option `deleteBeforeReplace`. */
+  readonly isDeletedFirst: boolean;
+}
+
+/**
+ * Lets a function choose the moment at which each resource goes to Pulumi. `register` resolves when Pulumi is done with
+ * it, whatever the result. A transform learns only of the beginning, and a resource hook would break a plain destroy.
+ */
+export function interceptRegistrations(
+  intercept: (resource: Registration, register: () => Promise<void>) => Promise<void>,
+): void {
+  const monitor = internal(pulumi.runtime, "getMonitor", isMethod)();
+  if (!isMap(monitor)) throw unsupported("the resource monitor of its SDK");
+  const send = internal(monitor, "registerResource", isMethod);
+  const intercepted = (request: object, respond: (...answer: unknown[]) => void) => {
+    const read = (getter: string) => internal(request, getter, isMethod).call(request);
+    const resource: Registration = {
+      type: String(read("getType")),
+      name: String(read("getName")),
+      isCustom: read("getCustom") === true,
+      isDeletedFirst: read("getDeletebeforereplace") === true,
+    };
+    const register = () =>
+      new Promise<void>((done) =>
+        send.call(monitor, request, (...answer: unknown[]) => {
+          respond(...answer);
+          done();
+        }),
+      );
+    void intercept(resource, register);
+  };
+  Reflect.set(monitor, "registerResource", intercepted);
+}
+
 const secretKeysVariable = "PULUMI_CONFIG_SECRET_KEYS";
 
 /** The configuration keys whose values are secrets, with their namespaces. */

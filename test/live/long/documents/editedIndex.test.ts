@@ -73,6 +73,28 @@ test("what a transform changes is no drift, and an edit by hand is undone even a
   await pulumi.succeed("preview", "--expect-no-changes");
 });
 
+test.each([
+  ["at the top of index.ts", "export default", ""],
+  ["that follows the seed", "return { base", "dependsOn: seed"],
+])("an own resource %s that fails leaves no member down", async (_, place, options) => {
+  const program = project.read("index.ts");
+  const running = async () =>
+    (await docker(["ps", "-q", `--filter=name=^serf-${stack}-(seed|joiner)`]))
+      .split("\n")
+      .filter(Boolean);
+  // It fails at the worst moment, if there is one: as soon as a joiner is gone.
+  const count = `$(docker ps -q --filter name=^serf-${stack}-joiner | wc -l)`;
+  const create = `for i in $(seq 100); do [ ${count} = 3 ] || break; sleep 0.1; done; exit 1`;
+  const failing = `new local.Command("failing", { create: ${JSON.stringify(create)} }, { ${options} });\n`;
+  const imports = 'import { local } from "@pulumi/command";\n';
+  project.write("index.ts", imports + program.replace(place, () => failing + place));
+  const replaced = ["--replace", "**::joiner-*"];
+  expect(await pulumi.fail("up", ...atOnce, ...replaced)).toContain("exit status 1");
+  project.write("index.ts", program);
+  expect(await running()).toHaveLength(4);
+  await pulumi.succeed("up", ...atOnce);
+});
+
 test("a refused destroy says what to do, and that works", async () => {
   expect(await pulumi.fail("destroy", "--yes")).toContain("set-protect-false-and-run-up");
   await pulumi.succeed("up", ...atOnce, "--config", "protect=false");

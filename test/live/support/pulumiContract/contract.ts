@@ -31,6 +31,10 @@ const inEveryRun = {
   isPlaceholderCurrent: true,
   aliases: { renamed: [urn(`${part}$${part}`, "previous"), urn(part, "renamed")], plain: [] },
   sources: { constant: [], id: ["source"], inner: ["plain", "source"] },
+  registered: [
+    { type: "pulumi:index:Stash", name: "source", isCustom: true, isDeletedFirst: true },
+    { type: part, name: "plain", isCustom: false, isDeletedFirst: false },
+  ],
   provider: {
     logins: [{ address: "one.example", username: "team", password: "sesame" }],
     sshOptions: ["-i", "key"],

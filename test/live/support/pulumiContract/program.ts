@@ -19,6 +19,12 @@ const stackName = [pulumi.getOrganization(), pulumi.getProject(), pulumi.getStac
 const state = await internals.readStackResources(stackName);
 const isSecondPreview = pulumi.runtime.isDryRun() && state.length > 0;
 
+const registered: internals.Registration[] = [];
+internals.interceptRegistrations(async (resource, register) => {
+  await register();
+  registered.push(resource);
+});
+
 const host = `unix://${resolve("engine.sock")}`;
 const provider = new docker.Provider("provider", {
   host,
@@ -30,7 +36,7 @@ const provider = new docker.Provider("provider", {
 });
 
 // A custom resource that needs no plugin. A preview does not know a new one's ID.
-const source = new pulumi.Stash("source", { input: 1 });
+const source = new pulumi.Stash("source", { input: 1 }, { deleteBeforeReplace: true });
 const id = source.id.apply(() => "id");
 new Part("dependent", { dependsOn: [internals.sourcesOf(id)] });
 
@@ -102,6 +108,7 @@ const answers = {
   bareProvider: isSecondPreview
     ? await internals.providerSettings(new docker.Provider("bare", { host }))
     : undefined,
+  registered: ["source", "plain"].map((wanted) => registered.find(({ name }) => name === wanted)),
   inherited: isSecondPreview ? await inheritedOptions() : undefined,
 };
 
