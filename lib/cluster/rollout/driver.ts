@@ -19,8 +19,8 @@ export interface Deployment {
   announce(members: readonly ScheduledMember[]): void;
 }
 
-/** Seconds for which one observation serves the members that Pulumi leaves as they are. */
-const maxObservationAge = 2;
+/** Seconds for which one observation serves while Pulumi changes nothing. Serf takes about as long to notice a failure. */
+const maxObservationAge = 5;
 
 const seconds = (): number => Date.now() / 1000;
 
