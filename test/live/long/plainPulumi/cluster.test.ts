@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { run } from "../../../../lib/host/run.ts";
 import { runningAgents } from "../../../../lib/serf/stackAgent.ts";
 import { docker } from "../../../support/docker.ts";
 import { killTree } from "../../support/hosts/processes.ts";
@@ -91,8 +92,9 @@ describe("a destroy leaves nothing of a first `up` that was killed", () => {
     project.configure(stack, { joiners: 2 });
     const { child, ended } = pulumi.start("up", ...atOnce);
     await reach();
-    // The agent has a session of its own, and survives the end of a terminal or of a CI job.
-    await killTree(child.pid!, hostAgents());
+    // The agent and the writer of its log have sessions of their own, and survive the end of a terminal or of a CI job.
+    const writers = await run("pgrep", ["-f", "serf-log agent.log"]).catch(() => "");
+    await killTree(child.pid!, [...hostAgents(), ...writers.split("\n").map(Number)]);
     await ended;
     await afterKill?.();
     await pulumi.succeed("cancel", "--yes");
