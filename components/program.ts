@@ -83,7 +83,7 @@ async function runStack(
     const warning = configSizeWarning(pulumi.runtime.allConfig());
     if (warning !== undefined) void pulumi.log.warn(warning);
     const { outputs, isDone, plan } = await declare(cluster);
-    if (plan.generations.recorded.containers.size > 0) ownResources.keepApart();
+    ownResources.keepApart(plan);
     await isDone;
     return outputs;
   } catch (error) {

@@ -95,6 +95,22 @@ test.each([
   await pulumi.succeed("up", ...atOnce);
 });
 
+test("an own resource that waits for a new member does not hold it back", async () => {
+  const program = project.read("index.ts");
+  const create = `for i in $(seq 60); do docker exec serf-${stack}-joiner-4 true && exit; sleep 1; done; exit 1`;
+  const waiting = `new local.Command("waiting", { create: ${JSON.stringify(create)} });\n`;
+  const imports = 'import { local } from "@pulumi/command";\n';
+  project.write("index.ts", imports + program.replace("return { base", (line) => waiting + line));
+  const settings = ["joiners=4", "maxUnavailable=1", "limits.memory=112"];
+  await pulumi.succeed(
+    "up",
+    ...atOnce,
+    "--config-path",
+    ...settings.flatMap((setting) => ["--config", setting]),
+  );
+  project.write("index.ts", program);
+});
+
 test("a refused destroy says what to do, and that works", async () => {
   expect(await pulumi.fail("destroy", "--yes")).toContain("set-protect-false-and-run-up");
   await pulumi.succeed("up", ...atOnce, "--config", "protect=false");
