@@ -86,7 +86,7 @@ test("after an `up` that failed on tags the stack is unhealthy, and the review s
   await docker(["exec", web, "serf", "tags", "-set", `own=${"x".repeat(450)}`]);
   await set("tags.zone", "y".repeat(70));
   expect(await pulumi.fail("up", ...atOnce)).toContain("wrong tags");
-  expect(await command(1, "status")).toMatch(/unhealthy[^]*-web-1 +wrong tags/);
+  expect(await command(1, "status")).toMatch(/unhealthy[^]*-web-1 has wrong tags/);
   expect(await command(0, "preview", "--offline", "--summary")).toMatch(/\ntags.zone +\(not set\)/);
 });
 
