@@ -33,8 +33,11 @@ test("the two sides never work at once, each works side by side, and all work en
 
 test("work that needs the other side holds it back only for a while", async () => {
   const turns = new Turns(1000);
-  const member = Promise.withResolvers<void>();
-  const replace = vi.fn(() => Promise.resolve(member.resolve()));
+  const member: PromiseWithResolvers<void> = Promise.withResolvers();
+  const replace = vi.fn(() => {
+    member.resolve();
+    return member.promise;
+  });
   const both = [turns.take("own", () => member.promise), turns.take("cluster", replace)];
   await vi.advanceTimersByTimeAsync(999);
   expect(replace).not.toHaveBeenCalled();
