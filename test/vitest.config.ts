@@ -6,12 +6,14 @@ const mainFiles = ["cluster", "workload", "pulumiInternals"].map(
   (name) => `test/live/quick/${name}.test.ts`,
 );
 
-/** The unit tests that `npm test` leaves to `test:quick`: two slow files, and the tests of the test harness and benchmarks. */
+/** The unit tests that `npm test` leaves to `test:quick`: slow files, and the tests of the workflows, the test harness and benchmarks. */
 const extraUnitFiles = [
+  "test/unit/{examples,interface}.test.ts",
   "test/unit/lib/review/reasons.test.ts",
+  "test/unit/lib/cluster/observe/leftovers/walk.test.ts",
   "test/unit/cli/setup/run.test.ts",
   "test/unit/cli/development/test*.test.ts",
-  "test/unit/{bench,live}/**/*.test.ts",
+  "test/unit/{bench,github,live,workflows}/**/*.test.ts",
 ];
 
 /** Files that restart the engine, change a setting of the machine, or measure times. */
