@@ -116,11 +116,10 @@ test("an app gets all container settings", async () => {
   expect(readFileSync(join(hostFolder, "out"), "utf8")).toBe("out\n");
   await expect(site.exec("web", "touch /host-ro/out")).rejects.toThrow("Read-only");
   expect(
-    await site.exec(
-      "web",
-      "pwd; ulimit -n; cat /proc/sys/net/core/somaxconn; grep -c office hosts",
-    ),
-  ).toBe("/etc\n1000\n777\n1");
+    await site.exec("web", "pwd; cat /proc/sys/net/core/somaxconn; grep -c office hosts"),
+  ).toBe("/etc\n777\n1");
+  // The app's own process: one that `docker exec` starts sometimes gets the hard limit as its soft one.
+  expect(await site.exec("web", "cat /proc/1/limits")).toMatch(/open files +1000 +2000 /);
   expect(await fieldOf((await site.running("web"))[0]!, "HostConfig.ShmSize")).toBe(
     String(96 * 2 ** 20),
   );
