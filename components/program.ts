@@ -19,12 +19,12 @@ import { runError } from "./stack/inputError.ts";
 import type { LayerFactory } from "./stack/layer.ts";
 import { loadSettings } from "./stack/loadSettings.ts";
 import type { DeclaredCluster, StackOutputs } from "./stack/outputs.ts";
-import { watchOwnResources } from "./stack/ownResources.ts";
 import { planStack } from "./stack/plan.ts";
 import { withProviderEngine } from "./stack/providerEngine.ts";
 import { removeUnrecordedObjects } from "./stack/reconcile.ts";
 import type { StackPlan } from "./stack/stackPlan.ts";
 import type { Topology } from "./stack/topology.ts";
+import { watchUserResources } from "./stack/userResources.ts";
 import { type DeclareOnServices, serviceTopology } from "./swarm/topology.ts";
 
 /** What is built on top of the cluster. */
@@ -74,8 +74,8 @@ async function runStack(
   }
   try {
     // Before the first `await`, or the resources at the top of `index.ts` would be under way unseen.
-    const ownResources = watchOwnResources(stackCluster());
-    const cluster = await withProviderEngine(ownResources.cluster);
+    const userResources = watchUserResources(stackCluster());
+    const cluster = await withProviderEngine(userResources.cluster);
     if (process.env[destroyVariable]) {
       await reconcileForDestroy(cluster, chooseTopology);
       return {};
@@ -83,7 +83,7 @@ async function runStack(
     const warning = configSizeWarning(pulumi.runtime.allConfig());
     if (warning !== undefined) void pulumi.log.warn(warning);
     const { outputs, isDone, plan } = await declare(cluster);
-    ownResources.keepApart(plan);
+    userResources.keepApart(plan);
     await isDone;
     return outputs;
   } catch (error) {

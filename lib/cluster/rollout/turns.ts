@@ -1,8 +1,8 @@
-export type Side = "cluster" | "own";
+export type Side = "cluster" | "user";
 
 /** Lets the work of one side run together, but never beside that of the other side. */
 export class Turns {
-  readonly #underWay = { cluster: new Set<Promise<void>>(), own: new Set<Promise<void>>() };
+  readonly #underWay = { cluster: new Set<Promise<void>>(), user: new Set<Promise<void>>() };
   readonly #patience: number;
 
   /** @param patience milliseconds after which work no longer holds back the other side, since it may be waiting for that. */
@@ -12,7 +12,7 @@ export class Turns {
 
   /** @param work reports its own failure, and must not reject. */
   async take(side: Side, work: () => Promise<void>): Promise<void> {
-    const others = this.#underWay[side === "own" ? "cluster" : "own"];
+    const others = this.#underWay[side === "user" ? "cluster" : "user"];
     while (others.size > 0) await Promise.all(others);
 
     const turn: PromiseWithResolvers<void> = Promise.withResolvers();

@@ -11,7 +11,7 @@ test("the two sides never work at once, each works side by side, and all work en
   for (let seed = 1; seed <= 100; seed++) {
     const random = randomNumbers(seed);
     const turns = new Turns(1000);
-    const working = { cluster: 0, own: 0 };
+    const working = { cluster: 0, user: 0 };
     const seen: (typeof working)[] = [];
     const arrive = async (side: Side) => {
       await sleep(Math.floor(random() * 100));
@@ -22,12 +22,12 @@ test("the two sides never work at once, each works side by side, and all work en
         working[side]--;
       });
     };
-    const all = Array.from({ length: 30 }, () => arrive(random() < 0.5 ? "cluster" : "own"));
+    const all = Array.from({ length: 30 }, () => arrive(random() < 0.5 ? "cluster" : "user"));
     await vi.runAllTimersAsync();
     await Promise.all(all);
-    const overlaps = seen.filter(({ cluster, own }) => cluster > 0 && own > 0);
+    const overlaps = seen.filter(({ cluster, user }) => cluster > 0 && user > 0);
     expect(overlaps, `seed ${seed}`).toEqual([]);
-    expect(Math.max(...seen.map(({ cluster, own }) => cluster + own))).toBeGreaterThan(1);
+    expect(Math.max(...seen.map(({ cluster, user }) => cluster + user))).toBeGreaterThan(1);
   }
 });
 
@@ -38,7 +38,7 @@ test("work that needs the other side holds it back only for a while", async () =
     member.resolve();
     return member.promise;
   });
-  const both = [turns.take("own", () => member.promise), turns.take("cluster", replace)];
+  const both = [turns.take("user", () => member.promise), turns.take("cluster", replace)];
   await vi.advanceTimersByTimeAsync(999);
   expect(replace).not.toHaveBeenCalled();
   await vi.advanceTimersByTimeAsync(1);

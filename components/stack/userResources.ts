@@ -15,14 +15,14 @@ const patience = 120_000;
 /** Milliseconds after which a member's wait is explained. */
 const silentWait = 10_000;
 
-interface OwnResources {
+interface UserResources {
   /** The cluster, with the options that tell its resources from the user's. */
   readonly cluster: Cluster;
   /** From here on, the user's resources take turns with what already runs. A new member has nothing to lose. */
   readonly keepApart: (plan: StackPlan) => void;
 }
 
-export function watchOwnResources(cluster: Cluster): OwnResources {
+export function watchUserResources(cluster: Cluster): UserResources {
   /** The cluster's resources by type and name, each with the name of its Docker object, if it has one. */
   const ofCluster = new Map<string, unknown>();
   const mark: pulumi.ResourceTransformation = ({ type, name, props }) => {
@@ -41,7 +41,7 @@ export function watchOwnResources(cluster: Cluster): OwnResources {
     const explainWait = waitExplainer();
     interceptRegistrations(({ type, name, isCustom, isDeletedFirst }, register) => {
       const key = `${type}::${name}`;
-      if (isCustom && !ofCluster.has(key)) return turns.take("own", register);
+      if (isCustom && !ofCluster.has(key)) return turns.take("user", register);
       if (!isDeletedFirst || !isRunning(name, ofCluster.get(key))) return register();
       const timer = setTimeout(explainWait, silentWait).unref();
       return turns.take("cluster", () => {
