@@ -5,7 +5,15 @@ import { join, resolve } from "node:path";
 import { run } from "../../lib/host/run.ts";
 import { extractInterface } from "./extract.ts";
 
-export const releases = ["18215ca", "8a5b90c", "bf534496", "bf418d41", "9ef7bd76", "4d5701c6"];
+export const releases = [
+  "18215ca",
+  "8a5b90c",
+  "bf534496",
+  "bf418d41",
+  "9ef7bd76",
+  "4d5701c6",
+  "96692624",
+];
 
 const root = resolve(import.meta.dirname, "../..");
 

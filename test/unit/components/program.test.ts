@@ -5,6 +5,7 @@ import { declare, type Declared, told } from "../support/mocks.ts";
 import { deploy, deployProgram, joinersIn } from "../support/program.ts";
 import program030 from "../../interface/released/9ef7bd76.index.ts";
 import program040 from "../../interface/released/4d5701c6.index.ts";
+import program050 from "../../interface/released/96692624.index.ts";
 import { appsLayer } from "../../../components/apps/appsLayer.ts";
 import { declareBase } from "../../../components/cluster/base.ts";
 import { declareImages } from "../../../components/cluster/images.ts";
@@ -91,6 +92,7 @@ const groups = JSON.stringify({
 describe.each([
   ["0.3.0", program030],
   ["0.4.0", program040],
+  ["0.5.0", program050],
 ])("the index.ts of %s", (_, released) => {
   test.each([{}, { join: "gateway" }, { join: "dns" }, { groups, balancer: '{"port": 8080}' }])(
     "declares what today's does with %o",
