@@ -32,6 +32,8 @@ interface ReviewedStack {
   readonly isUnderMaintenance?: boolean;
   /** Policy violations. Default: none. */
   readonly violations?: readonly PolicyViolation[];
+  /** Sentences about what the preview itself cannot show. They precede the other cautions. Default: none. */
+  readonly cautions?: readonly string[];
 }
 
 /** GitHub allows 65,536 characters in a comment; the rest is left for the workflow that posts it. */
@@ -101,7 +103,7 @@ const maxValueLength = 80;
 
 function reviewOf(
   preview: Preview,
-  { maxUnavailable, isUnderMaintenance, violations = [] }: ReviewedStack,
+  { maxUnavailable, isUnderMaintenance, violations = [], cautions = [] }: ReviewedStack,
 ) {
   const { steps = [] } = preview;
   const settings = changedSettings(preview);
@@ -120,6 +122,7 @@ function reviewOf(
   return {
     verdict: refusal(violations) + verdict,
     warnings: [
+      ...cautions,
       ...refused,
       ...cautionsOf(preview),
       ...summary.warnings,

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { commentOf, parseReview } from "../../../../github/support/review.ts";
 import {
   failedReview,
   markdownReview,
@@ -36,6 +37,17 @@ test("a data volume that is deleted with the stack is highlighted, and a retaine
   });
   expect(textReview({ steps: [step(false)] }, all)).toContain("CAUTION: The volume serf-cap-data");
   expect(textReview({ steps: [step(true)] }, all)).not.toContain("CAUTION");
+});
+
+test("a caller's caution is in the review, and beside the verdict in a comment on several stacks", () => {
+  const options = { ...all, cautions: ["Repeat this review."] };
+  expect(textReview(previewOf("none"), options)).toContain("\nCAUTION: Repeat this review.\n");
+  const reviews = ["dev", "prod"].map((stack) =>
+    parseReview(markdownReview(previewOf("none"), { ...options, stack }), stack),
+  );
+  expect(
+    commentOf({ reviews, writtenFor: undefined, commit: undefined, runUrl: undefined }),
+  ).toMatch(/^- `prod`: .* \*\*Caution: Repeat this review\.\*\*$/m);
 });
 
 describe("whatever the size", () => {
