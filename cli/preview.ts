@@ -12,8 +12,9 @@ import { failedOnlyByPolicy, refusal, parsePreview, reasonOf } from "../lib/revi
 import { deployCommands } from "./commandLines/deploy.ts";
 import { pulumiTools, pulumiWithImages } from "./setup/toolchain.ts";
 import { print } from "../lib/host/printable.ts";
+import { behindBaseCautions } from "./support/behindBase.ts";
 import { runBuildCheck } from "./support/buildCheck/run.ts";
-import { addOrigin, clearPlan, originOf } from "./support/plan.ts";
+import { addOrigin, clearPlan, originOf, refuseRunnerEngine } from "./support/plan.ts";
 import {
   previewWithPolicies,
   outputFile,
@@ -82,7 +83,8 @@ async function preview(
   const { isUnderMaintenance } = settings;
   // The setting may be `all`, which is not a number.
   const maxUnavailable = Number(settings.value("maxUnavailable")) || undefined;
-  const reviewOptions = { stack, maxUnavailable, isUnderMaintenance, violations };
+  const cautions = await behindBaseCautions(target);
+  const reviewOptions = { stack, maxUnavailable, isUnderMaintenance, violations, cautions };
   await writeReview(markdownReview(reviewed, reviewOptions));
   isReviewed = true;
   if (summary) print(textReview(reviewed, reviewOptions));
@@ -96,6 +98,7 @@ async function preparePlan(target: CommandStack, planPath: string | undefined) {
   if (planPath === undefined) return undefined;
   const file = outputFile("save-plan", planPath);
   await clearPlan(file);
+  refuseRunnerEngine(target);
   if (!target.exists) {
     const { stack } = target;
     throw new UserError(

@@ -1,8 +1,8 @@
 /** Prints the stacks that a change affects, as a JSON array for a workflow's matrix. */
 import { UserError } from "../lib/host/errors.ts";
 import { type CommandError, run } from "../lib/host/run.ts";
+import { affectedStacks, deployedStacks } from "../lib/review/affectedStacks.ts";
 import { program, text } from "./support/program.ts";
-import { affectedStacks, deployedStacks } from "./support/stacks.ts";
 import { print, printNote } from "../lib/host/printable.ts";
 
 const commandLine = {

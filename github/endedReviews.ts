@@ -2,7 +2,7 @@
 import { print } from "../lib/host/printable.ts";
 import { connect, explainRefusal } from "./support/api.ts";
 import { needed, program, readOptionFile } from "./support/program.ts";
-import { pullRequestsWithReviewStacks } from "./support/stacks.ts";
+import { pullRequestsWithReviewStacks } from "./support/reviewStacks.ts";
 
 const commandLine = {
   usage: "node github/endedReviews.ts --stacks FILE --label NAME",

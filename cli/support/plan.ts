@@ -9,6 +9,7 @@ import { offlineEngine } from "../../lib/cluster/preflight/offline.ts";
 import { hashBuild } from "../../lib/docker/images/buildContext.ts";
 import { ownCommand } from "../../lib/host/advice.ts";
 import { UserError } from "../../lib/host/errors.ts";
+import { githubRunner } from "../../lib/host/githubRunner.ts";
 import { parseJson } from "../../lib/host/json.ts";
 import { isInstalled, ownPath } from "../../lib/host/packageFolder.ts";
 import { stackFileOf } from "../../lib/host/projectFiles.ts";
@@ -16,6 +17,7 @@ import { planVariable } from "../../lib/host/pulumiCommand.ts";
 import { proposedChange } from "../../lib/review/preview.ts";
 import { parallelism, pulumi } from "./stack/stack.ts";
 import type { Stack } from "./stack/state.ts";
+import { hasEmbeddedBackend } from "./stack/stateFiles.ts";
 
 /** The key of the origin in the plan file. Pulumi ignores this key. */
 const originKey = "serf";
@@ -37,6 +39,21 @@ async function removePlan(file: string): Promise<void> {
       `--save-plan is "${file}", which cannot be written: ${(error as Error).message}`,
     );
   });
+}
+
+/** Such a plan would deploy the stack to a machine that is deleted after the job, and report success. */
+export function refuseRunnerEngine({
+  stack,
+  engine,
+  env,
+}: Pick<Stack, "stack" | "engine" | "env">): void {
+  const isOnRunner =
+    githubRunner(env) === "github-hosted" && engine.address.host.startsWith("unix:");
+  if (!isOnRunner || hasEmbeddedBackend(env)) return;
+  throw new UserError(
+    `No plan was saved for stack ${stack}, since its Docker engine is that of GitHub's runner, which is deleted after ` +
+      `the job. Set dockerHost in ${stackFileOf(stack)} to your host's ssh:// address, or use a self-hosted runner.`,
+  );
 }
 
 /** Adds the origin to a plan that Pulumi wrote. Rejects a plan without a Docker engine, which no `up` would match. */

@@ -2,7 +2,7 @@
 import { isStackName } from "../../lib/naming/names.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { codeBlock, inert } from "../../lib/host/inert.ts";
-import { inRolloutOrder } from "./stacks.ts";
+import { inRolloutOrder } from "../../lib/review/affectedStacks.ts";
 
 /** The hidden first line that identifies the comment. */
 export const marker = "<!-- serf-cluster: the review of this pull request -->";

@@ -1,7 +1,13 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { addOrigin, checkPlan, clearPlan } from "../../../../cli/support/plan.ts";
+import {
+  addOrigin,
+  checkPlan,
+  clearPlan,
+  refuseRunnerEngine,
+} from "../../../../cli/support/plan.ts";
+import { engineAt } from "../../../../lib/docker/engine.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 const origin = { stack: "dev", program: "p", state: "s" };
@@ -56,4 +62,20 @@ test("a plan of a preview that named no engine is not kept", async () => {
     /^No plan was saved for stack dev, .* ssh:\/\/\.$/,
   );
   expect(existsSync(file)).toBe(false);
+});
+
+test("a plan for the engine of GitHub's own runner is refused, and no other", () => {
+  const save = (RUNNER_ENVIRONMENT: string, host: string) => () =>
+    refuseRunnerEngine({
+      stack: "dev",
+      engine: engineAt({ host }, "dockerHost"),
+      env: { RUNNER_ENVIRONMENT, PULUMI_BACKEND_URL: "s3://state" },
+    });
+  const local = "unix:///var/run/docker.sock";
+  expect(save("github-hosted", local)).toThrow(
+    /deleted after the job\. Set dockerHost in Pulumi\.dev\.yaml/,
+  );
+  expect(save("github-hosted", "ssh://prod.example")).not.toThrow();
+  expect(save("self-hosted", local)).not.toThrow();
+  expect(save("", local)).not.toThrow();
 });

@@ -4,7 +4,7 @@ import {
   affectedStacks,
   deployedStacks,
   inRolloutOrder,
-} from "../../../../github/support/stacks.ts";
+} from "../../../../lib/review/affectedStacks.ts";
 
 const project = ["Pulumi.yaml", "Pulumi.vagrant.yaml", "index.ts", "README.md"];
 const files = [...project, "Pulumi.dev.yaml", "Pulumi.prod.yaml", "Pulumi.staging.yaml"];

@@ -1,8 +1,6 @@
 /** Which stacks a change affects. */
-import { isStackName } from "../../lib/naming/names.ts";
-import { UserError } from "../../lib/host/errors.ts";
-import { parseJson } from "../../lib/host/json.ts";
-import { isInstalled } from "../../lib/host/packageFolder.ts";
+import { isStackName } from "../naming/names.ts";
+import { isInstalled } from "../host/packageFolder.ts";
 
 /** Stacks that run on a developer's machine. They are neither reviewed nor deployed. */
 const localStacks: readonly string[] = ["vagrant", "example"];
@@ -50,31 +48,4 @@ export function affectedStacks(files: readonly string[], changed: readonly strin
 function stackOf(file: string): string | undefined {
   const stack = /^Pulumi\.([^/]+)\.yaml$/.exec(file)?.[1];
   return stack !== undefined && isStackName(stack) ? stack : undefined;
-}
-
-/** The fields used here of a row of `npm run stacks -- --json`. */
-interface StackRow {
-  readonly name: string;
-  readonly ttl: string | null;
-  readonly state: string;
-}
-
-/**
- * The pull requests whose clusters `npm run stacks -- --json` lists. A stack like `pr-12` without a `ttl` is a user's
- * own stack, not a review cluster.
- */
-export function pullRequestsWithReviewStacks(text: string, file: string): number[] {
-  const rows = parseJson(text);
-  if (!Array.isArray(rows) || !rows.every(isRow)) {
-    throw new UserError(`${file} is not what \`npm run --silent stacks -- --json\` prints.`);
-  }
-  return rows.flatMap(({ name, ttl, state }) => {
-    const [, number] = /^pr-([1-9]\d*)$/.exec(name) ?? [];
-    return number !== undefined && ttl !== null && state === "here" ? [Number(number)] : [];
-  });
-}
-
-function isRow(value: unknown): value is StackRow {
-  const { name, ttl, state } = (value ?? {}) as Record<string, unknown>;
-  return [name, state, ttl === null ? "" : ttl].every((field) => typeof field === "string");
 }
