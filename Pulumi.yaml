@@ -45,7 +45,7 @@ config:
     description: "Whether the Docker host runs an agent that joins the cluster: true or false."
     default: "true"
   hostAgentIn:
-    description: "Where the host agent runs: one of auto, process, container. Default: a process if the engine is on this Linux host, else a container; also a container in a new stack with advertise."
+    description: "Where the host agent runs: one of auto, process, container. Default: a process if the engine is on this Linux host, else a container; also a container in a new stack with advertise, or on a self-hosted GitHub runner."
     default: auto
   hostAgentPort:
     description: "The host agent's gossip port (TCP and UDP), on the bridge gateway or the advertised address: a whole number from 1024 to 65535. Default: 7946, or with advertise the second of advertisePorts."
@@ -140,6 +140,9 @@ config:
   ttl:
     description: "The age, measured from creation, after which `npm run stacks -- --prune` destroys the stack: a whole number of minutes, hours or days, for example 90m, 8h or 3d. Default: never."
     default: ""
+  deployOn:
+    description: "Whether the GitHub workflows deploy the stack after each merge, or wait until a person approves its plan: one of merge, approval."
+    default: merge
   importedFrom:
     description: "The Compose project that the stack replaces. `up` and `status` warn while its containers run or can start again: a Compose project's name, of lower-case letters, digits, dashes and underscores. Default: none."
     default: ""

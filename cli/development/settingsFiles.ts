@@ -142,7 +142,10 @@ const topics: readonly Topic[] = [
   },
   { title: "Events and guests", settings: named("handlers", "handlerFolder", "events", "guests") },
   { title: "Monitoring", settings: [...named("metrics"), ...within("metrics", metricsSettings)] },
-  { title: "The stack", settings: named("protect", "retainData", "owner", "ttl", "importedFrom") },
+  {
+    title: "The stack",
+    settings: named("protect", "retainData", "owner", "ttl", "deployOn", "importedFrom"),
+  },
   { title: "Docker engine", settings: named("dockerHost", "dockerCertPath") },
   {
     title: "Several hosts",

@@ -3,7 +3,7 @@ import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { stateLabel, type Owner } from "../../lib/naming/labels.ts";
 import type { RecordedResource } from "../../lib/naming/resourceTypes.ts";
-import { backendName, isSameBackend } from "../../lib/host/backend.ts";
+import { backendName, currentUser, isSameBackend } from "../../lib/host/backend.ts";
 import {
   type RecordedState,
   readRecordedState,
@@ -43,6 +43,12 @@ export function backendToRecord(
   if (labels[stateLabel] === unknownValue) return unknownValue;
   const current = backendName(env);
   return backend !== undefined && isSameBackend(backend, current) ? backend : current;
+}
+
+/** Unknown in the preview of a new stack: the author of a pull request saves its plan, and whoever merges applies it. */
+export function userToRecord({ labels }: Pick<Owner, "labels">): string {
+  const { unknownValue } = pulumi.runtime;
+  return labels[stateLabel] === unknownValue ? unknownValue : currentUser();
 }
 
 /** @throws pulumi.RunError if the stack or its project has been renamed, which changes nothing on the engine. */

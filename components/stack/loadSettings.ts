@@ -4,6 +4,7 @@ import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { engineInfo, whyEngineIsRemote } from "../../lib/docker/engineInfo.ts";
 import { UserError } from "../../lib/host/errors.ts";
+import { githubRunner } from "../../lib/host/githubRunner.ts";
 import { buildContext } from "../../lib/serf/image.ts";
 import { advertiseWarnings } from "../../lib/settings/advertiseRules.ts";
 import { type Allocation, auto, type UsedAddresses } from "../../lib/settings/allocate.ts";
@@ -91,6 +92,7 @@ async function readFacts(cluster: Cluster, recorded: RecordedState) {
             recorded.hostAgentIn === "process" || (await engineInfo(engines[0])).remapsUsers,
         }
       : { recordedHostAgentIn: recorded.hostAgentIn }),
+    killsProcesses: githubRunner(process.env) === "self-hosted",
     recorded: recorded.allocation,
     isSecret,
     hasUnknownKey: cluster.gossipKey !== undefined && values["gossipKey"] === undefined,

@@ -16,7 +16,6 @@ import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
 import { recordedOwner } from "../../lib/cluster/state/recorded.ts";
 import type { FoundVolume } from "../../lib/docker/found.ts";
 import { removedEngines } from "../../lib/docker/storedEngines.ts";
-import { currentUser } from "../../lib/host/backend.ts";
 import { platformError } from "../../lib/host/platform.mjs";
 import { namesOf } from "../../lib/naming/names.ts";
 import { recordFact } from "../../lib/review/facts.ts";
@@ -31,7 +30,7 @@ import type { Cluster } from "./cluster.ts";
 import { checkData } from "./dataChecks.ts";
 import { chooseEngine, type EngineChoice } from "./engineLink.ts";
 import { GroupContainers } from "./groupContainers.ts";
-import { backendToRecord, resolveOwner, readClusterState } from "./identity.ts";
+import { backendToRecord, resolveOwner, readClusterState, userToRecord } from "./identity.ts";
 import type { Layer, LayerFactory, LayerInput } from "./layer.ts";
 import { loadSettings } from "./loadSettings.ts";
 import { claimGossipPort, claimPorts } from "./portClaims.ts";
@@ -168,7 +167,7 @@ function completePlan(
     generations,
     data: new StackData(stackGroups(cluster, wanted), recorded.resources, observed?.inventory),
     ownership: {
-      owner: settings.owner ?? recorded.owner ?? currentUser(),
+      owner: settings.owner ?? recorded.owner ?? userToRecord(owner),
       backend: backendToRecord(owner, recorded),
       ttl: settings.ttl,
       ports: [settings.gossipPort, ...(settings.hostAgent ? [settings.rpcPort] : [])],

@@ -11,6 +11,7 @@ export const notArguments: Partial<Record<keyof typeof table, string>> = {
   protect: "Pulumi's option protect does that",
   owner: "the program's stack has one",
   ttl: "it ends with the program's stack",
+  deployOn: "the workflows do not deploy other programs",
   importedFrom: "an import writes the file of a stack",
 };
 

@@ -146,10 +146,11 @@ function resolveSettings(
 /** Nothing restarts a process after a reboot, and a failed member blocks key rotations on every machine of its cluster. */
 function defaultHostAgentKind(
   { advertise }: Configured,
-  { recordedHostAgentIn, needsHostProcess = false }: DeploymentFacts,
+  { recordedHostAgentIn, needsHostProcess = false, killsProcesses = false }: DeploymentFacts,
   isLocal: boolean,
 ): HostAgentKind {
-  const isProcess = isLocal && (advertise === undefined || needsHostProcess);
+  const prefersContainer = advertise !== undefined || killsProcesses;
+  const isProcess = isLocal && (!prefersContainer || needsHostProcess);
   return recordedHostAgentIn ?? (isProcess ? "process" : "container");
 }
 

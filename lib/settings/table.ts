@@ -106,7 +106,7 @@ export const table = {
   hostAgentIn: oneOf(["auto", "process", "container"], {
     description: "Where the host agent runs",
     meaning:
-      "a process if the engine is on this Linux host, else a container; also a container in a new stack with advertise",
+      "a process if the engine is on this Linux host, else a container; also a container in a new stack with advertise, or on a self-hosted GitHub runner",
     change: hostAgentOnly,
   }),
   hostAgentPort: integer([1024, 65535], {
@@ -246,6 +246,10 @@ export const table = {
       "Whether a destroy keeps the agents' data volume, and `stop --volumes` keeps all volumes",
   }),
   ...ownershipSettings,
+  deployOn: oneOf(["merge", "approval"], {
+    description:
+      "Whether the GitHub workflows deploy the stack after each merge, or wait until a person approves its plan",
+  }),
   importedFrom: optionalText({
     description:
       "The Compose project that the stack replaces. `up` and `status` warn while its containers run or can start again",

@@ -61,6 +61,8 @@ export interface DeploymentFacts extends LocalFiles {
   readonly recordedHostAgentIn?: HostAgentKind | undefined;
   /** Whether the stack's host agent is a process already, or the engine refuses its container. Default: false. */
   readonly needsHostProcess?: boolean;
+  /** Whether the processes that this run starts are killed after it, as by a CI runner. Default: false. */
+  readonly killsProcesses?: boolean;
   /** The subnet and the ports according to the state. Default: none. */
   readonly recorded?: RecordedAllocation;
   /** The subnets and ports already in use. Default: none, or the engine was not queried. */

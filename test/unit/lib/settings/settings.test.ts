@@ -132,6 +132,8 @@ test.each<[object, Record<string, string>, string]>([
   [{}, { dockerHost: "tcp://there:2376" }, "container"],
   [{}, { hostAgentIn: "container" }, "container"],
   [{}, { advertise: "192.0.2.10" }, "container"],
+  [{ killsProcesses: true }, {}, "container"],
+  [{ killsProcesses: true, needsHostProcess: true }, {}, "process"],
   [{ needsHostProcess: true }, { advertise: "192.0.2.10" }, "process"],
   [{ needsHostProcess: true, platform: "darwin" }, { advertise: "192.0.2.10" }, "container"],
   [{ recordedHostAgentIn: "process" }, { advertise: "192.0.2.10" }, "process"],
