@@ -8,7 +8,7 @@ on:
         type: string
         required: true
       run:
-        description: The run of preview.yml that has saved the plan
+        description: The run that has saved the plan
         type: string
       pull-request:
         description: The number of the pull request that was merged; the plan must be of it
@@ -17,7 +17,7 @@ on:
         description: The last commit of that pull request
         type: string
       fresh:
-        description: Makes a plan first instead
+        description: Makes a plan first instead, and applies it unless the stack waits for an approval
         type: boolean
 
 permissions:
@@ -27,12 +27,23 @@ env:
   SERF_PULUMI: pinned
 
 jobs:
-  # Whoever approves sees its review in the run's summary.
+  # This plan is made with the engine, so it also repairs members that are down. Whoever approves sees its review in
+  # the run's summary.
   plan:
     if: inputs.fresh
-    runs-on: ubuntu-24.04
+    runs-on: ${{ vars.ENGINE_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 30
-    environment: preview-${{ inputs.stack }}
+    # The environment that reaches the engine without waiting for reviewers.
+    environment: drift-${{ inputs.stack }}
+    permissions:
+      contents: read
+    # A plan that is made during a deployment would be outdated at once.
+    concurrency:
+      group: deploy-${{ inputs.stack }}
+      cancel-in-progress: false
+      queue: max
+    outputs:
+      waiting: ${{ steps.approval.outputs.waiting }}
     env:
       STACK: ${{ inputs.stack }}
     steps:
@@ -43,14 +54,26 @@ jobs:
         with:
           node-version: 24
       - run: npm ci --ignore-scripts --loglevel=error
+      - id: approval
+        run: |
+          waiting="$(node github/waitingStacks.ts --stacks "[\"$STACK\"]")"
+          echo "waiting=$waiting" >>"$GITHUB_OUTPUT"
+      - name: Reach the engine
+        env:
+          ENGINE_SSH_KEY: ${{ secrets.ENGINE_SSH_KEY }}
+          ENGINE_KNOWN_HOSTS: ${{ vars.ENGINE_KNOWN_HOSTS }}
+        run: .ci/reach-engine
       - name: Preview
         env:
           PULUMI_BACKEND_URL: ${{ vars.PULUMI_BACKEND_URL }}
           PULUMI_ACCESS_TOKEN: ${{ secrets.PULUMI_ACCESS_TOKEN }}
+          AWS_ACCESS_KEY_ID: ${{ env.AWS_ACCESS_KEY_ID || secrets.AWS_ACCESS_KEY_ID }}
+          AWS_SECRET_ACCESS_KEY: ${{ env.AWS_SECRET_ACCESS_KEY || secrets.AWS_SECRET_ACCESS_KEY }}
           PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
         run: |
-          npm run preview -- --offline --stack "$STACK" \
-            --markdown "review-$STACK.md" --save-plan "plan-$STACK.json"
+          # A plan needs the stack in the backend. If that fails, the review says why.
+          npm run pulumi -- stack select --create "$STACK" || true
+          npm run preview -- --stack "$STACK" --markdown "review-$STACK.md" --save-plan "plan-$STACK.json"
       - name: Show the review
         if: ${{ !cancelled() }}
         run: cat "review-$STACK.md" >>"$GITHUB_STEP_SUMMARY"
@@ -59,11 +82,25 @@ jobs:
           name: plan-${{ inputs.stack }}
           path: plan-${{ inputs.stack }}.json
           if-no-files-found: error
+      - name: Say how to approve the plan
+        if: contains(fromJSON(steps.approval.outputs.waiting || '[]'), inputs.stack)
+        run: |
+          advice="Stack $STACK is not deployed yet. To approve its plan, choose Actions → deploy → Run workflow,"
+          advice="$advice with the stack $STACK and the plan $GITHUB_RUN_ID."
+          echo "::warning::$advice"
+          cat >>"$GITHUB_STEP_SUMMARY" <<END
+
+          **$advice** Or run:
+
+              gh workflow run deploy.yml -f stack=$STACK -f plan=$GITHUB_RUN_ID
+          END
 
   apply:
     needs: plan
-    if: ${{ !cancelled() && contains(fromJSON('["success", "skipped"]'), needs.plan.result) }}
-    runs-on: ubuntu-24.04
+    if: >-
+      !cancelled() && contains(fromJSON('["success", "skipped"]'), needs.plan.result) &&
+      !contains(fromJSON(needs.plan.outputs.waiting || '[]'), inputs.stack)
+    runs-on: ${{ vars.ENGINE_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 60
     environment: ${{ inputs.stack }}
     # One at a time for each stack, and never cancelled half way. All others wait: by default only the newest does.
@@ -107,5 +144,12 @@ jobs:
           PLAN: ${{ runner.temp }}/plan/plan-${{ inputs.stack }}.json
           PULUMI_BACKEND_URL: ${{ vars.PULUMI_BACKEND_URL }}
           PULUMI_ACCESS_TOKEN: ${{ secrets.PULUMI_ACCESS_TOKEN }}
+          AWS_ACCESS_KEY_ID: ${{ env.AWS_ACCESS_KEY_ID || secrets.AWS_ACCESS_KEY_ID }}
+          AWS_SECRET_ACCESS_KEY: ${{ env.AWS_SECRET_ACCESS_KEY || secrets.AWS_SECRET_ACCESS_KEY }}
           PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
         run: npm start -- --stack "$STACK" --plan "$PLAN"
+      - name: Say how to continue
+        if: failure()
+        run: |
+          echo "::error::The plan of stack $STACK was not applied in full. For a new plan, which also repairs members" \
+            "that are down, choose Actions → deploy → Run workflow, and name only the stack."

@@ -1,5 +1,7 @@
 # Rolls a change out: to dev, then to all other stacks with a file, such as staging, and last to prod. Each gets the
-# plan that was reviewed with the pull request. Run by hand, it makes a plan for one stack and applies that.
+# plan that was reviewed with the pull request. A stack with `deployOn: approval` only gets a new plan instead.
+#
+# Run by hand, it makes a new plan for one stack and applies it, or applies the plan that a person approves.
 name: deploy
 
 on:
@@ -8,9 +10,12 @@ on:
   workflow_dispatch:
     inputs:
       stack:
-        description: The stack that gets a plan made now
+        description: The stack to deploy
         type: string
         required: true
+      plan:
+        description: To approve a plan, its number from the summary of its run. Empty for a new plan
+        type: string
 
 permissions:
   contents: read
@@ -27,6 +32,7 @@ jobs:
     outputs:
       stacks: ${{ steps.concerned.outputs.stacks }}
       others: ${{ steps.concerned.outputs.others }}
+      waiting: ${{ steps.concerned.outputs.waiting }}
       run: ${{ fromJSON(steps.review.outputs.found || '{}').run }}
       pull-request: ${{ fromJSON(steps.review.outputs.found || '{}').pullRequest }}
       commit: ${{ fromJSON(steps.review.outputs.found || '{}').headCommit }}
@@ -48,6 +54,8 @@ jobs:
           echo "stacks=$stacks" >>"$GITHUB_OUTPUT"
           others="$(node github/concernedStacks.ts --base "$BEFORE" --except dev,prod)"
           echo "others=$others" >>"$GITHUB_OUTPUT"
+          waiting="$(node github/waitingStacks.ts --stacks "$stacks")"
+          echo "waiting=$waiting" >>"$GITHUB_OUTPUT"
       - id: review
         if: steps.concerned.outputs.stacks != '[]'
         env:
@@ -68,6 +76,7 @@ jobs:
     uses: ./.github/workflows/deploy-stack.yml
     with:
       stack: dev
+      fresh: ${{ contains(fromJSON(needs.reviewed.outputs.waiting), 'dev') }}
       run: ${{ needs.reviewed.outputs.run }}
       pull-request: ${{ needs.reviewed.outputs.pull-request }}
       commit: ${{ needs.reviewed.outputs.commit }}
@@ -90,6 +99,7 @@ jobs:
     uses: ./.github/workflows/deploy-stack.yml
     with:
       stack: ${{ matrix.stack }}
+      fresh: ${{ contains(fromJSON(needs.reviewed.outputs.waiting), matrix.stack) }}
       run: ${{ needs.reviewed.outputs.run }}
       pull-request: ${{ needs.reviewed.outputs.pull-request }}
       commit: ${{ needs.reviewed.outputs.commit }}
@@ -108,6 +118,7 @@ jobs:
     uses: ./.github/workflows/deploy-stack.yml
     with:
       stack: prod
+      fresh: ${{ contains(fromJSON(needs.reviewed.outputs.waiting), 'prod') }}
       run: ${{ needs.reviewed.outputs.run }}
       pull-request: ${{ needs.reviewed.outputs.pull-request }}
       commit: ${{ needs.reviewed.outputs.commit }}
@@ -122,5 +133,6 @@ jobs:
     uses: ./.github/workflows/deploy-stack.yml
     with:
       stack: ${{ inputs.stack }}
-      fresh: true
+      fresh: ${{ inputs.plan == '' }}
+      run: ${{ inputs.plan }}
     secrets: inherit

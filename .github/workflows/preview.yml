@@ -1,8 +1,8 @@
 # What a pull request would change, for each stack that it concerns; serf-cluster's docs/teams/pull-requests.md describes the set-up.
 #
 # A change of this repository's own branches is compared with the deployed state. Whoever may push a branch may also
-# change this file in it, so its secrets are those of environments named preview-STACK, which reach no engine. A fork's
-# change gets no secrets, and Dependabot's neither: it is compared with its base, brought up on the runner.
+# change this file in it, and so read the secrets of the repository and of the environments named preview-STACK. A fork's
+# change gets no secrets, and Dependabot's neither: it is compared with its base, brought up on one of GitHub's runners.
 name: preview
 
 on:
@@ -57,26 +57,42 @@ jobs:
       fail-fast: false
       matrix:
         stack: ${{ fromJSON(needs.stacks.outputs.stacks) }}
-    runs-on: ubuntu-24.04
+    runs-on: ${{ vars.ENGINE_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 30
     environment: preview-${{ matrix.stack }}
+    permissions:
+      contents: read
     env:
       STACK: ${{ matrix.stack }}
+      # With access to the engine, the review and the plan also have the repairs of members that are down.
+      OFFLINE: ${{ !vars.ENGINE_RUNNER && !(secrets.ENGINE_SSH_KEY && vars.ENGINE_KNOWN_HOSTS) && '--offline' || '' }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
+          # Back to the commit that is deployed, to tell whether the stack is behind the base.
+          fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
           node-version: 24
       - run: npm ci --ignore-scripts --loglevel=error
+      - name: Reach the engine
+        if: env.OFFLINE == ''
+        env:
+          ENGINE_SSH_KEY: ${{ secrets.ENGINE_SSH_KEY }}
+          ENGINE_KNOWN_HOSTS: ${{ vars.ENGINE_KNOWN_HOSTS }}
+        run: .ci/reach-engine
       - name: Preview
         env:
           PULUMI_BACKEND_URL: ${{ vars.PULUMI_BACKEND_URL }}
           PULUMI_ACCESS_TOKEN: ${{ secrets.PULUMI_ACCESS_TOKEN }}
+          AWS_ACCESS_KEY_ID: ${{ env.AWS_ACCESS_KEY_ID || secrets.AWS_ACCESS_KEY_ID }}
+          AWS_SECRET_ACCESS_KEY: ${{ env.AWS_SECRET_ACCESS_KEY || secrets.AWS_SECRET_ACCESS_KEY }}
           PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
         run: |
-          npm run preview -- --offline --stack "$STACK" \
+          # A plan needs the stack in the backend. If that fails, the review says why.
+          npm run pulumi -- stack select --create "$STACK" || true
+          npm run preview -- ${OFFLINE:+"$OFFLINE"} --stack "$STACK" \
             --markdown "review-$STACK.md" --save-plan "plan-$STACK.json"
       - name: Show the review
         if: ${{ !cancelled() }}

@@ -16,7 +16,7 @@ env:
 jobs:
   ended:
     if: vars.PULUMI_BACKEND_URL != ''
-    runs-on: ubuntu-24.04
+    runs-on: ${{ vars.ENGINE_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 30
     environment: review-stacks
     permissions:
@@ -45,6 +45,8 @@ jobs:
           DOCKER_HOST: ${{ vars.DOCKER_HOST }}
           PULUMI_BACKEND_URL: ${{ vars.PULUMI_BACKEND_URL }}
           PULUMI_ACCESS_TOKEN: ${{ secrets.PULUMI_ACCESS_TOKEN }}
+          AWS_ACCESS_KEY_ID: ${{ env.AWS_ACCESS_KEY_ID || secrets.AWS_ACCESS_KEY_ID }}
+          AWS_SECRET_ACCESS_KEY: ${{ env.AWS_SECRET_ACCESS_KEY || secrets.AWS_SECRET_ACCESS_KEY }}
           PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
         # Of a stack without a file: the file of dev may name another engine.
         run: npm run --silent stacks -- --stack review --json >stacks.json
@@ -77,9 +79,11 @@ jobs:
     if: >-
       !cancelled() && needs.ended.result == 'success' && needs.ended.outputs.pull-requests != '' &&
       contains(fromJSON('["success", "failure", "skipped"]'), needs.down.result)
-    runs-on: ubuntu-24.04
+    runs-on: ${{ vars.ENGINE_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 60
     environment: review-stacks
+    permissions:
+      contents: read
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -98,5 +102,7 @@ jobs:
           DOCKER_HOST: ${{ vars.DOCKER_HOST }}
           PULUMI_BACKEND_URL: ${{ vars.PULUMI_BACKEND_URL }}
           PULUMI_ACCESS_TOKEN: ${{ secrets.PULUMI_ACCESS_TOKEN }}
+          AWS_ACCESS_KEY_ID: ${{ env.AWS_ACCESS_KEY_ID || secrets.AWS_ACCESS_KEY_ID }}
+          AWS_SECRET_ACCESS_KEY: ${{ env.AWS_SECRET_ACCESS_KEY || secrets.AWS_SECRET_ACCESS_KEY }}
           PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
         run: npm run stacks -- --stack review --prune --volumes --yes

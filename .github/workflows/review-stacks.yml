@@ -18,7 +18,7 @@ jobs:
       github.event.pull_request.head.repo.full_name == github.repository && github.actor != 'dependabot[bot]' &&
       github.event.pull_request.state == 'open' && vars.PULUMI_BACKEND_URL != '' &&
       contains(github.event.pull_request.labels.*.name, 'review-stack')
-    runs-on: ubuntu-24.04
+    runs-on: ${{ vars.ENGINE_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 45
     environment: review-stacks
     permissions:
@@ -48,11 +48,15 @@ jobs:
           DOCKER_HOST: ${{ vars.DOCKER_HOST }}
           PULUMI_BACKEND_URL: ${{ vars.PULUMI_BACKEND_URL }}
           PULUMI_ACCESS_TOKEN: ${{ secrets.PULUMI_ACCESS_TOKEN }}
+          AWS_ACCESS_KEY_ID: ${{ env.AWS_ACCESS_KEY_ID || secrets.AWS_ACCESS_KEY_ID }}
+          AWS_SECRET_ACCESS_KEY: ${{ env.AWS_SECRET_ACCESS_KEY || secrets.AWS_SECRET_ACCESS_KEY }}
           PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
           REVIEW_SECRETS: ${{ secrets.REVIEW_SECRETS }}
           FROM: ${{ vars.REVIEW_FROM || 'dev' }}
           ADDRESS: ${{ vars.REVIEW_ADDRESS || '127.0.0.1' }}
-        run: npm run review -- --stack "$STACK" --from "$FROM" --address "$ADDRESS" --markdown "$STACK.md"
+        run: |
+          : "${DOCKER_HOST:?is not set. Review stacks need that variable, with the address of their Docker engine.}"
+          npm run review -- --stack "$STACK" --from "$FROM" --address "$ADDRESS" --markdown "$STACK.md"
       - name: Comment
         if: ${{ !cancelled() }}
         env:

@@ -8,7 +8,7 @@ const workflows = [
   ...["review-stacks", "review-stack-down", "prune"],
 ];
 
-/** The contents by file name. Only the way in which commands are called differs. */
+/** The contents by file name. Only the installation and the way in which commands are called differ. */
 export function workflowFiles(): Readonly<Record<string, string>> {
   const installed = "node_modules/serf-cluster";
   const entries = workflows.map((name) => {
@@ -16,7 +16,8 @@ export function workflowFiles(): Readonly<Record<string, string>> {
     const text = readFileSync(join(packageFolder, file), "utf8")
       .replaceAll(/\bnpm (?:run )?(?:--silent )?(\w+) -- /g, "npx --no-install serf-cluster $1 ")
       .replaceAll(/\bnode (github\/\w+)\.ts/g, `node ${installed}/dist/$1.js`)
-      .replaceAll(".ci/", `${installed}/.ci/`);
+      .replaceAll(".ci/", `${installed}/.ci/`)
+      .replaceAll(/^( +- run: )npm ci .*\n/gm, `$&$1node ${installed}/github/buildFromGit.mjs\n`);
     return [file, text] as const;
   });
   return Object.fromEntries(entries);

@@ -1,5 +1,5 @@
 /** A machine that executes job steps: shell commands, and the actions that the workflows use. */
-import { execFile, execFileSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import { rmSync, writeFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
@@ -11,47 +11,41 @@ import type { StepResult } from "./runner.ts";
 export interface Surroundings {
   /** The repository that is checked out. */
   readonly origin: string;
-  /** Gives a checkout its packages. */
-  readonly install: (folder: string) => void;
   readonly variables: () => Readonly<Record<string, string>>;
 }
 
-/** The key that `ssh` accepts here. It runs the command on this machine. */
-export const sshKey = "a key";
+type JobName = Pick<RunningJob, "runId" | "name">;
 
-/** Each run has a home of its own, and each job a workspace; the artifacts are kept by run. */
+/** The name of the home and the workspace that the self-hosted runner keeps. */
+export const selfHosted = "self-hosted";
+
+const network = /^(https?_proxy|no_proxy|NODE_EXTRA_CA_CERTS)$/i;
+
+function idOf({ runId, name }: JobName): string {
+  return `${runId}-${name.replaceAll(/[^\w.-]+/g, "-")}`;
+}
+
+/**
+ * Runs every `run:` step as it is written. Each job on a runner of GitHub has a new home and workspace, and those on the
+ * self-hosted runner share theirs. The artifacts are kept by run.
+ */
 export class Machine {
   readonly folder = mkdtempSync(join(tmpdir(), "serf-runner-"));
   readonly #surroundings: Surroundings;
+  #job: RunningJob | undefined;
 
   constructor(surroundings: Surroundings) {
     this.#surroundings = surroundings;
-    const shim = (name: string, ...lines: string[]) =>
-      writeFileSync(join(this.#place("shims"), name), ["#!/bin/sh", ...lines, ""].join("\n"), {
-        mode: 0o755,
-      });
-    // The packages are linked, which takes no time.
-    const npm = execFileSync("sh", ["-c", "command -v npm"], { encoding: "utf8" }).trim();
-    shim("npm", `[ "$1" = ci ] || exec ${npm} "$@"`);
-    shim(
-      "ssh",
-      `[ "$(cat ~/.ssh/id_ed25519)" = "${sshKey}" ] && [ -s ~/.ssh/known_hosts ] || exit 255`,
-      'while [ "$1" != -- ]; do shift; done',
-      "shift 2",
-      "unset DOCKER_HOST DOCKER_CONTEXT DOCKER_CERT_PATH DOCKER_TLS_VERIFY",
-      'exec sh -c "$*"',
-    );
   }
 
   readonly host: Host = async (step, job) => {
+    if (job !== this.#job) this.#begin(job);
     if (step.run !== undefined) return await this.#shell(step, job);
     const action = basename(step.uses!.replace(/@.*/, ""));
     const actions: Readonly<Record<string, () => StepResult | Promise<StepResult>>> = {
       checkout: () => this.#checkOut(step, job),
-      "setup-node": () => {
-        this.#surroundings.install(this.workspace(job));
-        return { isDone: true };
-      },
+      // The tests run with Node.js 24 already.
+      "setup-node": () => ({ isDone: true }),
       "upload-artifact": () => this.#upload(step, job),
       "download-artifact": () => this.#download(step, job),
     };
@@ -62,8 +56,8 @@ export class Machine {
     return await carryOut();
   };
 
-  workspace({ runId, name }: Pick<RunningJob, "runId" | "name">): string {
-    return this.#place("workspaces", String(runId), name.replaceAll(/[^\w.-]+/g, "-"));
+  workspace(job: JobName & { readonly isSelfHosted?: boolean }): string {
+    return this.#place("workspaces", job.isSelfHosted ? selfHosted : idOf(job));
   }
 
   artifact(runId: number, name: string, file: string): string {
@@ -71,8 +65,8 @@ export class Machine {
   }
 
   /** The reviews that a job has shown. */
-  summary(job: Pick<RunningJob, "runId" | "name">): string {
-    return readFileSync(`${this.workspace(job)}.md`, "utf8");
+  summary(job: JobName): string {
+    return readFileSync(this.#fileOf(job, "summary"), "utf8");
   }
 
   remove(): void {
@@ -85,9 +79,24 @@ export class Machine {
     return path;
   }
 
+  #fileOf(job: JobName, name: string): string {
+    return join(this.#place("jobs", idOf(job)), name);
+  }
+
+  /** Cleans up after the previous job. */
+  #begin(job: RunningJob): void {
+    const previous = this.#job;
+    this.#job = job;
+    writeFileSync(this.#fileOf(job, "path"), "");
+    if (previous === undefined) return;
+    const packages = join(this.workspace(previous), "node_modules");
+    for (const path of [packages, this.#beside(runnerTemp, previous)])
+      rmSync(path, { recursive: true, force: true });
+  }
+
   /** A value with the job's own folder beside its checkout. */
   #beside(value: string, job: RunningJob): string {
-    return value.replaceAll(runnerTemp, `${this.workspace(job)}.temp`);
+    return value.replaceAll(runnerTemp, this.#place("jobs", idOf(job), "temp"));
   }
 
   #artifacts(runId: number): string {
@@ -102,15 +111,23 @@ export class Machine {
     writeFileSync(event, JSON.stringify(job.trigger.event));
     writeFileSync(script, run);
     writeFileSync(outputs, "");
+    const user = this.user(job.isSelfHosted ? selfHosted : idOf(job));
+    const added = readFileSync(this.#fileOf(job, "path"), "utf8").split("\n").filter(Boolean);
     const { code, output } = await execute("bash", ["-e", script], workspace, {
-      ...this.user(String(job.runId)),
+      ...user,
+      PATH: [...added.reverse(), user["PATH"]].join(":"),
       CI: "true",
+      RUNNER_ENVIRONMENT: job.isSelfHosted ? "self-hosted" : "github-hosted",
+      RUNNER_TEMP: this.#beside(runnerTemp, job),
+      GITHUB_PATH: this.#fileOf(job, "path"),
+      GITHUB_ACTOR: job.trigger.actor ?? "anna",
+      GITHUB_RUN_ID: String(job.runId),
       GITHUB_SHA: job.trigger.sha,
       GITHUB_EVENT_NAME: job.trigger.name,
       GITHUB_EVENT_PATH: event,
       ...this.#surroundings.variables(),
       GITHUB_OUTPUT: outputs,
-      GITHUB_STEP_SUMMARY: `${workspace}.md`,
+      GITHUB_STEP_SUMMARY: this.#fileOf(job, "summary"),
       ...Object.fromEntries(
         Object.entries(env).map(([name, value]) => [name, this.#beside(value, job)]),
       ),
@@ -128,9 +145,14 @@ export class Machine {
   /** The environment of a user on the test machine, with the tools that are already installed. */
   user(home: string): Record<string, string> {
     return {
-      PATH: [join(this.folder, "shims"), process.env["PATH"]].join(":"),
+      PATH: process.env["PATH"]!,
       HOME: this.#place("homes", home),
       XDG_CACHE_HOME: process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"),
+      // How npm reaches its registry here, and what it has downloaded.
+      npm_config_userconfig: process.env["npm_config_userconfig"] ?? join(homedir(), ".npmrc"),
+      npm_config_cache: process.env["npm_config_cache"] ?? join(homedir(), ".npm"),
+      npm_config_prefer_offline: "true",
+      ...Object.fromEntries(Object.entries(process.env).filter(([name]) => network.test(name))),
     };
   }
 

@@ -53,6 +53,8 @@ const stackNames = [
   "${{ github.event.pull_request.number }}",
 ];
 
+const usersRunner = "${{ vars.ENGINE_RUNNER || 'ubuntu-24.04' }}";
+
 /** The commands that use Pulumi. */
 const pulumiCommands =
   /\bnpm (start|stop|test)\b|\bnpm run (--silent )?(preview|review|drift|stacks|pulumi|test:)|\.ci\/run\b/;
@@ -180,6 +182,13 @@ export const rules = {
           return isTrusted && !isOwn ? [name] : [];
         }),
 
+  // A job with an environment is kept from forks by the rule above.
+  "the jobs with an environment run on the user's runner, and no others": ({ jobs }) =>
+    jobs.flatMap(([name, { environment, uses, "runs-on": runner }]) => {
+      const expected = environment === undefined ? "ubuntu-24.04" : usersRunner;
+      return uses === undefined && runner !== expected ? [name] : [];
+    }),
+
   "what a fork's run has left is published by the default branch's programs": (given) =>
     !given.triggers.includes("workflow_run")
       ? []
@@ -190,7 +199,9 @@ export const rules = {
             const isDefault = inputs?.["ref"] === "${{ github.event.repository.default_branch }}";
             if (isCheckout && !isDefault) return [uses!];
             return run !== undefined &&
-              !/^(npm ci --ignore-scripts --loglevel=error$|number=)/.test(run)
+              !/^(npm ci --ignore-scripts --loglevel=error$|node \S+\/buildFromGit\.mjs$|number=)/.test(
+                run,
+              )
               ? [run]
               : [];
           }),

@@ -26,6 +26,8 @@ export interface Setup {
   /** The token of each job. */
   readonly token: string;
   readonly variables: Readonly<Record<string, string>>;
+  /** The repository's own secrets. Default: none. */
+  readonly secrets?: Contexts;
   /** The secrets and variables of the environments. */
   readonly environments: Readonly<
     Record<string, { readonly secrets: Contexts; readonly variables?: Contexts }>
@@ -47,6 +49,8 @@ export interface RunningJob {
   readonly name: string;
   readonly runId: number;
   readonly rights: Rights;
+  /** Whether it runs on a runner of the user, and not on a new machine of GitHub. */
+  readonly isSelfHosted: boolean;
   readonly trigger: Trigger;
 }
 
@@ -146,11 +150,16 @@ async function runSteps(
   const { secrets = {}, variables = {} } = run.setup.environments[environment] ?? {};
   if (environment !== "" && (run.trigger.isFork || run.trigger.actor === "dependabot[bot]"))
     throw new Error(`${name} counts on secrets that this change does not get`);
-  const base = { ...outer, secrets, vars: { ...(outer["vars"] as object), ...variables } };
+  const base = {
+    ...outer,
+    secrets: { ...run.setup.secrets, ...secrets },
+    vars: { ...(outer["vars"] as object), ...variables },
+  };
   const env = { ...resolveAll(workflow.env, base), ...resolveAll(job.env, base) };
   const steps: Record<string, unknown> = {};
   const rights = job.permissions ?? workflow.permissions ?? {};
-  const place = { name, runId: run.id, rights, trigger: run.trigger };
+  const isSelfHosted = !String(resolve(job["runs-on"], outer)).startsWith("ubuntu-");
+  const place = { name, runId: run.id, rights, isSelfHosted, trigger: run.trigger };
   const log: string[] = [];
   let status: Status = { success: true, failure: false };
   for (const step of job.steps ?? []) {

@@ -28,6 +28,7 @@ export interface Job {
   readonly uses?: string;
   readonly with?: Values;
   readonly secrets?: string;
+  readonly "runs-on"?: string;
   readonly environment?: string;
   readonly permissions?: Rights;
   readonly concurrency?: Concurrency;

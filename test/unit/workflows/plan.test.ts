@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { run } from "../../../lib/host/run.ts";
-import { Machine, sshKey } from "../../workflows/machine.ts";
+import { Machine } from "../../workflows/machine.ts";
 import { type Host, runWorkflow } from "../../workflows/runner.ts";
 
 // Runs the steps that pass a plan to a rollout, using artifacts created by someone who can push a branch. An artifact
@@ -13,7 +13,7 @@ import { type Host, runWorkflow } from "../../workflows/runner.ts";
 
 const origin = mkdtempSync(join(tmpdir(), "serf-origin-"));
 const stolen = `${origin}-stolen`;
-const machine = new Machine({ origin, install: () => undefined, variables: () => ({}) });
+const machine = new Machine({ origin, variables: () => ({}) });
 const commit = "b".repeat(40);
 const plan = (change?: object) => JSON.stringify({ resourcePlans: {}, serf: { change } });
 const reviewed = plan({ pullRequest: 7, commit });
@@ -21,9 +21,12 @@ let sha: string;
 let runId = 40;
 
 beforeAll(async () => {
-  for (const name of [".ci", "github", "lib", "package.json"]) {
+  for (const name of [".ci", "github", "lib"]) {
     cpSync(name, join(origin, name), { recursive: true });
   }
+  // These steps need no packages, so `npm ci` needs no registry.
+  writeFileSync(join(origin, "package.json"), '{ "type": "module" }');
+  writeFileSync(join(origin, "package-lock.json"), '{ "lockfileVersion": 3, "packages": {} }');
   const git = (...args: string[]) =>
     run("git", ["-C", origin, "-c", "user.name=a", "-c", "user.email=a@example.com", ...args]);
   await git("init", "--quiet");
@@ -59,7 +62,7 @@ async function rollOut(inputs: object = { "pull-request": "7", commit }) {
       return result;
     });
   };
-  const secrets = { ENGINE_SSH_KEY: sshKey, PULUMI_CONFIG_PASSPHRASE: "hush" };
+  const secrets = { ENGINE_SSH_KEY: "a key", PULUMI_CONFIG_PASSPHRASE: "hush" };
   const setup = {
     repository: "acme/serf",
     token: "token",
@@ -103,7 +106,7 @@ test.each([
   const { applied, log } = await rollOut();
   expect(applied).toBeUndefined();
   expect(log).toContain(sentence);
-  expect(existsSync(join(machine.user(String(1000 + runId))["HOME"]!, ".ssh"))).toBe(false);
+  expect(log).not.toContain("reach-engine");
 });
 
 test("a link is not followed", async () => {

@@ -17,7 +17,7 @@ test.each(files)("%s keeps the rules", (file) => {
 test.each([
   ["drift.yml", "      issues: write\n", "$&      id-token: write\n"],
   ["deploy.yml", "      actions: read\n    uses", "      id-token: write\n$&"],
-  ["preview.yml", "    environment:", "    permissions: { contents: read, id-token: write }\n$&"],
+  ["preview.yml", "    permissions:\n", "$&      id-token: write\n"],
 ])("%s may get a cloud's login", (file, before, after) => {
   const text = read(file).replace(before, after);
   expect(text).toContain("id-token");
@@ -34,9 +34,20 @@ test.each(Object.keys(workflowFiles()))(
       if (uses !== undefined) expect(Object.keys(workflowFiles())).toContain(uses.slice(2));
       const first = steps.find(({ run = "" }) => /npm|serf-cluster/.test(run));
       if (first !== undefined) expect(first.run).toMatch(/^npm ci /);
+      const afterInstalls = steps.filter((_, index) =>
+        steps[index - 1]?.run?.startsWith("npm ci "),
+      );
+      for (const { run } of afterInstalls) expect(run).toMatch(/buildFromGit\.mjs$/);
     }
   },
 );
+
+test("a job that uses the backend lists its permissions, so that a login only adds a line", () => {
+  const jobs = files.flatMap((file) => Object.values((parse(read(file)) as Workflow).jobs));
+  const withBackend = jobs.filter(({ environment, uses }) => (environment ?? uses) !== undefined);
+  expect(withBackend.length).toBeGreaterThan(8);
+  expect(withBackend.filter(({ permissions }) => permissions === undefined)).toEqual([]);
+});
 
 // Its module for `import` does not load.
 const { runLint } = createRequire(import.meta.url)(
@@ -106,12 +117,12 @@ const breaks: Readonly<Record<RuleName, readonly Break[]>> = {
   "a job ends by itself": [["preview.yml", "    timeout-minutes: 10\n", ""]],
   "a job that changes a stack is alone with it, and is not cancelled": [
     ["review-stacks.yml", "cancel-in-progress: false", "cancel-in-progress: true"],
-    ["deploy-stack.yml", "      cancel-in-progress: false\n", ""],
-    ["deploy-stack.yml", "group: deploy-${{ inputs.stack }}", "group: deploy"],
+    ["deploy-stack.yml", / {6}cancel-in-progress: false\n/g, ""],
+    ["deploy-stack.yml", /group: deploy-.*/g, "group: deploy"],
     ["review-stacks.yml", /concurrency:\n.*\n.*\n {4}env/, "env"],
   ],
   "a roll-out waits for its turn, and is not dropped for a later one": [
-    ["deploy-stack.yml", "      queue: max\n", ""],
+    ["deploy-stack.yml", / {6}queue: max\n/g, ""],
   ],
   "a queue is one that GitHub accepts": [
     ["preview-comment.yml", "queue: max", "queue: all"],
@@ -124,7 +135,7 @@ const breaks: Readonly<Record<RuleName, readonly Break[]>> = {
   "a job that does not ask for success() says which results it accepts of each job before it": [
     ["deploy.yml", /contains\(fromJSON\(.*\), needs\.dev\.result\)/, "!failure()"],
     ["deploy.yml", "needs.reviewed.result == 'success'", "needs.reviewed.result != 'failure'"],
-    ["deploy-stack.yml", /\{\{ !cancelled\(\) .* \}\}/, "{{ always() }}"],
+    ["deploy-stack.yml", /!cancelled\(\) && .* &&/, "always() &&"],
     ["preview.yml", /contains\(fromJSON\(.*\), needs\.fork\.result\) &&/, ""],
   ],
   "a job of a pull request has secrets and rights only on own branches": [
@@ -134,7 +145,19 @@ const breaks: Readonly<Record<RuleName, readonly Break[]>> = {
     ["preview.yml", "node-version: 24", "node-version: ${{ secrets.VERSION }}"],
     ["review-stacks.yml", "'' &&\n      (github", "'' ||\n      (github"],
     ["review-stacks.yml", "github.actor != 'dependabot[bot]' &&", ""],
-    ["test.yml", "    timeout-minutes: 45", "    timeout-minutes: 45\n    environment: prod"],
+    [
+      "test.yml",
+      "ubuntu-24.04",
+      "${{ vars.ENGINE_RUNNER || 'ubuntu-24.04' }}\n    environment: prod",
+    ],
+  ],
+  "the jobs with an environment run on the user's runner, and no others": [
+    [
+      "preview.yml",
+      "runs-on: ubuntu-24.04",
+      "runs-on: ${{ vars.ENGINE_RUNNER || 'ubuntu-24.04' }}",
+    ],
+    ["drift.yml", /runs-on: \$.*/, "runs-on: ubuntu-24.04"],
   ],
   "what a fork's run has left is published by the default branch's programs": [
     ["preview-comment.yml", "event.repository.default_branch", "event.workflow_run.head_sha"],

@@ -135,7 +135,7 @@ export function dockerBy(way: Way, args: readonly string[], timeout?: number): P
 }
 
 /** Debian starts an SSH server when it installs it, on all addresses of this machine. */
-async function provideServer(): Promise<void> {
+export async function provideServer(): Promise<void> {
   if (existsSync(server)) return;
   const skipReason = whyPackagesUnavailable();
   if (skipReason) throw new Error(`There is no ${server}, and installing it ${skipReason}.`);

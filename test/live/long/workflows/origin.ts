@@ -1,14 +1,6 @@
 /** A repository with this project, whose only stack is a test's. */
-import {
-  cpSync,
-  existsSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { run } from "../../../../lib/host/run.ts";
 import { type Config, configText } from "../../support/project.ts";
 import { temporaryFolder } from "../../support/stack.ts";
@@ -16,11 +8,6 @@ import { temporaryFolder } from "../../support/stack.ts";
 export class Origin {
   readonly folder = temporaryFolder();
   readonly stack: string;
-
-  /** Gives a checkout its packages. */
-  install = (folder: string): void => {
-    symlinkSync(resolve("node_modules"), join(folder, "node_modules"));
-  };
 
   constructor(stack: string) {
     this.stack = stack;
@@ -36,13 +23,17 @@ export class Origin {
     for (const name of readdirSync(this.folder)) {
       if (/^Pulumi\.\w+\.yaml$/.test(name)) rmSync(join(this.folder, name));
     }
-    // The workflows name the stack `dev`.
+    this.renameDev();
+    await this.begin({ [`Pulumi.${this.stack}.yaml`]: configText(config) });
+  }
+
+  /** The workflows name the stack `dev`, which may be running on this machine. */
+  renameDev(): void {
     const workflows = join(this.folder, ".github", "workflows");
     for (const name of readdirSync(workflows)) {
       const text = readFileSync(join(workflows, name), "utf8");
       writeFileSync(join(workflows, name), text.replaceAll(/(?<![\w/])dev\b(?!\/)/g, this.stack));
     }
-    await this.begin({ [`Pulumi.${this.stack}.yaml`]: configText(config) });
   }
 
   /** Commits what is in the folder, and these files. */
@@ -82,13 +73,11 @@ export class Origin {
     return output.trim();
   }
 
-  /** A folder with a commit and the project's packages. */
+  /** A folder with a commit. */
   async clone(commit: string, clones: string): Promise<string> {
     const folder = join(clones, commit);
-    if (!existsSync(folder)) {
+    if (!existsSync(folder))
       await this.git("worktree", "add", "--quiet", "--detach", folder, commit);
-      this.install(folder);
-    }
     return folder;
   }
 }

@@ -1,15 +1,23 @@
 /** Runs this project's workflows in clones of a repository with it, and other commands there. */
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { afterAll, beforeAll, expect } from "vitest";
+import { existsSync, readFileSync, symlinkSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { afterAll, expect } from "vitest";
 import type { GitHub } from "../../../unit/github/support/repository.ts";
 import { startGitHub } from "../../../unit/github/support/server.ts";
-import { execute, Machine, sshKey } from "../../../workflows/machine.ts";
-import { type RunResult, runWorkflow, type Trigger } from "../../../workflows/runner.ts";
+import { execute, Machine } from "../../../workflows/machine.ts";
+import {
+  type RunResult,
+  runWorkflow,
+  type Setup,
+  type Trigger,
+} from "../../../workflows/runner.ts";
 import { remainsOf } from "../../support/inspect.ts";
 import { configText } from "../../support/project.ts";
 import { temporaryFolder } from "../../support/stack.ts";
 import { Origin, type Proposal } from "./origin.ts";
+import { startSshHost } from "./sshHost.ts";
+
+export const host = await startSshHost();
 
 export const stack = "e2e-workflows";
 /** The stack of the repository that `init` writes. No workflow names it. */
@@ -23,8 +31,7 @@ export const config = {
   hostAgent: false,
   convergenceTimeout: 120,
   maxUnavailable: 1,
-  // `ssh` is a test double that connects to this machine's engine.
-  dockerHost: "ssh://root@engine.example",
+  dockerHost: host.address,
 };
 export const configFile = `Pulumi.${stack}.yaml`;
 export const withJoiners = (joiners: number) => ({
@@ -32,13 +39,12 @@ export const withJoiners = (joiners: number) => ({
 });
 
 export const origin = new Origin(stack);
-const backend = temporaryFolder();
-const passphrase = "correct horse battery staple";
+export const backend = temporaryFolder();
+export const passphrase = "correct horse battery staple";
 export let github: GitHub;
 
 export const machine = new Machine({
   origin: origin.folder,
-  install: (folder) => origin.install(folder),
   variables: () => ({ GITHUB_API_URL: github.url, GITHUB_REPOSITORY: github.name }),
 });
 
@@ -52,17 +58,17 @@ export async function startApi(number?: number, sha = "", repository?: string): 
   if (number !== undefined) github.pullRequests.set(number, { head });
 }
 
-/** Runs a workflow of the repository's main branch, or of the change where that is what GitHub does. */
-export async function runFile(file: string, trigger: Trigger, key = sshKey): Promise<RunResult> {
-  runs += 1;
+/** The secrets and variables of a repository. */
+export type Settings = Pick<Setup, "variables" | "secrets" | "environments">;
+
+/** Three environments for each stack, of which those for previews reach no engine. */
+export function withEnvironments(key = host.key): Settings {
   const secrets = { PULUMI_CONFIG_PASSPHRASE: passphrase };
   const withEngine = {
     secrets: { ...secrets, ENGINE_SSH_KEY: key },
-    variables: { ENGINE_KNOWN_HOSTS: "a host's key" },
+    variables: { ENGINE_KNOWN_HOSTS: host.knownHosts },
   };
-  const setup = {
-    repository: github.name,
-    token: github.token,
+  return {
     variables: { PULUMI_BACKEND_URL: `file://${backend}` },
     environments: {
       [`preview-${stack}`]: { secrets },
@@ -81,6 +87,16 @@ export async function runFile(file: string, trigger: Trigger, key = sshKey): Pro
       },
     },
   };
+}
+
+/** Runs a workflow of the repository's main branch, or of the change where that is what GitHub does. */
+export async function runFile(
+  file: string,
+  trigger: Trigger,
+  settings = withEnvironments(),
+): Promise<RunResult> {
+  runs += 1;
+  const setup = { repository: github.name, token: github.token, ...settings };
   const folder = await origin.clone(trigger.sha, join(machine.folder, "clones"));
   return await runWorkflow({ folder, id: runs, trigger, setup, host: machine.host }, file);
 }
@@ -122,12 +138,15 @@ export const pullRequest = (
 export async function operate(...args: string[]): Promise<string> {
   const main = await origin.git("rev-parse", "main");
   const folder = await origin.clone(main, join(machine.folder, "clones"));
+  const packages = join(folder, "node_modules");
+  if (!existsSync(packages)) symlinkSync(resolve("node_modules"), packages);
   return await operateIn(folder, "npm", "run", ...args);
 }
 
 export async function operateIn(folder: string, file: string, ...args: string[]): Promise<string> {
   const { code, output } = await execute(file, args, folder, {
     ...machine.user("operator"),
+    PATH: `${host.clientFolder}:${process.env["PATH"]!}`,
     PULUMI_BACKEND_URL: `file://${backend}`,
     PULUMI_CONFIG_PASSPHRASE: passphrase,
   });
@@ -140,13 +159,6 @@ export function secretsIn(exported: string): string[] {
   const found = exported.matchAll(/(?:gossipKey|rpcToken)[\\":]+([\w+/=-]{16,})/g);
   return [...new Set([...found].map(([, secret]) => secret!))];
 }
-
-beforeAll(() => {
-  const keys = join(machine.user("operator")["HOME"]!, ".ssh");
-  mkdirSync(keys);
-  writeFileSync(join(keys, "id_ed25519"), sshKey);
-  writeFileSync(join(keys, "known_hosts"), "a host's key");
-});
 
 afterAll(() => {
   machine.remove();
@@ -163,7 +175,7 @@ export async function previewOnRunner(trigger: Trigger): Promise<string> {
     // The runner shuts down, and its engine with it.
     const workspace = machine.workspace({ runId: runs, name: "fork" });
     const args = ["run", "stop", "--", "--yes", "--stack", stack];
-    await execute("npm", args, workspace, machine.user(String(runs)));
+    await execute("npm", args, workspace, machine.user("operator"));
     expect(await remainsOf(stack)).toEqual([]);
   }
 }
@@ -174,6 +186,12 @@ export const push = (before: string, sha: string): Trigger => ({
   ref: "refs/heads/main",
   event: { before },
 });
+
+/** _Run workflow_, on the newest commit of main. */
+export async function byHand(inputs: Readonly<Record<string, string>>): Promise<Trigger> {
+  const sha = await origin.git("rev-parse", "main");
+  return { name: "workflow_dispatch", sha, ref: "refs/heads/main", event: {}, inputs };
+}
 
 /** What GitHub's API says after the merge. */
 export async function startMerged(change: Proposal, reviewedRun: number): Promise<void> {

@@ -1,15 +1,18 @@
-import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { parseDocument } from "yaml";
+import { docker } from "../../../support/docker.ts";
 import { remainsOf } from "../../support/inspect.ts";
-import { packedPackage, programFor } from "../../support/installedProgram.ts";
+import { packedPackage } from "../../support/installedProgram.ts";
 import { configText, removeRemains } from "../../support/project.ts";
 import type { Proposal } from "./origin.ts";
 import {
+  byHand,
   config,
   expectDone,
   github,
+  machine,
   operateIn,
   origin,
   outcome,
@@ -22,9 +25,9 @@ import {
   startMerged,
 } from "./runs.ts";
 
-// The workflows that `init --github` writes, unedited, in a site's own repository. The tests run in order.
+// The workflows that `init --github` writes, unedited, in a site's own repository with the package's tarball, and with
+// environments. The tests run in order.
 
-const packages = programFor("e2e-site-packages");
 const numbers = [9101, 9102] as const;
 const reviewStacks = numbers.map((number) => `pr-${number}`);
 const serf = (...args: string[]) =>
@@ -56,15 +59,9 @@ const settings = {
 
 beforeAll(async () => {
   await removeRemains(stack, ...reviewStacks);
-  await packages.install(await packedPackage());
-  const modules = join(packages.folder, "node_modules");
-  await packages.run("chmod", "+x", "node_modules/serf-cluster/dist/cli/installed.js");
-  mkdirSync(join(modules, ".bin"));
-  symlinkSync("../serf-cluster/dist/cli/installed.js", join(modules, ".bin", "serf-cluster"));
-  origin.install = (folder) =>
-    cpSync(modules, join(folder, "node_modules"), { recursive: true, verbatimSymlinks: true });
-  origin.install(origin.folder);
+  cpSync(await packedPackage(), join(origin.folder, "serf-cluster.tgz"));
   writeFileSync(join(origin.folder, "package.json"), "{}");
+  await operateIn(origin.folder, "npm", "install", "./serf-cluster.tgz");
   await serf("init", "--github");
   rmSync(join(origin.folder, "Pulumi.dev.yaml"));
   writeFileSync(join(origin.folder, `Pulumi.${stack}.yaml`), configText(settings));
@@ -211,6 +208,26 @@ describe("a pull request", () => {
       `others (${stack}) / apply`,
     );
     expect(await get(url)).toBe("merged");
+  });
+
+  test("whose plan lacks a repair changes nothing, and is deployed by hand with it", async () => {
+    await docker(["rm", "--force", `serf-${stack}-seed`]);
+    const change = await origin.propose({ "index.html": "repaired" });
+    await startApi(5, change.head);
+    const previews = await runFile("preview.yml", pullRequest(5, change));
+    expectDone(previews, "stacks", `deployed (${stack})`, `build (${stack})`, "comment");
+    await origin.git("merge", "--quiet", "--ff-only", change.merge);
+    await startMerged(change, runs);
+    const merged = await runFile("deploy.yml", push(change.base, change.merge));
+    expect(merged[`others (${stack}) / apply`]?.log).toMatch(
+      /would deviate from the plan, so nothing was changed.*::error::.*Run workflow/s,
+    );
+    expect(await get(url)).toBe("merged");
+
+    const results = await runFile("deploy.yml", await byHand({ stack }));
+    expectDone(results, "by-hand / plan", "by-hand / apply");
+    expect(machine.summary({ runId: runs, name: "by-hand / plan" })).toMatch(/-seed .*not running/);
+    expect(await get(url)).toBe("repaired");
   });
 
   test("leaves no drift", async () => {

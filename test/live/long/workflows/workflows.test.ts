@@ -1,13 +1,15 @@
-import { existsSync, readFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { run } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
-import { execute } from "../../../workflows/machine.ts";
 import type { RunResult, Trigger } from "../../../workflows/runner.ts";
 import { containersOf } from "../../support/inspect.ts";
 import { configText } from "../../support/project.ts";
+import { releasedWithMetrics } from "../../support/released.ts";
 import type { Proposal } from "./origin.ts";
 import {
+  byHand,
   config,
   configFile,
   expectDone,
@@ -25,6 +27,7 @@ import {
   stack,
   startApi,
   startMerged,
+  withEnvironments,
   withJoiners,
 } from "./runs.ts";
 
@@ -171,8 +174,7 @@ describe("a change from a branch of the same repository", () => {
     expect(outcome(pushed)).toEqual({ reviewed: "failure" });
     expect(pushed["reviewed"]?.log).toContain("is not of a merged pull request");
     expect(pushed["reviewed"]?.log).toContain("Run this workflow by hand");
-    const byHand = { name: "workflow_dispatch", sha, ref: "refs/heads/main", event: {} };
-    const results = await runFile("deploy.yml", { ...byHand, inputs: { stack } });
+    const results = await runFile("deploy.yml", await byHand({ stack }));
     expectDone(results, "by-hand / plan", "by-hand / apply");
     expect(Object.keys(await containersOf(stack))).not.toContain(`serf-${stack}-joiner-2`);
   });
@@ -205,16 +207,31 @@ describe("drift", () => {
 
   test("that cannot be determined fails the run", async () => {
     await startApi();
-    const results = await runFile("drift.yml", await nightly(), "another key");
+    const results = await runFile("drift.yml", await nightly(), withEnvironments("another key"));
     expect(only(results)).toEqual({ [job]: "failure" });
     expect(github.issues).toEqual([]);
   });
 });
 
-test("a job without a key for the engine says where to set it", async () => {
-  const { code, output } = await execute(resolve(".ci", "reach-engine"), [], "/", {
-    PATH: process.env["PATH"],
-  });
-  expect(code).toBe(1);
-  expect(output).toContain("::error::ENGINE_SSH_KEY is empty");
+test("the workflows of 0.5.0 still review and deploy", async () => {
+  const names = ["preview", "deploy", "deploy-stack"].map(
+    (name) => `.github/workflows/${name}.yml`,
+  );
+  for (const name of names) {
+    writeFileSync(
+      join(origin.folder, name),
+      await run("git", ["show", `${releasedWithMetrics}:${name}`]),
+    );
+  }
+  origin.renameDev();
+  await origin.commit({});
+  const change = await origin.propose(withJoiners(2));
+  await startApi(5, change.head);
+  const previews = await runFile("preview.yml", pullRequest(5, change));
+  expectDone(previews, "stacks", `deployed (${stack})`, `build (${stack})`, "comment");
+  await origin.git("merge", "--quiet", "--ff-only", change.merge);
+  await startMerged(change, runs);
+  const results = await runFile("deploy.yml", push(change.base, change.merge));
+  expectDone(results, "reviewed", `${stack} / apply`);
+  expect(Object.keys(await containersOf(stack))).toContain(`serf-${stack}-joiner-2`);
 });

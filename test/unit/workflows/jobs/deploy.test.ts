@@ -105,6 +105,43 @@ describe("deploy.yml", () => {
     expect(done.flatMap(({ step }) => step.with["run-id"] ?? [])).toEqual(["7"]);
   });
 
+  test("a manual run makes its plan with the engine, before any reviewer is asked", async () => {
+    const secrets = { ENGINE_SSH_KEY: "the key for drift" };
+    const environments = { "drift-staging": { secrets } };
+    const { done } = await run("deploy.yml", byHand("refs/heads/main"), { environments });
+    const steps = done.filter(({ job }) => job.name === "by-hand / plan").map(({ step }) => step);
+    expect(steps.find(({ run }) => run === ".ci/reach-engine")?.env).toMatchObject(secrets);
+    expect(JSON.stringify(steps)).not.toMatch(/offline/i);
+  });
+
+  describe("a stack that waits for an approval", () => {
+    const waiting = (stack: string) => ({
+      isDone: true,
+      outputs: { stacks: JSON.stringify(stacks), others: '["staging"]', waiting: `["${stack}"]` },
+    });
+
+    test.each(stacks)("gets only a new plan after a merge: %s", async (stack) => {
+      const steps = { waitingStacks: waiting(stack), ...reviewed };
+      const { done } = await run("deploy.yml", push, { steps });
+      expect(applied(done)).toEqual(stacks.filter((other) => other !== stack));
+      const advised = done.filter(({ step }) => step.run?.includes("To approve"));
+      expect(advised.map(({ step }) => step.env["STACK"])).toEqual([stack]);
+    });
+
+    test("gets only a new plan from a manual run", async () => {
+      const steps = { waitingStacks: waiting("staging") };
+      const { jobs } = await run("deploy.yml", byHand("refs/heads/main"), { steps });
+      expect(jobs).toEqual(["by-hand / plan"]);
+    });
+
+    test("gets the plan that a person names", async () => {
+      const trigger = { ...byHand("refs/heads/main"), inputs: { stack: "staging", plan: "41" } };
+      const { jobs, done } = await run("deploy.yml", trigger);
+      expect(jobs).toEqual(["by-hand / apply"]);
+      expect(done.flatMap(({ step }) => step.with["run-id"] ?? [])).toEqual(["41"]);
+    });
+  });
+
   test("a manual run deploys no other branch", async () => {
     expect((await run("deploy.yml", byHand("refs/heads/mine"))).jobs).toEqual([]);
   });

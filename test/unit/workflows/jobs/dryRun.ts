@@ -19,6 +19,8 @@ export const ofStacks = Object.fromEntries(
 
 interface Given {
   readonly environments?: Setup["environments"];
+  /** Those of the repository. */
+  readonly secrets?: Setup["secrets"];
   readonly variables?: Readonly<Record<string, string>>;
   /** A step's outcome, keyed by a part of its JSON, such as its command. The first match wins. Default: success. */
   readonly steps?: Readonly<Record<string, StepResult>>;
@@ -32,7 +34,7 @@ export const shared = { PULUMI_BACKEND_URL: "s3://state" };
 export async function run(
   file: string,
   trigger: Trigger,
-  { variables = shared, steps = {}, environments = ofStacks }: Given = {},
+  { variables = shared, steps = {}, environments = ofStacks, secrets = {} }: Given = {},
 ) {
   const done: { readonly job: RunningJob; readonly step: ReadyStep }[] = [];
   const host = (step: ReadyStep, job: RunningJob) => {
@@ -41,7 +43,7 @@ export async function run(
     const known = Object.entries(steps).find(([part]) => text.includes(part));
     return Promise.resolve(known?.[1] ?? { isDone: true });
   };
-  const setup = { repository, token: "token", variables, environments };
+  const setup = { repository, token: "token", variables, secrets, environments };
   const results = await runWorkflow({ folder: ".", id: 7, trigger, setup, host }, file);
   /** The jobs that ran, with the result of each one that did not succeed. */
   const jobs = Object.entries(results)
@@ -56,6 +58,7 @@ export const concerned = (...list: string[]): NonNullable<Given["steps"]> => ({
     outputs: {
       stacks: JSON.stringify(list),
       others: JSON.stringify(list.filter((stack) => !["dev", "prod"].includes(stack))),
+      waiting: "[]",
     },
   },
 });

@@ -23,7 +23,7 @@ describe("preview.yml", () => {
       "build (prod)",
       "comment",
     ]);
-    const preview = done.find(({ step }) => step.run?.startsWith("npm run preview"))!;
+    const preview = done.find(({ step }) => step.run?.includes("--save-plan"))!;
     const expected = { STACK: "dev", PULUMI_CONFIG_PASSPHRASE: "hush", ...shared };
     expect(preview.step.env).toMatchObject(expected);
   });
@@ -41,8 +41,43 @@ describe("preview.yml", () => {
     );
   });
 
+  const key = { ENGINE_SSH_KEY: "a key" };
+  const hosts = { ...shared, ENGINE_KNOWN_HOSTS: "a host" };
+  const runner = { ...shared, ENGINE_RUNNER: "docker-host" };
+
+  test.each([
+    ["the repository's key", { secrets: key, variables: hosts }, ""],
+    ["a self-hosted runner", { variables: runner }, ""],
+    ["no key", { variables: hosts }, "--offline"],
+    ["no known hosts", { secrets: key }, "--offline"],
+  ])("contacts the engine only if it can: with %s", async (_, given, option) => {
+    const steps = concerned("dev");
+    const { done } = await run("preview.yml", pullRequest(false), {
+      ...given,
+      steps,
+      environments: {},
+    });
+    const preview = done.find(({ step }) => step.run?.includes("--save-plan"))!;
+    expect(preview.step.env["OFFLINE"]).toBe(option);
+    expect(done.some(({ step }) => step.run === ".ci/reach-engine")).toBe(option === "");
+  });
+
+  test.each([
+    ["a branch", pullRequest(false), ["deployed (dev)"]],
+    // As if GitHub gave a fork's run the variables.
+    ["a fork", { ...pullRequest(true), isFork: false }, []],
+    ["Dependabot", { ...pullRequest(false), actor: dependabot }, []],
+  ])("uses the self-hosted runner only for a branch's plan: %s", async (_, trigger, expected) => {
+    const { done } = await run("preview.yml", trigger, {
+      steps: concerned("dev"),
+      variables: runner,
+    });
+    const jobs = done.filter(({ job }) => job.isSelfHosted).map(({ job }) => job.name);
+    expect([...new Set(jobs)]).toEqual(expected);
+  });
+
   test("comments when a preview has failed", async () => {
-    const steps = { ...concerned("dev"), "--offline": failed };
+    const steps = { ...concerned("dev"), "--save-plan": failed };
     const { jobs } = await run("preview.yml", pullRequest(false), { steps });
     expect(jobs).toEqual([
       "stacks",
@@ -63,7 +98,7 @@ describe("preview.yml", () => {
   });
 
   test("does not comment without the review of a preview that timed out", async () => {
-    const steps = { ...concerned("dev", "prod"), "--offline": outOfTime };
+    const steps = { ...concerned("dev", "prod"), "--save-plan": outOfTime };
     const { jobs } = await run("preview.yml", pullRequest(false), { steps });
     expect(jobs).toEqual([
       "stacks",

@@ -1,0 +1,61 @@
+// Compiles this package in a project that has installed it from Git with `npm ci --ignore-scripts`. That option also
+// skips the package's own `prepare`, and npm keeps no sources. So this script runs `prepare` in a clone of the locked
+// commit, and still runs no other package's script. A package from a tarball is already compiled.
+import { execFileSync, spawnSync } from "node:child_process";
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+const installed = "node_modules/serf-cluster";
+
+if (!existsSync(join(installed, "dist"))) {
+  const clone = mkdtempSync(join(tmpdir(), "serf-cluster-"));
+  try {
+    checkOut(lockedSource(), clone);
+    run(clone, "npm", "ci", "--ignore-scripts", "--include=dev", "--no-audit", "--loglevel=error");
+    run(clone, process.execPath, "cli/development/buildPackage.mjs");
+    cpSync(join(clone, "dist"), join(installed, "dist"), { recursive: true });
+    // npm has not linked the command, because its file was missing.
+    run(".", "npm", "rebuild", "--ignore-scripts", "serf-cluster");
+  } catch (error) {
+    console.error(`error: serf-cluster was not compiled. ${/** @type {Error} */ (error).message}`);
+    process.exitCode = 1;
+  } finally {
+    rmSync(clone, { recursive: true, force: true });
+  }
+}
+
+function lockedSource() {
+  /** @type {unknown} */
+  const lock = JSON.parse(readFileSync("package-lock.json", "utf8"));
+  const { packages } = /** @type {{ packages: Record<string, { resolved?: string }> }} */ (lock);
+  const resolved = packages[installed]?.resolved ?? "";
+  const [, url, commit] = /^(?:git\+)?(.+)#([0-9a-f]{40,})$/.exec(resolved) ?? [];
+  if (url !== undefined && commit !== undefined) return { url, commit };
+  throw new Error(`package-lock.json must name its Git commit, but has "${resolved}".`);
+}
+
+/**
+ * @param {{ url: string, commit: string }} source
+ * @param {string} folder
+ */
+function checkOut({ url, commit }, folder) {
+  run(folder, "git", "init", "--quiet");
+  // npm locks a repository on GitHub or GitLab with its SSH address, for which a runner has no key. It tries HTTPS first too.
+  const addresses = new Set([url.replace(/^ssh:\/\/git@/, "https://"), url]);
+  const isFetched = [...addresses].some((address) => {
+    const args = ["fetch", "--quiet", "--depth=1", "--", address, commit];
+    return spawnSync("git", args, { cwd: folder, stdio: "inherit" }).status === 0;
+  });
+  if (!isFetched) throw new Error(`Git could not fetch its commit ${commit}.`);
+  run(folder, "git", "checkout", "--quiet", commit);
+}
+
+/**
+ * @param {string} cwd
+ * @param {string} command
+ * @param {string[]} args
+ */
+function run(cwd, command, ...args) {
+  execFileSync(command, args, { cwd, stdio: "inherit" });
+}

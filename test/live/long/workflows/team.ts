@@ -1,0 +1,124 @@
+/** A small team follows docs/teams/pull-requests.md, in a private repository that has only a Dockerfile. */
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, expect } from "vitest";
+import { parseDocument } from "yaml";
+import { docker } from "../../../support/docker.ts";
+import type { RunResult } from "../../../workflows/runner.ts";
+import { containersWith } from "../../support/inspect.ts";
+import { repositoryIn } from "../../support/installedProgram.ts";
+import { removeRemains } from "../../support/project.ts";
+import { temporaryFolder } from "../../support/stack.ts";
+import type { Proposal } from "./origin.ts";
+import {
+  expectDone,
+  github,
+  operateIn,
+  origin,
+  pullRequest,
+  push,
+  runFile,
+  runs,
+  type Settings,
+  startApi,
+  startMerged,
+} from "./runs.ts";
+
+/** Serves `index.html`. It exits after every start once its data has a file that names this version. */
+const dockerfile = `ARG RUNTIME_IMAGE=busybox:1.37
+FROM \${RUNTIME_IMAGE}
+COPY index.html /www/
+EXPOSE 8000
+CMD ["busybox", "sh", "-c", "test ! -e /data/crash-$(cat /www/index.html) && exec busybox httpd -f -p 8000 -h /www"]
+`;
+
+export interface Change extends Proposal {
+  readonly comment: string;
+  readonly previewRun: number;
+}
+
+export class Team {
+  readonly #stack: string;
+  readonly #settings: Settings;
+  readonly #packageFolder = temporaryFolder();
+
+  constructor(stack: string, settings: Settings) {
+    this.#stack = stack;
+    this.#settings = settings;
+    afterAll(() => removeRemains(stack));
+  }
+
+  /** Installs the package from Git with the manual's commands, and commits the result. The stack is never deployed from here. */
+  async begin(config: Readonly<Record<string, unknown>>): Promise<void> {
+    await removeRemains(this.#stack);
+    writeFileSync(join(origin.folder, "Dockerfile"), dockerfile);
+    const page = readFileSync("docs/teams/pull-requests.md", "utf8");
+    const [commands] = /^ {4}echo allow-git[^]*? init --github$/m.exec(page)!;
+    const script = commands.replace(/git\+https\S+/, await repositoryIn(this.#packageFolder));
+    await operateIn(origin.folder, "bash", "-ec", script);
+    // The stack `dev` may be running on this machine.
+    renameSync(join(origin.folder, "Pulumi.dev.yaml"), join(origin.folder, this.#file));
+    await origin.begin({ "index.html": "empty", ...this.withConfig(config) });
+  }
+
+  get #file(): string {
+    return `Pulumi.${this.#stack}.yaml`;
+  }
+
+  /** The stack's file with other settings, whose keys are paths. */
+  withConfig(config: Readonly<Record<string, unknown>>): Record<string, string> {
+    const document = parseDocument(readFileSync(join(origin.folder, this.#file), "utf8"));
+    for (const [path, value] of Object.entries(config))
+      document.setIn(["config", ...`serf:${path}`.split(".")], value);
+    return { [this.#file]: String(document) };
+  }
+
+  async propose(files: Readonly<Record<string, string>>): Promise<Change> {
+    const proposal = await origin.propose(files);
+    await startApi(5, proposal.head);
+    const results = await runFile("preview.yml", pullRequest(5, proposal), this.#settings);
+    expectDone(results, "stacks", `deployed (${this.#stack})`, `build (${this.#stack})`, "comment");
+    return { ...proposal, comment: github.commentsOf(5)[0]!.body, previewRun: runs };
+  }
+
+  /** Somebody other than the author merges. */
+  async merge(change: Change): Promise<RunResult> {
+    await origin.git("merge", "--quiet", "--ff-only", change.merge);
+    await startMerged(change, change.previewRun);
+    const trigger = { ...push(change.base, change.merge), actor: "berta" };
+    return await runFile("deploy.yml", trigger, this.#settings);
+  }
+}
+
+/** An app and a workload from the repository's Dockerfile. */
+export function siteOn(port: number) {
+  const volumes = { data: "/data" };
+  return {
+    "groups.web.app.volumes": volumes,
+    "groups.web.app.init": true,
+    "groups.worker": { count: 1, workload: { build: ".", port: 8000, volumes, stopTimeout: 1 } },
+    "balancer.port": port,
+    joiners: 0,
+    convergenceTimeout: 180,
+  };
+}
+
+/** Makes the app and the workload crash until another version is deployed. */
+export async function crash(stack: string): Promise<void> {
+  const [app] = await containersWith(stack, { role: "app" });
+  const containers = [app!, `serf-${stack}-worker-1`];
+  for (const container of containers) {
+    const script = "touch /data/crash-$(cat /www/index.html)";
+    await docker(["exec", "--user=0", container, "busybox", "sh", "-c", script]);
+    await docker(["restart", "--time=1", container], 60_000);
+  }
+  const restarts = async () =>
+    (await docker(["inspect", "--format={{.RestartCount}}", ...containers])).trim().split("\n");
+  await expect
+    .poll(async () => Math.min(...(await restarts()).map(Number)), { timeout: 120_000 })
+    .toBeGreaterThan(2);
+}
+
+export async function expectPage(port: number, text: string): Promise<void> {
+  expect(await (await fetch(`http://127.0.0.1:${port}`)).text()).toBe(text);
+}
