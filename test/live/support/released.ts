@@ -22,6 +22,9 @@ export const releasedWithWorkloads = "9ef7bd76";
 /** Version 0.4.0. */
 export const releasedWithTemplates = "4d5701c6";
 
+/** Version 0.5.0. */
+export const releasedWithMetrics = "147f6ea3";
+
 const root = resolve(import.meta.dirname, "../../..");
 
 /** Milliseconds for {@link installReleasedTools}. */

@@ -15,6 +15,8 @@ const backups = [
   { stack: "released-site-030", hasAcl: true },
   { stack: "released-site-040", hasAcl: true },
   { stack: "released-templates", hasAcl: true },
+  { stack: "released-site-050", hasAcl: true },
+  { stack: "released-metrics", hasAcl: true },
 ];
 
 const prefixOf = (stack: string) => `serf-e2e-restored-${stack}`;

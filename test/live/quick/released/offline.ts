@@ -8,7 +8,7 @@ import { parsePreview, type Preview } from "../../../../lib/review/preview.ts";
 import { pulumiTools } from "../../../../cli/setup/toolchain.ts";
 import { Project } from "../../support/project.ts";
 import { passphrase, readRecorded } from "./recorded.ts";
-import { userFiles } from "./stacks.ts";
+import { writeUserFiles } from "./stacks.ts";
 
 const stacksFolder = ".serf/state/.pulumi/stacks/serf";
 
@@ -24,7 +24,7 @@ export class Offline {
       rmSync(folder, { recursive: true });
       cpSync(join(import.meta.dirname, "docker"), folder, { recursive: true });
     }
-    for (const [name, text] of Object.entries(userFiles)) this.project.write(name, text);
+    writeUserFiles(this.project);
     mkdirSync(this.project.path(stacksFolder), { recursive: true });
     const backend = pathToFileURL(this.project.path(".serf", "state")).href;
     this.#env = pulumiTools().then(({ env }) => ({

@@ -16,6 +16,7 @@ import {
   releasedFirst,
   releasedWithApps,
   releasedWithBackups,
+  releasedWithMetrics,
   releasedWithReleases,
   releasedWithTemplates,
   releasedWithWorkloads,
@@ -45,9 +46,14 @@ const recordings: Readonly<Record<string, () => Promise<void>>> = {
     await recordAll(stacks.besideWorkloads, recordBackup);
   },
   [releasedWithTemplates]: async () => {
-    for (const [name, text] of Object.entries(stacks.userFiles)) project.write(name, text);
+    stacks.writeUserFiles(project);
     await recordAll(stacks.withTemplates(await bridgeAddress()), recordBackup);
     await recordAll(stacks.besideTemplates, recordBackup);
+  },
+  [releasedWithMetrics]: async () => {
+    stacks.writeUserFiles(project);
+    await recordAll(stacks.withMetrics(await bridgeAddress()), recordBackup);
+    await recordAll(stacks.besideMetrics, recordBackup);
   },
 };
 

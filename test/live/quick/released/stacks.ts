@@ -1,4 +1,6 @@
 /** The stacks that the released version brings up for the tests, and their configurations. */
+import { chmodSync, mkdirSync } from "node:fs";
+import type { Project } from "../../support/project.ts";
 import type { SwarmBed } from "../../swarm/bed/swarmBed.ts";
 
 const common = {
@@ -139,11 +141,23 @@ export const besideTemplates = {
   "released-site-040": { ...site, maxUnavailable: 1, balancer: { ...site.balancer, count: 2 } },
 } as const;
 
+/** That site with 0.5.0. */
+export const besideMetrics = {
+  "released-site-050": besideTemplates["released-site-040"],
+} as const;
+
 /** The user's files that the stacks name, with their contents. */
-export const userFiles = {
+const userFiles = {
   "db.tmpl": '{{ (members "db" | atLeast 1).Endpoints | join " " }}\n',
   "api.env": "REGION=north\n",
+  "handlers/deploy": '#!/bin/sh\necho "deploying $(cat)"\n',
 } as const;
+
+export function writeUserFiles(project: Project): void {
+  mkdirSync(project.path("handlers"), { recursive: true });
+  for (const [name, text] of Object.entries(userFiles)) project.write(name, text);
+  chmodSync(project.path("handlers/deploy"), 0o755);
+}
 
 /** What is new in the workloads of 0.4.0: data, readiness, order, files and templates. Its peer is its own seed. */
 export function withTemplates(advertise: string) {
@@ -164,6 +178,26 @@ export function withTemplates(advertise: string) {
     "released-templates": {
       ...withWorkloads(advertise)["released-workloads"],
       groups: { db: { count: 1, workload: db }, api: { count: 1, workload: api } },
+    },
+  } as const;
+}
+
+/** That cluster with 0.5.0, with a handler of its own, metrics, and the templates that are new there. */
+export function withMetrics(advertise: string) {
+  const previous = withTemplates(advertise)["released-templates"];
+  const { db, api } = previous.groups;
+  const templates = {
+    ...api.workload.templates,
+    "/var/lib/serf/first": { source: "./db.tmpl", once: true },
+    "/var/lib/serf/start": { source: "./db.tmpl", reload: "restart" },
+  };
+  return {
+    "released-metrics": {
+      ...previous,
+      metrics: { port: 18_147 },
+      handlerFolder: "./handlers",
+      handlers: { deploy: "user:deploy" },
+      groups: { db, api: { ...api, workload: { ...api.workload, templates } } },
     },
   } as const;
 }
