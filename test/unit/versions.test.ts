@@ -21,21 +21,23 @@ const dependencies = Object.fromEntries(
 );
 
 /** How many minor versions Pulumi's command line and SDK may differ; docs/contributing/README.md says why. */
-const mostMinorsApart = 0;
+const mostMinorsApart = 1;
 
 /** @param index 0 for the major version, 1 for the minor. */
 const partOf = (version: string, index: number) => Number(version.split(".")[index]);
 
-/** The version of a module in a go.mod. */
-function versionIn(goMod: string, module: string): string | undefined {
-  const lines = goMod.split("\n").map((line) => line.trim().split(/\s+/));
-  return lines.find(([name]) => name === module)?.[1];
+const [cliGoMod, pluginsGoMod] = ["cli/setup/go/pulumi/go.mod", "cli/setup/go/plugins/go.mod"];
+
+/** The versions of the modules that a go.mod requires. */
+function requiredBy(file: string): Map<string, string> {
+  const lines = [...read(file).matchAll(/^\t(\S+) (v\S+)/gm)];
+  return new Map(lines.map(([, module, version]) => [module!, version!]));
 }
 
 describe("Pulumi's command line", () => {
   const sdk = dependencies["@pulumi/pulumi"]!;
 
-  test("has the SDK's major and minor version", () => {
+  test("has the SDK's major version, and nearly its minor version", () => {
     const both = `command line ${versions.pulumi}, SDK ${sdk}`;
     expect(partOf(versions.pulumi, 0), both).toBe(partOf(sdk, 0));
     const apart = Math.abs(partOf(versions.pulumi, 1) - partOf(sdk, 1));
@@ -43,9 +45,8 @@ describe("Pulumi's command line", () => {
   });
 
   test.each(["pkg", "sdk"])("is the version of the build route's module %s", (part) => {
-    const goMod = read("cli/setup/go/go.mod");
     const module = `github.com/pulumi/pulumi/${part}/v3`;
-    expect(versionIn(goMod, module)).toBe(`v${versions.pulumi}`);
+    expect(requiredBy(cliGoMod).get(module)).toBe(`v${versions.pulumi}`);
   });
 });
 
@@ -58,11 +59,21 @@ describe("plugins", () => {
     });
     expect(versions.plugins).toEqual(Object.fromEntries(sdks));
   });
+
+  test("are built with the same libraries as the command line, which are then compiled once", () => {
+    const ofCli = requiredBy(cliGoMod);
+    const different = [...requiredBy(pluginsGoMod)].filter(
+      ([module, version]) =>
+        !module.startsWith("github.com/pulumi/pulumi/") &&
+        (ofCli.get(module) ?? version) !== version,
+    );
+    expect(different).toEqual([]);
+  });
 });
 
 describe("Go", () => {
-  test("is new enough for the build route's module", () => {
-    const [, wanted] = /^go (\S+)$/m.exec(read("cli/setup/go/go.mod")) ?? [];
+  test.each([cliGoMod, pluginsGoMod])("is new enough for %s", (file) => {
+    const [, wanted] = /^go (\S+)$/m.exec(read(file)) ?? [];
     expect(wanted).toBe(oldestGo);
   });
 });

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { totalmem } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { UserError } from "../../../lib/host/errors.ts";
@@ -28,7 +28,43 @@ export function toolSourcesHash(): string {
   return hash.digest("hex").slice(0, 12);
 }
 
-const programs = ["./cmd/...", "github.com/pulumi/pulumi/pkg/v3/cmd/pulumi"];
+/** A Go module, and the programs that are built with it. */
+interface ToolModule {
+  readonly folder: string;
+  readonly programs: readonly string[];
+  /** Flags for `go build`, in addition to {@link buildFlags}. */
+  readonly flags: readonly string[];
+}
+
+const pulumiProgram = "github.com/pulumi/pulumi/pkg/v3/cmd/pulumi";
+
+/** Embeds a version in the CLI, which uses it to choose between plugins. */
+function pulumiVersionFlag(version: string): string {
+  return `-ldflags=-s -w -X github.com/pulumi/pulumi/sdk/v3/go/common/version.Version=${version}`;
+}
+
+function mainVersionFlag(program: string, version: string): string {
+  return `-ldflags=./cmd/${program}=-s -w -X main.version=${version}`;
+}
+
+/** The plugins have a module of their own, because their libraries do not compile with the CLI's version of Pulumi. */
+const toolModules: readonly ToolModule[] = [
+  {
+    folder: join(sources, "pulumi"),
+    programs: ["./cmd/...", pulumiProgram],
+    flags: [
+      pulumiVersionFlag(versions.pulumi),
+      mainVersionFlag("pulumi-language-nodejs", versions.pulumi),
+    ],
+  },
+  {
+    folder: join(sources, "plugins"),
+    programs: ["./cmd/..."],
+    flags: Object.entries(versions.plugins).map(([name, version]) =>
+      mainVersionFlag(`pulumi-resource-${name}`, version),
+    ),
+  },
+];
 
 /** Builds all tools from their Go modules into a tool folder. For `isLean`, see {@link makeLeanModules}. */
 export async function buildTools(
@@ -38,34 +74,39 @@ export async function buildTools(
   signal: AbortSignal,
 ): Promise<void> {
   const out = join(folder, "built");
-  await mkdir(out);
   const copies = join(folder, "copies");
+  await mkdir(out);
   const progress = new BuildProgress();
   const env = { ...buildEnv, ...process.env, CGO_ENABLED: "0", GOTOOLCHAIN: "local" };
-  const runGo = (...args: string[]) =>
-    watchGo(go.command, args, { cwd: sources, env, signal }, (line) => progress.take(line));
+
+  /** Downloads what a module needs, and lists the packages that its build will compile. */
+  async function prepare({ folder: cwd, programs, flags: ownFlags }: ToolModule) {
+    const runGo = (...args: string[]) =>
+      watchGo(go.command, args, { cwd, env, signal }, (line) => progress.take(line));
+    const flags = [...buildFlags, ...ownFlags];
+    if (isLean) {
+      flags.push(`-modfile=${await makeLeanModules(cwd, join(copies, basename(cwd)), runGo)}`);
+    }
+    return {
+      packages: await runGo("list", ...flags, "-deps", "-f", packageFormat, ...programs),
+      build: () => runGo("build", "-v", ...flags, "-o", `${out}/`, ...programs),
+    };
+  }
+
   await during(
     `building Pulumi ${versions.pulumi} and its plugins`,
     async () => {
-      const flags = [...buildFlags, ...linkerFlags];
-      if (isLean) flags.push(`-modfile=${await makeLeanModules(sources, copies, runGo)}`);
-      progress.expect(await runGo("list", ...flags, "-deps", "-f", packageFormat, ...programs));
-      await runGo("build", "-v", ...flags, "-o", `${out}/`, ...programs);
+      const builds = [];
+      for (const toolModule of toolModules) builds.push(await prepare(toolModule));
+      progress.expect(builds.map(({ packages }) => packages).join("\n"));
+      // One after the other, so that the packages they share are compiled only once.
+      for (const { build } of builds) await build();
     },
     () => progress.done,
   );
   await rm(copies, { recursive: true, force: true });
   await installExecutables(folder, out);
 }
-
-/** Embeds the versions, which Pulumi uses to choose between plugins. */
-const linkerFlags = [
-  `-ldflags=-s -w -X github.com/pulumi/pulumi/sdk/v3/go/common/version.Version=${versions.pulumi}`,
-  `-ldflags=./cmd/pulumi-language-nodejs=-s -w -X main.version=${versions.pulumi}`,
-  ...Object.entries(versions.plugins).map(
-    ([name, version]) => `-ldflags=./cmd/pulumi-resource-${name}=-s -w -X main.version=${version}`,
-  ),
-];
 
 /** The linker strips debug symbols anyway; not generating them saves a tenth of the time. */
 const compilerFlags = "-dwarf=false";
@@ -121,8 +162,8 @@ const packageFormat =
 
 /** Estimates a build's progress from Go's output. */
 export class BuildProgress {
-  /** The sizes of the packages that are still to be compiled. */
-  #remaining: Map<string, number> | undefined;
+  /** The sizes of the packages that are still to be compiled, by import path: one for each version. */
+  #remaining: Map<string, number[]> | undefined;
   #downloadedModules = 0;
   #totalSize = 0;
   #compiledSize = 0;
@@ -130,10 +171,10 @@ export class BuildProgress {
   /** @param list what `go list` has printed in {@link packageFormat}. */
   expect(list: string, sizeOf = (file: string) => statSync(file).size): void {
     this.#remaining = new Map();
-    for (const line of list.split("\n").filter((line) => line !== "")) {
+    for (const line of new Set(list.split("\n").filter((line) => line !== ""))) {
       const [path = "", folder = "", ...files] = line.split("\t");
       const size = files.reduce((sum, file) => sum + sizeOf(join(folder, file)), 0);
-      this.#remaining.set(path, size);
+      this.#remaining.set(path, [...(this.#remaining.get(path) ?? []), size]);
       this.#totalSize += size;
     }
   }
@@ -144,8 +185,7 @@ export class BuildProgress {
       this.#downloadedModules += 1;
       return true;
     }
-    this.#compiledSize += this.#remaining?.get(line) ?? 0;
-    this.#remaining?.delete(line);
+    this.#compiledSize += this.#remaining?.get(line)?.shift() ?? 0;
     return /^[\w./~-]+$/.test(line);
   }
 

@@ -83,12 +83,12 @@ export function leanModulesHash(): string {
 }
 
 /**
- * Makes the copies.
+ * Copies the modules that a go.mod requires and that have changes.
  *
- * @param sources the folder with the build route's go.mod.
+ * @param sources the folder with that go.mod.
  * @param folder gets the copies, and a go.mod that names them.
  * @param go runs Go with arguments in the folder of the sources, and returns its output.
- * @returns the path of that go.mod.
+ * @returns the path of the new go.mod.
  * @throws UserError when a module has another text than expected, as a new version may.
  */
 export async function makeLeanModules(
@@ -96,12 +96,13 @@ export async function makeLeanModules(
   folder: string,
   go: (...args: string[]) => Promise<string>,
 ): Promise<string> {
-  const names = Object.keys(modules);
+  const required = await readFile(join(sources, "go.mod"), "utf8");
+  const names = Object.keys(modules).filter((name) => required.includes(`\t${name} v`));
   const answer = await go("mod", "download", "-json", ...names);
   const originals = [...answer.matchAll(/^\t"Dir": (".*")/gm)].map(
     ([, path]) => JSON.parse(path!) as string,
   );
-  await mkdir(folder);
+  await mkdir(folder, { recursive: true });
   const file = join(folder, "go.mod");
   for (const name of ["go.mod", "go.sum"]) await copyFile(join(sources, name), join(folder, name));
   for (const [index, name] of names.entries()) {

@@ -1,7 +1,7 @@
 /** The versions of the tools that setup provides. Those of Node.js packages are in package.json. */
 export const versions = {
   /** The Pulumi CLI with its Node.js language host. */
-  pulumi: "3.276.0",
+  pulumi: "3.281.0",
   /** The plugins that belong to @pulumi/docker and @pulumi/command. */
   plugins: { docker: "5.2.0", command: "1.2.1" },
 } as const;

@@ -31,7 +31,7 @@ beforeAll(async () => {
     program.addToPath(join(folder, "bin"));
   }
   for (const name of ["go.mod", "go.sum"]) {
-    cpSync(join("cli", "setup", "go", name), join(folder, "go", name));
+    cpSync(join("cli", "setup", "go", "plugins", name), join(folder, "go", name));
   }
   for (const name of ["generate", "program"]) {
     cpSync(join(import.meta.dirname, name), join(folder, "go", name), { recursive: true });

@@ -224,9 +224,9 @@ describe("the official releases", () => {
   test("have the URLs where Pulumi publishes them for the platform", () => {
     expect(pinnedReleases("linux", "x64")).toEqual([
       {
-        archive: "https://get.pulumi.com/releases/sdk/pulumi-v3.276.0-linux-x64.tar.gz",
+        archive: "https://get.pulumi.com/releases/sdk/pulumi-v3.281.0-linux-x64.tar.gz",
         checksums:
-          "https://github.com/pulumi/pulumi/releases/download/v3.276.0/pulumi-3.276.0-checksums.txt",
+          "https://github.com/pulumi/pulumi/releases/download/v3.281.0/pulumi-3.281.0-checksums.txt",
       },
       {
         archive:

@@ -20,6 +20,16 @@ test("build progress is the share of source compiled", () => {
   expect(progress.done).toBeCloseTo(0.97);
 });
 
+test("a package that two builds share counts once, and one in two versions counts twice", () => {
+  const progress = new BuildProgress();
+  progress.expect(`${list}\n${list}main\t/newer\tmain.go\n`, () => 10);
+  progress.take("example.com/a");
+  progress.take("main");
+  expect(progress.done).toBeCloseTo(0.75 * 0.97);
+  progress.take("main");
+  expect(progress.done).toBeCloseTo(0.97);
+});
+
 test("downloads are a small share of the progress, and complete when compiling begins", () => {
   const progress = new BuildProgress();
   for (let count = 0; count < 2000; count += 1)
