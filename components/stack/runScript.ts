@@ -12,8 +12,8 @@ export interface ProgramArgs {
   /** Passed to the script as JSON on standard input. */
   readonly input?: pulumi.Input<unknown>;
   /**
-   * Whether a diff has one line for the input, which only repeats what other resources show. Pulumi would print all of it,
-   * as if removed when it has a new container's ID. `hideDiffs` does not prevent that, but a secret does. Default: false.
+   * Whether a diff hides the previous input, which only repeats what other resources show. Pulumi would print all of it,
+   * as if removed when it has a new container's ID; `hideDiffs` does not prevent that. Default: false.
    */
   readonly foldsInput?: boolean;
   /** Additional environment variables for the script. */
@@ -52,24 +52,23 @@ export function runScript(
       ...(environment && { environment }),
       ...(create !== undefined && { create: pulumi.output(create).apply(commandLine) }),
       ...(remove !== undefined && { delete: scriptCommand(remove) }),
-      ...(input !== undefined && {
-        stdin: foldsInput ? secretOnceKnown(toJson(input)) : toJson(input),
-      }),
+      ...(input !== undefined && { stdin: toJson(input) }),
       addPreviousOutputInEnv: remembers,
     },
-    // Pulumi deletes the old command last by default, and its script would then remove what the new one stands for.
-    // With `triggers` the two stand for different things, and the old one is needed until the end.
-    remove !== undefined && args.triggers === undefined
-      ? { ...opts, deleteBeforeReplace: true }
-      : opts,
+    {
+      ...opts,
+      // Pulumi deletes the old command last by default, and its script would then remove what the new one stands for.
+      // With `triggers` the two stand for different things, and the old one is needed until the end.
+      ...(remove !== undefined && args.triggers === undefined && { deleteBeforeReplace: true }),
+      // A diff takes the previous value from the outputs. The input itself stays plain: the official plugin turns an
+      // unknown secret into an empty string, which a saved plan would then expect.
+      ...(foldsInput && {
+        additionalSecretOutputs: [...(opts.additionalSecretOutputs ?? []), "stdin"],
+      }),
+    },
   );
   if (create !== undefined && args.logging === undefined) showNotes(name, command);
   return command;
-}
-
-/** The official plugin turns an unknown secret into an empty string, which a saved plan would then expect. */
-function secretOnceKnown(text: pulumi.Output<string>): pulumi.Output<string> {
-  return text.apply((known) => pulumi.secret(known));
 }
 
 /** The provider skips a command that resolves to undefined, although its types do not allow that value. */

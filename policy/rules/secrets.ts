@@ -79,6 +79,12 @@ function isUserFile(resource: Declared, property: string): boolean {
   return property === content && belongsToApp(resource);
 }
 
+/** Whether an output is a helper script's plain input, which is marked as secret only to shorten diffs. */
+function isFoldedInput({ type, urn, secretInputs }: Declared, output: string): boolean {
+  const isHelperScript = type === commandType && /serf:cluster:\w+\$command:/.test(urn);
+  return isHelperScript && output === "stdin" && !secretInputs.includes("stdin");
+}
+
 /**
  * Leaves out an app's `build.secrets`. The docker client reads a build secret from a variable or from a file, and a
  * variable leaves nothing on the disk. Only variables that the state stores encrypted are exempt.
@@ -109,7 +115,9 @@ export const derivedSecrets: StackRule = {
     "No container's environment or command line, and no configuration of a service, is made from a secret output.",
   check: (resources) => {
     const all = resources.filter((resource) =>
-      resource.secretOutputs.some((output) => !isUserFile(resource, output)),
+      resource.secretOutputs.some(
+        (output) => !isUserFile(resource, output) && !isFoldedInput(resource, output),
+      ),
     );
     // A service only references its Docker secrets; only its containers get their content.
     const nonDockerSecrets = all.filter(({ type }) => type !== secretType);

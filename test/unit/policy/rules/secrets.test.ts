@@ -128,6 +128,17 @@ describe("a secret output that is not known yet", () => {
     expect(derivedSecrets.check([other, one], {})).toEqual([]);
   });
 
+  test("a plain input that the cluster only hides in diffs is no secret", () => {
+    const violations = (parent: string, secretInputs: string[]) => {
+      const urn = `urn:pulumi:dev::serf::${parent}$command:local:Command::source`;
+      const source = command("source", {}, { urn, secretInputs, secretOutputs: ["stdin"] });
+      return derivedSecrets.check([source, container({}, { sources: { envs: [urn] } })], {});
+    };
+    expect(violations("serf:cluster:Convergence", [])).toEqual([]);
+    expect(violations("serf:cluster:SerfImage", ["stdin"])).toHaveLength(1);
+    expect(violations("acme:index:Own", [])).toHaveLength(1);
+  });
+
   test("must not be used for a service's tasks or its configuration", () => {
     const task = service({}, { sources: { taskSpec: [key.urn] } });
     const config = configuration({}, { sources: { data: [key.urn] } });
