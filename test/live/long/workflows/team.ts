@@ -53,7 +53,7 @@ export class Team {
     await removeRemains(this.#stack);
     writeFileSync(join(origin.folder, "Dockerfile"), dockerfile);
     const page = readFileSync("docs/teams/pull-requests.md", "utf8");
-    const [commands] = /^ {4}echo allow-git[^]*? init --github$/m.exec(page)!;
+    const [commands] = /^ +echo allow-git[^]*? init --github$/m.exec(page)!;
     const script = commands.replace(/git\+https\S+/, await repositoryIn(this.#packageFolder));
     await operateIn(origin.folder, "bash", "-ec", script);
     // The stack `dev` may be running on this machine.
