@@ -28,6 +28,7 @@ import { requirePassphrase } from "./support/stack/passphrase.ts";
 import { announceNewStack } from "./support/stack/selection.ts";
 import { refuseLargeConfig, scratchBackend, warnOfRespellings } from "./support/stack/settings.ts";
 import { pulumi } from "./support/stack/stack.ts";
+import { planRefreshOptions } from "./support/up.ts";
 
 let isReviewed = false;
 
@@ -64,6 +65,7 @@ async function preview(
   const backend = exists ? env : await scratchBackend(stack, env);
   const variables = { ...backend, ...(offline && { [offlineVariable]: "true" }) };
   const flags = plan === undefined ? [] : ["--save-plan", plan.file];
+  if (plan !== undefined && !offline) flags.push(...(await planRefreshOptions(invocation)));
   if (!summary && markdown === undefined) {
     const args = ["preview", ...policyFlags(stack), ...flags, "--stack", stack];
     const code = await pulumi(args, policyEnvironment(variables));

@@ -192,7 +192,11 @@ export class PlanOutput {
  * Applies a saved plan, and returns Pulumi's exit code. Pulumi previews first, so that deviations from the plan are
  * found before anything changes.
  */
-export async function applyPlan({ stack, env }: Stack, file: string): Promise<number> {
+export async function applyPlan(
+  { stack, env }: Stack,
+  file: string,
+  options: readonly string[] = [],
+): Promise<number> {
   const output = new PlanOutput();
   const forwarding: Promise<void>[] = [];
   const started = ({ stdout, stderr }: ChildProcess) => {
@@ -204,7 +208,7 @@ export async function applyPlan({ stack, env }: Stack, file: string): Promise<nu
   const flags = ["--yes", "--suppress-outputs", "--non-interactive", "--plan", file];
   // The program needs the plan as well, and cannot read Pulumi's arguments on every system.
   const variables = { ...env, [planVariable]: file };
-  const args = ["up", ...flags, ...parallelism(env), "--stack", stack];
+  const args = ["up", ...flags, ...options, ...parallelism(env), "--stack", stack];
   const code = await pulumi(args, variables, { stdio: ["ignore", "pipe", "pipe"], started });
   await Promise.all(forwarding);
   if (output.violation === undefined) return code;

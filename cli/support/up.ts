@@ -20,6 +20,7 @@ import {
   type RecordedResource,
   secretType,
   serviceConfigType,
+  serviceType,
 } from "../../lib/naming/resourceTypes.ts";
 import { formatMembers } from "../../lib/serf/members.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
@@ -40,7 +41,9 @@ export type UpListener = (addresses: string, members: string) => Promise<void>;
 export async function bringUp(target: Stack, plan?: string, onUp?: UpListener): Promise<number> {
   const { stack, engine } = target;
   await begin(stack);
-  const code = await (plan === undefined ? deployUp(target) : applyPlan(target, plan));
+  const code = await (plan === undefined
+    ? deployUp(target)
+    : applyPlan(target, plan, await planRefreshOptions(target)));
   if (code !== 0) return code;
   await finish(stack);
   const members = await throughAgent(engine, stack, async ({ rpc, all }) => {
@@ -185,6 +188,19 @@ export async function refreshOptions(
   if (!readRecordedState(resources).hasServices) return [];
   await requireLeader(engine);
   return ["--refresh", ...(isManagerChanged(engine, resources) ? ["--run-program"] : [])];
+}
+
+/**
+ * The options with which a plan is saved and applied, so that it recreates a Swarm service that is gone. Otherwise it
+ * does not refresh: that is unreliable, as {@link findExistingInSwarm} says, and a plan cannot exclude resources from it.
+ */
+export async function planRefreshOptions({ engine, resources }: Stack): Promise<string[]> {
+  const recorded = resources.filter(({ type }) => type === serviceType);
+  if (recorded.length === 0) return [];
+  // If the engine does not answer, the program reports that.
+  const services = await listSwarmObjects(engine, "service").catch(() => undefined);
+  const isGone = ({ id }: RecordedResource) => services?.every((service) => service.id !== id);
+  return recorded.some(isGone) ? await refreshOptions(engine, resources) : [];
 }
 
 /**

@@ -65,6 +65,13 @@ describeUnless(whyHostsUnavailable(), "a stack of services on three engines", ()
     await onBed.up(whole);
   });
 
+  test("a saved plan creates a removed service again", async () => {
+    await bed.manager.docker(["service", "rm", `serf-${stack}-web`]);
+    await project.succeed("preview", "--stack", stack, "--save-plan", "plan.json");
+    await project.succeed("start", "--stack", stack, "--plan", "plan.json");
+    expect(await onBed.count()).toMatchObject(whole);
+  });
+
   test("scaling up restarts nothing, and counts the tasks that a paused node keeps", async () => {
     const become = (availability: string) =>
       bed.manager.docker(["node", "update", "--availability", availability, bed.engines[2]!.name]);
