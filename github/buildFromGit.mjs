@@ -1,8 +1,8 @@
 // Compiles this package in a project that has installed it from Git with `npm ci --ignore-scripts`. That option also
-// skips the package's own `prepare`, and npm keeps no sources. So this script runs `prepare` in a clone of the locked
+// skips the package's own `prepare`, and npm keeps no sources. So this script compiles it in a clone of the locked
 // commit, and still runs no other package's script. A package from a tarball is already compiled.
 import { execFileSync, spawnSync } from "node:child_process";
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -12,8 +12,8 @@ if (!existsSync(join(installed, "dist"))) {
   const clone = mkdtempSync(join(tmpdir(), "serf-cluster-"));
   try {
     checkOut(lockedSource(), clone);
-    run(clone, "npm", "ci", "--ignore-scripts", "--include=dev", "--no-audit", "--loglevel=error");
-    run(clone, process.execPath, "cli/development/buildPackage.mjs");
+    installCompiler(clone);
+    run(clone, process.execPath, "cli/development/buildPackage.mjs", "--no-types");
     cpSync(join(clone, "dist"), join(installed, "dist"), { recursive: true });
     // npm has not linked the command, because its file was missing.
     run(".", "npm", "rebuild", "--ignore-scripts", "serf-cluster");
@@ -26,9 +26,7 @@ if (!existsSync(join(installed, "dist"))) {
 }
 
 function lockedSource() {
-  /** @type {unknown} */
-  const lock = JSON.parse(readFileSync("package-lock.json", "utf8"));
-  const { packages } = /** @type {{ packages: Record<string, { resolved?: string }> }} */ (lock);
+  const { packages } = /** @type {LockFile} */ (readJson("package-lock.json"));
   const resolved = packages[installed]?.resolved ?? "";
   const [, url, commit] = /^(?:git\+)?(.+)#([0-9a-f]{40,})$/.exec(resolved) ?? [];
   if (url !== undefined && commit !== undefined) return { url, commit };
@@ -49,6 +47,30 @@ function checkOut({ url, commit }, folder) {
   });
   if (!isFetched) throw new Error(`Git could not fetch its commit ${commit}.`);
   run(folder, "git", "checkout", "--quiet", commit);
+}
+
+/**
+ * Installs only the compiler, in the version of the lock file. All packages would take ten times as long, in every job.
+ *
+ * @param {string} folder
+ */
+function installCompiler(folder) {
+  const file = join(folder, "package.json");
+  const { type, devDependencies } = /** @type {Manifest} */ (readJson(file));
+  const dependencies = { "typescript-native": devDependencies["typescript-native"] };
+  writeFileSync(file, JSON.stringify({ type, dependencies }));
+  run(folder, "npm", "install", "--ignore-scripts", "--no-audit", "--loglevel=error");
+}
+
+/** @typedef {{ type: string, devDependencies: Record<string, string> }} Manifest */
+/** @typedef {{ packages: Record<string, { resolved?: string }> }} LockFile */
+
+/**
+ * @param {string} file
+ * @returns {unknown}
+ */
+function readJson(file) {
+  return JSON.parse(readFileSync(file, "utf8"));
 }
 
 /**

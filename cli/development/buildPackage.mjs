@@ -16,21 +16,28 @@ const compiler = join("node_modules", "typescript-native", "bin", "tsc");
 // `npm ci --omit=dev` also runs this script, but installs no compiler.
 if (existsSync(compiler)) {
   rmSync("dist", { recursive: true, force: true });
-  /** @param {readonly string[]} options */
-  const compile = (...options) =>
-    execFileSync(process.execPath, [compiler, "--project", "tsconfig.package.json", ...options], {
-      stdio: "inherit",
-    });
-  compile("--emitDeclarationOnly");
+  // The workflows leave the types out, which need every dependency; see github/buildFromGit.mjs.
+  if (!process.argv.includes("--no-types")) writeTypes();
   // Comments are a sixth of the package. The types keep theirs, which are the documentation of the arguments.
-  compile("--noCheck", "--declaration", "false", "--removeComments");
+  compile("--noCheck", "--types", "", "--declaration", "false", "--removeComments");
   for (const file of readdirSync("dist", { recursive: true, encoding: "utf8" })) {
     if (file.endsWith(".js")) removeIndentation(join("dist", file));
   }
   for (const file of ["PulumiPolicy.yaml", "package.json", "config/default.json"]) {
     cpSync(join("policy", file), join("dist", "policy", file));
   }
-  // The types go into a CommonJS folder: a CommonJS program with `module: node16` cannot import ES modules.
+}
+
+/** @param {readonly string[]} options */
+function compile(...options) {
+  execFileSync(process.execPath, [compiler, "--project", "tsconfig.package.json", ...options], {
+    stdio: "inherit",
+  });
+}
+
+/** The types go into a CommonJS folder: a CommonJS program with `module: node16` cannot import ES modules. */
+function writeTypes() {
+  compile("--emitDeclarationOnly");
   mkdirSync(join("dist", "types"));
   writeFileSync(join("dist", "types", "package.json"), '{ "type": "commonjs" }\n');
   for (const name of ["serfCluster", "serfClusterArgs"]) {
