@@ -17,7 +17,7 @@ import { planWorkloadImage } from "../../../lib/cluster/workloads/image.ts";
 import type { Engine } from "../../../lib/docker/engine.ts";
 import { dockerfileOf } from "../../../lib/docker/images/builder.ts";
 import { basesOf } from "../../../lib/docker/images/dockerfile.ts";
-import { findImage, isImageName, pullImage } from "../../../lib/docker/images/pull.ts";
+import { findImage, isImageName, NoSuchImage, pullImage } from "../../../lib/docker/images/pull.ts";
 import type { Labels } from "../../../lib/naming/labels.ts";
 import { containsUnknown } from "../../../lib/naming/resourceTypes.ts";
 import { imageChoice, serfBuild } from "../../../lib/serf/image.ts";
@@ -86,16 +86,16 @@ async function build(context: CheckContext, source: BuildSource): Promise<void> 
   } catch (error) {
     // Each builder has its own words for a base image that it cannot get, and a step can print any.
     const bases = basesOf(readFileSync(dockerfileOf(source), "utf8"), source.buildArgs);
-    for (const base of bases.filter(isImageName)) await pull(context, base, "A base image");
-    throw error;
+    const failures: unknown[] = [];
+    for (const base of bases.filter(isImageName))
+      await pull(context, base, "A base image").catch((failure: unknown) => failures.push(failure));
+    // A private base image must not hide a mistyped one.
+    throw failures.find((failure) => failure instanceof NoSuchImage) ?? failures[0] ?? error;
   }
 }
 
 async function pull({ engine }: CheckContext, image: string, setting: string): Promise<void> {
   await pullImage(engine, { image, setting }).catch((error: unknown) => {
-    const { message } = error as Error;
-    // No login would help if the registry answers that it has no such tag.
-    const isMistyped = /manifest unknown|: not found|invalid reference format/.test(message);
-    throw isMistyped ? error : new NotChecked(message);
+    throw error instanceof NoSuchImage ? error : new NotChecked((error as Error).message);
   });
 }

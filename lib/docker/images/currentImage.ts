@@ -9,6 +9,7 @@ import {
   type EngineImage,
   findImage,
   hasUnknownOrigin,
+  mayBePrivate,
   pullWithClient,
   repositoryOf,
 } from "./pull.ts";
@@ -71,8 +72,8 @@ export async function findOrigin(
   const { failure } = await queryRegistry(engine, `${repository}@${digest}`, login);
   if (failure === undefined) return { digest };
   if (failure.kind === "rate limited") return { failure };
-  // Registries also refuse a repository that does not exist. Docker Hub's names without a slash are all public.
-  const isLocal = /manifest unknown|not found/.test(failure.reason) || !repository.includes("/");
+  // Registries also refuse a repository that does not exist.
+  const isLocal = /manifest unknown|not found/.test(failure.reason) || !mayBePrivate(image);
   return isLocal ? {} : { failure: { ...failure, kind: "unavailable" } };
 }
 

@@ -80,6 +80,11 @@ export async function pullImage(
     if (!(error instanceof CommandError)) throw error;
     const reason = error.stderr.trim() || error.message;
     const [, platform] = /no matching manifest for (\S+)/.exec(reason) ?? [];
+    const absence = platform === undefined && absenceOf(image, reason);
+    if (absence) {
+      const message = `${setting} is ${image}, but the engine does not have this image, and ${absence}. Check its name and its tag.`;
+      throw new NoSuchImage(message, { cause: error });
+    }
     const problem =
       platform === undefined
         ? `the engine does not have this image, and it cannot be pulled: ${reason}. If its registry wants a login, run \`docker login\` first`
@@ -87,6 +92,23 @@ export async function pullImage(
           "emulator, pull a variant with `docker pull --platform` first";
     throw new Error(`${setting} is ${image}, but ${problem}.`, { cause: error });
   }
+}
+
+/** No login would help. */
+export class NoSuchImage extends Error {}
+
+/** The end of a sentence that says that an image does not exist; undefined if it may. */
+function absenceOf(image: string, reason: string): string | undefined {
+  if (/manifest unknown|: not found|invalid reference format/.test(reason))
+    return `it cannot be pulled: ${reason}`;
+  // Docker says this of private repositories too, and goes on to advise a login.
+  const isDenied = /pull access denied.*repository does not exist/.test(reason);
+  return isDenied && !mayBePrivate(image) ? "Docker Hub has no such repository" : undefined;
+}
+
+/** Docker Hub's names without a slash are all public. An image's ID only looks like one. */
+export function mayBePrivate(image: string): boolean {
+  return repositoryOf(image).includes("/") || image.startsWith("sha256:");
 }
 
 /**
