@@ -6,6 +6,7 @@ import { onOneLine, shortened } from "../host/printable.ts";
 import { formatTable, markdownTable, wrapCells } from "../host/table.ts";
 import { appReviewNotes, siteWarnings, stepsSinceRelease } from "./apps.ts";
 import { cautionsOf } from "./cautions.ts";
+import { verdictOf } from "./effects.ts";
 import { changedSettings, factsOf } from "./facts.ts";
 import {
   policySentences,
@@ -21,6 +22,7 @@ import {
   type PreviewStep,
   warningsOf,
 } from "./preview.ts";
+import { programChanges, removedDataWarnings } from "./programs.ts";
 import { serviceSummary } from "./services.ts";
 import { memberSummary, withHeading } from "./verdict.ts";
 
@@ -111,10 +113,12 @@ function reviewOf(
   const siteSteps = stepsSinceRelease(preview);
   const refused = policySentences(violations.filter(({ isMandatory }) => isMandatory));
   const advised = policySentences(violations.filter(({ isMandatory }) => !isMandatory));
+  const programs = programChanges(siteSteps);
+  const outcome = verdictOf(preview, programs, summary);
   const verdict =
     factsOf(preview, "engineAddress").length === 0
-      ? summary.verdict
-      : `If the new address is that of the same Docker engine or Swarm: ${summary.verdict}`;
+      ? outcome
+      : `If the new address is that of the same Docker engine or Swarm: ${outcome}`;
   const settingRows = settings.map(({ setting, before, after }) =>
     [setting, before, after].map((text) => shortened(onOneLine(text), maxValueLength)),
   );
@@ -124,6 +128,7 @@ function reviewOf(
     warnings: [
       ...cautions,
       ...refused,
+      ...removedDataWarnings(programs),
       ...cautionsOf(preview),
       ...summary.warnings,
       ...siteWarnings(siteSteps, isUnderMaintenance),

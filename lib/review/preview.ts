@@ -103,6 +103,16 @@ export function isResource({ urn }: PreviewStep): boolean {
   return !/^(pulumi|serf):/.test(partsOf(urn).type);
 }
 
+/** The only resources of a cluster that belong to none of its components. */
+const looseResource =
+  /::(command:local:Command::(cleanup|departure(-.+)?)|[^:]+:[^:]+:RemoteImage::image-.+)$/;
+
+/** Whether a user has added the resource to `index.ts`. The program cannot tell, because it does not see deleted ones. */
+export function isUsersResource(step: PreviewStep): boolean {
+  const isInComponent = /(::|\$)serf:\w+:\w+\$/.test(step.urn);
+  return isResource(step) && !isInComponent && !looseResource.test(step.urn);
+}
+
 /** The errors of a failed preview, or else its other output, without the `error:` prefix. */
 export function reasonOf(preview: Preview | undefined, output: string): string {
   const messages = (preview?.diagnostics ?? [])

@@ -118,6 +118,7 @@ export function serviceSummary(
   const rotates = steps.some((step) => receivesNewKeys(step, "key-rotation"));
   return {
     verdict: serviceVerdict(changes),
+    hasChanges: rows.length > 0,
     warnings: [...steps.flatMap(dataLossWarnings), ...serviceWarnings(changes)],
     notes: [
       ...upgradeNotes(steps),

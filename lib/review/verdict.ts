@@ -7,6 +7,7 @@ import {
   actionOf,
   changedProperties,
   dockerNameOf,
+  isUsersResource,
   partsOf,
   type Preview,
   type PreviewStep,
@@ -15,6 +16,10 @@ import { upgradeNotes, workloadSummary } from "./workloads.ts";
 
 export interface Summary {
   readonly verdict: string;
+  /** Whether the verdict names any change. */
+  readonly hasChanges: boolean;
+  /** The group of each member whose templates change while it runs. Default: none. */
+  readonly editedTemplates?: readonly string[];
   readonly warnings: string[];
   readonly notes: string[];
   readonly table: string[][];
@@ -74,7 +79,11 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
     );
   const workloads = workloadSummary(steps, maxUnavailable);
   return {
-    verdict: verdict(changes, rollout),
+    verdict: (rotates ? "The gossip key rotates. " : "") + verdict(changes, rollout),
+    editedTemplates: changes
+      .filter((change) => change.hasEditedTemplates)
+      .map(({ group }) => group),
+    hasChanges: rotates || changes.some(({ outcome }) => outcome !== "stays"),
     warnings: [
       ...steps.flatMap(dataLossWarnings),
       ...downtimeWarnings(steps, changes, rollout, maxUnavailable),
@@ -137,7 +146,8 @@ function downtimeWarnings(
 }
 
 function replacesNetwork(step: PreviewStep): boolean {
-  return partsOf(step.urn).type === networkType && actionOf(step) === "replace";
+  const isOfCluster = partsOf(step.urn).type === networkType && !isUsersResource(step);
+  return isOfCluster && actionOf(step) === "replace";
 }
 
 /** Warns of a step that deletes data or replaces the network. */
@@ -147,6 +157,7 @@ export function dataLossWarnings(step: PreviewStep): string[] {
   if (replacesNetwork(step)) return [`The network ${name} is replaced, and every member with it.`];
   const isGone = ["delete", "replace"].includes(actionOf(step) ?? "");
   if (!isGone || partsOf(urn).type !== volumeType || oldState?.retainOnDelete) return [];
+  if (isUsersResource(step)) return [`The volume ${name} is deleted, with its data.`];
   const isAppVolume = urn.includes("serf:cluster:App$");
   if (!isAppVolume && !name.endsWith("-data")) return [];
   const dataOwner = isAppVolume ? "of an app" : "that the agents keep";

@@ -66,7 +66,7 @@ test("a state is restored from its backup", async () => {
   await type(document, "(umask 077 && tar", names);
   rmSync(project.path(".serf", "state"), { recursive: true });
   const output = await type(document, "rm -rf .serf/passphrase", names);
-  expect(output).toContain("No member is touched.");
+  expect(output).toContain("Nothing changes.");
 });
 
 test("a state moves to another backend, and no container is replaced", async () => {
@@ -76,7 +76,7 @@ test("a state moves to another backend, and no container is replaced", async () 
   await shell("mkdir shared");
   const document = "docs/teams/state.md";
   const moved = await type(document, "npm run pulumi -- stack export", names);
-  expect(moved).toContain("No member is touched.");
+  expect(moved).toContain("Nothing changes.");
   env["PULUMI_BACKEND_URL"] = backend;
   await type(document, "npm start -- --stack prod\n    env -u PULUMI_BACKEND_URL", names);
   expect(await containersOf(stack)).toEqual(before);

@@ -1,21 +1,18 @@
 /** Previews and reviews a change of the configuration: the whole program on Pulumi's mocks, without an engine. */
 import * as pulumi from "@pulumi/pulumi";
+import { MockMonitor } from "@pulumi/pulumi/runtime/mocks.js";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { vi } from "vitest";
 import { offlineVariable } from "../../../lib/cluster/preflight/offline.ts";
 import { isMap } from "../../../lib/host/json.ts";
-import {
-  hostAgentType,
-  protectionType,
-  type RecordedResource,
-} from "../../../lib/naming/resourceTypes.ts";
+import { protectionType, type RecordedResource } from "../../../lib/naming/resourceTypes.ts";
 import { factsVariable, parseFacts } from "../../../lib/review/facts.ts";
 import type { Preview, PreviewStep } from "../../../lib/review/preview.ts";
 import { secretArguments } from "../../../lib/settings/arguments.ts";
-import { type Declared, revealSecret, types } from "./mocks.ts";
-import { deploy } from "./program.ts";
+import { type Declared, imageId, revealSecret, types } from "./mocks.ts";
+import { deploy, type Deployment } from "./program.ts";
 import { temporaryFolder } from "./temporaryFolder.ts";
 
 /** Settings as in a stack's file. */
@@ -37,12 +34,17 @@ export async function deployed(config: Config): Promise<DeployedStack> {
   const spy = vi.spyOn(component, "registerOutputs").mockImplementation((outputs) => {
     outputs?.settings?.apply((value) => (settings = value));
   });
-  const { declared } = await deploy({ config: asText(config) }).finally(() => spy.mockRestore());
+  const { declared } = await deployWithUrns({ config: asText(config) }).finally(() =>
+    spy.mockRestore(),
+  );
   const state = declared.map((resource) => ({
     urn: urnOf(resource),
     type: resource.type,
     id: `${resource.name}-id`,
-    outputs: resource.type === protectionType ? { settings } : revealed(resource.inputs),
+    outputs:
+      resource.type === protectionType
+        ? { settings }
+        : { ...revealed(resource.inputs), ...(resource.type === types.image && { imageId }) },
   }));
   return { declared, state };
 }
@@ -51,7 +53,7 @@ export async function deployed(config: Config): Promise<DeployedStack> {
 export async function plainPreview({ state }: DeployedStack, config: Config): Promise<Declared[]> {
   vi.stubEnv(offlineVariable, "true");
   stubSecretKeys();
-  return (await deploy({ preview: true, state, config: asText(config) })).declared;
+  return (await deployWithUrns({ preview: true, state, config: asText(config) })).declared;
 }
 
 /** What `npm run preview -- --offline` reviews. */
@@ -104,10 +106,30 @@ function differingPaths(before: unknown, after: unknown, path: readonly string[]
   );
 }
 
-/** With the only parent that a review looks for. */
-function urnOf({ type, name }: Declared): string {
-  const parent = type === types.command && name === "host" ? `${hostAgentType}$` : "";
-  return `urn:pulumi:test::serf::${parent}${type}::${name}`;
+const urns = new WeakMap<Declared, string>();
+
+/** A review tells resources apart by their parents, which the mocks put only into URNs. */
+async function deployWithUrns(deployment: Deployment) {
+  const monitor = MockMonitor.prototype as unknown as { newUrn: (...parts: string[]) => string };
+  const spy = vi.spyOn(monitor, "newUrn");
+  try {
+    const { declared } = await deploy(deployment);
+    const byName = new Map(
+      spy.mock.calls.map(([, type, name], index) => [
+        `${type!}::${name!}`,
+        String(spy.mock.results[index]!.value).replace("pulumi:pulumi:Stack$", ""),
+      ]),
+    );
+    for (const resource of declared)
+      urns.set(resource, byName.get(`${resource.type}::${resource.name}`)!);
+    return { declared };
+  } finally {
+    spy.mockRestore();
+  }
+}
+
+function urnOf(resource: Declared): string {
+  return urns.get(resource)!;
 }
 
 /** A program reads its state with the secrets in plain text. */

@@ -182,7 +182,7 @@ describeUnless(whyHostsUnavailable(), "one cluster across machines", () => {
       members: expect.arrayContaining(await at(b)) as unknown,
     });
     await b.project.succeed("drift");
-    expect(await b.project.succeed("preview", "--summary")).toContain("No member is touched.");
+    expect(await b.project.succeed("preview", "--summary")).toContain("Nothing changes.");
   });
 
   test.each([

@@ -209,7 +209,7 @@ test("a member takes at most 15 MB more than its workload alone, or 22 MB with h
 
 test("the default policies accept it, and a stop leaves nothing", async () => {
   expect(await project.succeed("preview", "--summary", "--stack", stack)).toContain(
-    "No member is touched.",
+    "Nothing changes.",
   );
   await project.succeed("stop", "--yes", "--stack", stack);
   expect(await remainsOf(stack)).toEqual([]);

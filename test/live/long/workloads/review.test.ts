@@ -60,7 +60,7 @@ test("a review names the settings, and a plain preview warns of the workload's f
   );
   await pulumi.succeed("up", ...atOnce, "--plan", plan);
   expect(await command(0, "preview", "--offline", "--summary")).toMatch(
-    /No member is touched.\n(Advised.*\n)*Resources/,
+    /Nothing changes.\n(Advised.*\n)*Resources/,
   );
 });
 

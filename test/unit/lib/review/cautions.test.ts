@@ -25,7 +25,7 @@ const advertised = { joiners: 1, gossipPort: "auto", advertise: "192.0.2.10" };
 test("a stack that does not change has no caution, and the review says what it cannot know", async () => {
   const config = { ...advertised, ...groups("workload", { user: "0" }), encryptGossip: false };
   const text = await review({ ...config, dockerHost: "ssh://a.example" }, {});
-  expect(text).toMatch(/^No member is touched\.\nChanged settings are not listed/);
+  expect(text).toMatch(/^Nothing changes\.\nChanged settings are not listed/);
 });
 
 test("without the previous settings, a reason still names no input of the provider", async () => {

@@ -57,7 +57,7 @@ describe("whatever the size", () => {
     const state = { type: "", inputs: { name, labels, image: `serf-cap:${index}` } };
     return {
       op: "replace",
-      urn: `urn:pulumi:cap::serf::docker:index/container:Container::joiner-${index + 1}`,
+      urn: `urn:pulumi:cap::serf::serf:cluster:Joiners$docker:index/container:Container::joiner-${index + 1}`,
       oldState: state,
       newState: state,
       detailedDiff: { image: {} },

@@ -69,7 +69,9 @@ test("several balancers are never down together, whatever maxUnavailable says", 
     stack: "test",
     maxUnavailable: undefined,
   }).split("\n");
-  expect(verdict).toBe("2 members are replaced; at most 1 of 2 is down at a time.");
+  expect(verdict).toBe(
+    "The balancer is redeployed. 2 members are replaced; at most 1 of 2 is down at a time.",
+  );
   expect(rows.slice(0, 2).map((row) => row.match(/^.*step \d/)?.[0])).toEqual([
     "a       is replaced   step 1",
     "b       is replaced   step 2",
@@ -79,7 +81,7 @@ test("several balancers are never down together, whatever maxUnavailable says", 
 test("the host agent is replaced only if the command that starts it changes", () => {
   const verdict = (steps: PreviewStep[]) =>
     textReview({ steps }, { stack: "test", maxUnavailable: undefined }).split("\n")[0];
-  expect(verdict(host("same"))).toBe("No member is touched.");
+  expect(verdict(host("same"))).toBe("The resource host changes. No member is touched.");
   expect(verdict(host("update"))).toMatch(/^1 member is replaced/);
 });
 

@@ -1,0 +1,114 @@
+/** Completes a verdict with what a preview does besides changing members. With several stacks, a reviewer sees only that line. */
+import { changedSettings } from "./facts.ts";
+import { isUsersResource, partsOf, type Preview, type PreviewStep } from "./preview.ts";
+import type { ProgramChange } from "./programs.ts";
+import type { Summary } from "./verdict.ts";
+
+/** The plural of each predicate, the most severe first. */
+const plurals = {
+  "is removed": "are removed",
+  "is deleted": "are deleted",
+  "is scaled down": "are scaled down",
+  "is replaced": "are replaced",
+  "gets a new version": "get new versions",
+  "gets a new image": "get new images",
+  "is redeployed": "are redeployed",
+  "gets new templates": "get new templates",
+  "is added": "are added",
+  "is created": "are created",
+  "is scaled up": "are scaled up",
+  "is reconfigured": "are reconfigured",
+  changes: "change",
+} as const;
+
+type Predicate = keyof typeof plurals;
+
+/** For example "The app", "web" and "is added". The balancer has no name. */
+type Effect = readonly [noun: string, name: string, predicate: Predicate];
+
+/** A comment cuts a verdict after 300 characters, and the members need the rest. */
+const maxLength = 160;
+
+export function verdictOf(
+  preview: Preview,
+  programs: readonly ProgramChange[],
+  members: Summary,
+): string {
+  const changed = (preview.steps ?? []).filter(isChange);
+  const settings = changedSettings(preview).map(({ setting }) => setting);
+  const { editedTemplates = [] } = members;
+  const effects = [
+    ...programs.flatMap((program) => programEffects(program, settings)),
+    ...editedTemplates.map((group): Effect => ["The workload", group, "gets new templates"]),
+    ...changed.filter(isUsersResource).flatMap(resourceEffect),
+  ];
+  if (effects.length === 0 && !members.hasChanges) {
+    if (settings.length + changed.length === 0) return "Nothing changes.";
+    const [noun, names] =
+      settings.length > 0
+        ? ["The setting", settings]
+        : ["The resource", changed.map(({ urn }) => partsOf(urn).name)];
+    effects.push(...names.map((name): Effect => [noun, name, "changes"]));
+  }
+  const sentences = sentencesOf(effects);
+  const shown = sentences.filter(
+    (_, index) => index === 0 || sentences.slice(0, index + 1).join(" ").length <= maxLength,
+  );
+  const more = shown.length < sentences.length ? ["There are more changes."] : [];
+  return [...shown, ...more, members.verdict].join(" ");
+}
+
+/** Every preview repeats a read, and an offline one gives the providers another address. */
+function isChange({ op, urn }: PreviewStep): boolean {
+  return op !== "same" && op !== "read" && !partsOf(urn).type.startsWith("pulumi:");
+}
+
+/** The balancer applies most of these settings without being replaced. */
+const balancerSetting = /^balancer\.|\.app\.(host|redirect|path|stripPath|haproxy|tcp|internal)$/;
+
+function programEffects(program: ProgramChange, settings: readonly string[]): Effect[] {
+  const { kind, group, before, after, replacement } = program;
+  const effect = (predicate: Predicate): Effect[] => [
+    [`The ${kind}`, kind === "balancer" ? "" : group, predicate],
+  ];
+  if (before === 0 || after === 0) return effect(before === 0 ? "is added" : "is removed");
+  const scaled = before === after ? [] : effect(after < before ? "is scaled down" : "is scaled up");
+  // The image of a member also changes with Serf's.
+  const newImage = kind === "app" || kind === "job" ? "gets a new version" : "gets a new image";
+  if (replacement)
+    return [...scaled, ...effect(replacement === "new image" ? newImage : "is redeployed")];
+  const isReconfigured = kind === "balancer" && settings.some((key) => balancerSetting.test(key));
+  return isReconfigured ? [...scaled, ...effect("is reconfigured")] : scaled;
+}
+
+function resourceEffect({ op, urn }: PreviewStep): Effect[] {
+  // Both halves of a replacement have a step of their own.
+  if (op === "create-replacement" || op === "delete-replaced") return [];
+  const predicates: Readonly<Record<string, Predicate>> = {
+    create: "is created",
+    replace: "is replaced",
+    delete: "is deleted",
+  };
+  return [["Your own resource", partsOf(urn).name, predicates[op] ?? "changes"]];
+}
+
+/** Names beyond this number are counted. */
+const maxNames = 3;
+
+function sentencesOf(effects: readonly Effect[]): string[] {
+  return Object.entries(plurals).flatMap(([singular, plural]) => {
+    const matching = effects.filter(([, , predicate]) => predicate === singular);
+    return [...Map.groupBy(matching, ([noun]) => noun)].map(([noun, same]) => {
+      const names = [...new Set(same.map(([, name]) => name))].sort();
+      const shown = names.slice(0, maxNames).map(plainName).join(", ");
+      if (names.length === 1) return `${[noun, shown].join(" ").trim()} ${singular}.`;
+      const more = names.length > maxNames ? ` and ${names.length - maxNames} more` : "";
+      return `${noun}s ${shown}${more} ${plural}.`;
+    });
+  });
+}
+
+/** A resource can have any name. It must not pass for a part of the sentence, or for Markdown. */
+function plainName(name: string): string {
+  return name.replaceAll(/[^\w.-]/g, "?").replace(/(?<=^.{36}).+/, "…");
+}
