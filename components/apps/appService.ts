@@ -17,6 +17,7 @@ import { labelList, type Labels, specLabel } from "../../lib/naming/labels.ts";
 import { appServiceType } from "../../lib/naming/resourceTypes.ts";
 import { secretsOf } from "../../lib/settings/program/usedSecrets.ts";
 import type { ImageEngine } from "../cluster/pulledImage.ts";
+import { knownValue } from "../stack/outputValues.ts";
 import { isUnitTest } from "../stack/runMode.ts";
 import { runScript } from "../stack/runScript.ts";
 import { declareConfig, type SwarmSecret } from "../swarm/files.ts";
@@ -187,11 +188,7 @@ export class AppService extends pulumi.ComponentResource {
         stopTimeout: app.stopTimeout,
       }));
       const options = { parent: this, dependsOn: [service, dependency] };
-      return runScript(
-        `${name}-${step}`,
-        { create, input: input.apply((wait) => withSecrets(wait, args)) },
-        options,
-      );
+      return runScript(`${name}-${step}`, { create, input: withSecrets(input, args) }, options);
     };
     const healthy = hasBalancer
       ? declareWait("trial", "apps try", false, running)
@@ -203,11 +200,16 @@ export class AppService extends pulumi.ComponentResource {
   }
 }
 
-/** A wait that an earlier version ran without the secrets gets them with its next change, so that an upgrade changes nothing. */
-function withSecrets(
-  wait: ServiceTraffic,
+/**
+ * A wait that an earlier version ran without the secrets gets them with its next change, so that an upgrade changes
+ * nothing. An `apply` cannot decide that: an unknown wait must already be a secret, or it violates a saved plan.
+ */
+async function withSecrets(
+  wait: pulumi.Output<ServiceTraffic>,
   { secretValues: secrets, recordedWaits }: AppServiceArgs,
-): pulumi.Output<ServiceTraffic> {
-  const hasRun = recordedWaits.some((other) => JSON.stringify(other) === JSON.stringify(wait));
-  return secrets.length === 0 || hasRun ? pulumi.output(wait) : pulumi.secret({ ...wait, secrets });
+): Promise<pulumi.Output<ServiceTraffic>> {
+  const json = JSON.stringify(await knownValue(wait));
+  const hasRun = recordedWaits.some((other) => JSON.stringify(other) === json);
+  if (secrets.length === 0 || hasRun) return wait;
+  return pulumi.secret(wait.apply((known) => ({ ...known, secrets })));
 }

@@ -13,7 +13,7 @@ import {
   workloadImageType,
 } from "../../lib/naming/resourceTypes.ts";
 import { FakeEngine, startable } from "./support/fakeEngine.ts";
-import { type Declared, labelsIn, ofType, told, types } from "./support/mocks.ts";
+import { type Declared, labelsIn, ofType, revealSecret, told, types } from "./support/mocks.ts";
 import { deploy, downEngine, names } from "./support/program.ts";
 
 // The program reads the path only once. Without the file there is no plan.
@@ -125,5 +125,50 @@ describe.for([
     expect(await counterWith("same")).toBe("4");
     savePlan(container, { labels: labelList({ [label]: unknownString }) });
     expect(await counterWith("same")).toBe("5");
+  });
+});
+
+// Since Pulumi 3.279, an unknown value in a plan matches a secret only if it is a secret itself.
+describe("an input is a secret in a preview if it is one in the update", () => {
+  const program = { image: "site:1", port: 80, secrets: ["password"] };
+  const registry = "registry.example:5000/serf";
+  const templates = { "/etc/haproxy.cfg": { source: "examples/haproxy/haproxy.cfg.tmpl" } };
+
+  function isSecret(input: unknown): boolean {
+    try {
+      revealSecret(input);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  test.each([
+    ["members", { events: JSON.stringify([{ name: "deployed" }]) }],
+    ["an app", { ...configOf({ app: program }), balancer: '{"port":8080}' }],
+    ["a workload", configOf({ workload: { ...program, templates } })],
+    [
+      "an app's service",
+      {
+        ...configOf({ app: program }),
+        hostAgent: "true",
+        swarm: "services",
+        registry,
+        gossipPort: "auto",
+        rpcPort: "auto",
+      },
+    ],
+  ])("with %s", async (_, config) => {
+    const secretInputs = async (preview: boolean) => {
+      const engine = new FakeEngine();
+      engine.addImage("sha256:site", { ...startable, names: ["site:1"] });
+      const { declared } = await deploy({ preview, config, engines: [engine] });
+      return declared.flatMap(({ name, inputs }) =>
+        Object.keys(inputs).flatMap((key) => (isSecret(inputs[key]) ? [`${name}.${key}`] : [])),
+      );
+    };
+    const planned = await secretInputs(true);
+    expect(planned).not.toEqual([]);
+    expect((await secretInputs(false)).toSorted()).toEqual(planned.toSorted());
   });
 });

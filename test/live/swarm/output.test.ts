@@ -46,6 +46,16 @@ describeUnless(whyHostsUnavailable(), "the output of an app's service", () => {
     await onBed.expectNoChange();
   });
 
+  test("has no secret in the saved plan of a new version, which applies", async () => {
+    await configure("httpd -f -v -p 8000");
+    expect(
+      await project.succeed("preview", "--stack", stack, "--save-plan", "plan.json"),
+    ).toContain("replace");
+    await project.succeed("start", "--stack", stack, "--plan", "plan.json");
+    expect(filesWith(project, marker, "plan.json")).toEqual([]);
+    await onBed.expectNoChange();
+  });
+
   test.each([
     ["does not answer", "sleep 1000"],
     ["exits", "exit 1"],
