@@ -12,7 +12,7 @@ import { baseImageProvider, haproxyImageProvider } from "./parts/baseImages.ts";
 import { clientProvider, engineProvider } from "./parts/engine.ts";
 import { mayInstall } from "./npm.mjs";
 import type { Part, Provider } from "./parts/part.ts";
-import { pulumiProvider, currentLogin } from "./parts/pulumi.ts";
+import { currentLogin, parallelDiffEnv, pulumiProvider } from "./parts/pulumi.ts";
 
 /** The base images that a stack needs from setup. */
 export interface ImageNeeds {
@@ -101,8 +101,7 @@ async function provideTools(...sequences: readonly (readonly Provider[])[]) {
   const parts = partsBySequence.flat();
   const folders = [...parts.flatMap(({ path = [] }) => path), process.env["PATH"]];
   const env: NodeJS.ProcessEnv = {
-    // Pulumi otherwise compares one resource at a time with the state.
-    PULUMI_PARALLEL_DIFF: "true",
+    ...parallelDiffEnv(),
     ...process.env,
     ...Object.fromEntries(parts.flatMap(({ env = {} }) => Object.entries(env))),
     ...(await backendEnv(ownFolder)),

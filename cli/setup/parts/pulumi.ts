@@ -45,6 +45,21 @@ export function currentLogin(): Login {
   return usesInstalledPulumi() ? loginIn(process.env) : {};
 }
 
+/**
+ * Makes Pulumi compare several resources with the state at once. Older versions, such as 3.260, then stop at the first
+ * error in spite of `--continue-on-error`. Asking an installed Pulumi for its version would delay every command, so it
+ * gets the variable only where that option cannot be in use. The shell of `setup --env` may use it later.
+ */
+export function parallelDiffEnv(
+  env = process.env,
+  args = process.argv.slice(2),
+): NodeJS.ProcessEnv {
+  const mayContinueOnError =
+    args.some((arg) => /^--(continue-on-error|env)(=|$)/.test(arg)) ||
+    Boolean(env["PULUMI_CONTINUE_ON_ERROR"] || env["PULUMI_OPTION_CONTINUE_ON_ERROR"]);
+  return mayContinueOnError && usesInstalledPulumi() ? {} : { PULUMI_PARALLEL_DIFF: "true" };
+}
+
 const releaseEntry = `tools-${versions.pulumi}-${versions.plugins.docker}-${versions.plugins.command}-release`;
 
 let buildName: string | undefined;

@@ -1,6 +1,10 @@
 import { writeFileSync } from "node:fs";
-import { afterEach, beforeEach, expect, test } from "vitest";
-import { namedCloud, pulumiArguments } from "../../../../../cli/setup/parts/pulumi.ts";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import {
+  namedCloud,
+  parallelDiffEnv,
+  pulumiArguments,
+} from "../../../../../cli/setup/parts/pulumi.ts";
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
 const before = process.cwd();
@@ -13,6 +17,7 @@ beforeEach(() => {
 
 afterEach(() => {
   process.chdir(before);
+  vi.unstubAllEnvs();
 });
 
 test.each([
@@ -45,4 +50,20 @@ test("only Pulumi's own arguments count", () => {
   expect(pulumiArguments(["node", "cli/pulumi.ts", "api", "list"])).toEqual(["api", "list"]);
   // An app may have that name.
   expect(pulumiArguments(["node", "cli/logs.ts", "api"])).toEqual([]);
+});
+
+test.each([
+  [{}, ["--stack", "prod"], "true"],
+  [{}, ["up", "--continue-on-error"], undefined],
+  [{}, ["destroy", "--continue-on-error=true"], undefined],
+  [{}, ["--env"], undefined],
+  [{ PULUMI_CONTINUE_ON_ERROR: "true" }, [], undefined],
+  [{ PULUMI_OPTION_CONTINUE_ON_ERROR: "true" }, [], undefined],
+])("with %j and %j, parallel diffs of an installed Pulumi are %s", (env, args, expected) => {
+  writeFileSync("pulumi", "", { mode: 0o755 });
+  vi.stubEnv("PATH", process.cwd());
+  vi.stubEnv("SERF_PULUMI", "");
+  expect(parallelDiffEnv(env, args)["PULUMI_PARALLEL_DIFF"]).toBe(expected);
+  vi.stubEnv("SERF_PULUMI", "pinned");
+  expect(parallelDiffEnv(env, args)).toEqual({ PULUMI_PARALLEL_DIFF: "true" });
 });
