@@ -44,6 +44,11 @@ describe("Pulumi's command line", () => {
     expect(apart, both).toBeLessThanOrEqual(mostMinorsApart);
   });
 
+  test("is supported from the version of the oldest SDK on, as the manual says", () => {
+    const [, oldest] = /"@pulumi\/pulumi": "\^(\d+\.\d+)/.exec(read("package.json")) ?? [];
+    expect(read("docs/start/installation.md")).toContain(`Pulumi ${oldest!} or later`);
+  });
+
   test.each(["pkg", "sdk"])("is the version of the build route's module %s", (part) => {
     const module = `github.com/pulumi/pulumi/${part}/v3`;
     expect(requiredBy(cliGoMod).get(module)).toBe(`v${versions.pulumi}`);

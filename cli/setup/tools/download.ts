@@ -174,15 +174,20 @@ interface Release {
   readonly checksums: string;
 }
 
+const home = "https://github.com/pulumi";
+
+export function pulumiRelease(version: string, platform: string, arch: string): Release {
+  return {
+    archive: `https://get.pulumi.com/releases/sdk/pulumi-v${version}-${platform}-${arch}.tar.gz`,
+    checksums: `${home}/pulumi/releases/download/v${version}/pulumi-${version}-checksums.txt`,
+  };
+}
+
 export function pinnedReleases(platform: string, arch: string): Release[] {
   const { pulumi, plugins } = versions;
-  const home = "https://github.com/pulumi";
   const pluginArch = arch === "x64" ? "amd64" : arch;
   return [
-    {
-      archive: `https://get.pulumi.com/releases/sdk/pulumi-v${pulumi}-${platform}-${arch}.tar.gz`,
-      checksums: `${home}/pulumi/releases/download/v${pulumi}/pulumi-${pulumi}-checksums.txt`,
-    },
+    pulumiRelease(pulumi, platform, arch),
     ...Object.entries(plugins).map(([name, version]) => {
       const folder = `${home}/pulumi-${name}/releases/download/v${version}`;
       return {

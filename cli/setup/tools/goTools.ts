@@ -36,10 +36,10 @@ interface ToolModule {
   readonly flags: readonly string[];
 }
 
-const pulumiProgram = "github.com/pulumi/pulumi/pkg/v3/cmd/pulumi";
+export const pulumiProgram = "github.com/pulumi/pulumi/pkg/v3/cmd/pulumi";
 
 /** Embeds a version in the CLI, which uses it to choose between plugins. */
-function pulumiVersionFlag(version: string): string {
+export function pulumiVersionFlag(version: string): string {
   return `-ldflags=-s -w -X github.com/pulumi/pulumi/sdk/v3/go/common/version.Version=${version}`;
 }
 

@@ -56,11 +56,11 @@ const deployedState = expect.arrayContaining([
  * Declares the tests, which follow one stack from its first preview to its destroy.
  *
  * @param installSdk provides `node_modules` in the project's folder.
- * @param nodeargs options for Node.js. Default: none.
+ * @param options `nodeargs` for Node.js, by default none; and `variables`, which may select another Pulumi.
  */
 export function testPulumiContract(
   installSdk: (folder: string) => void | Promise<void>,
-  nodeargs?: string,
+  { nodeargs, variables }: { nodeargs?: string; variables?: () => NodeJS.ProcessEnv } = {},
 ): void {
   let folder: string;
   let env: NodeJS.ProcessEnv;
@@ -91,6 +91,7 @@ export function testPulumiContract(
     mkdirSync(join(folder, "state"));
     env = {
       ...(await pulumiTools()).env,
+      ...variables?.(),
       PULUMI_BACKEND_URL: `file://${folder}/state`,
       PULUMI_CONFIG_PASSPHRASE: "test",
       PULUMI_CONFIG_PASSPHRASE_FILE: undefined,
