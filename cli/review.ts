@@ -4,11 +4,12 @@ import { reachableAddress } from "../lib/apps/balancer/address.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { isMap, parseJson } from "../lib/host/json.ts";
 import { print } from "../lib/host/printable.ts";
-import { stackFileOf } from "../lib/host/projectFiles.ts";
+import { declaredKeys, stackFileOf } from "../lib/host/projectFiles.ts";
 import { ownerLabel, ttlLabel } from "../lib/naming/labels.ts";
 import { labelIn } from "../lib/naming/resourceTypes.ts";
 import { markdownReport } from "../lib/review/markdown.ts";
 import { loopback } from "../lib/settings/advertise.ts";
+import { providerEngineKeys } from "../lib/settings/providerEngine.ts";
 import { reviewSettings } from "../lib/review/reviewStack.ts";
 import {
   neededSecrets,
@@ -51,7 +52,7 @@ await command(
     print(origin);
     await writeStackFile(
       target,
-      { settings, secrets: pickSecrets(neededSecrets(settings)) },
+      { settings: { ...settings, ...withoutProjectEngine() }, secrets: pickSecrets(neededSecrets(settings)) },
       header,
     );
     const code = await startStack(await target.readAgain(), undefined, (...blocks) =>
@@ -69,6 +70,12 @@ await command(
       ),
   },
 );
+
+/** Empty values in the stack's file override the engine that Pulumi.yaml gives to all stacks. */
+function withoutProjectEngine(): Record<string, string> {
+  const keys = providerEngineKeys.filter((key) => declaredKeys().includes(key));
+  return Object.fromEntries(keys.map((key) => [key, ""]));
+}
 
 function refuseOtherStack({ stack, resources }: Stack): void {
   const has = (label: string) => resources.some(({ outputs = {} }) => labelIn(outputs, label));

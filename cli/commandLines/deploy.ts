@@ -47,6 +47,7 @@ export const deployCommands = {
     changesStack: true,
     takesNewStack: true,
     skipsSecrets: true,
+    ignoresProviderEngine: true,
   },
   stop: {
     name: "stop",

@@ -39,6 +39,8 @@ export interface CommandLine<Own extends Options = Options> {
   readonly takesNewStack?: true;
   /** Whether the command brings the stack up, which needs the stack's engine with all base images. Default: no. */
   readonly bringsUp?: true;
+  /** Whether `docker:context` and `docker:host` do not choose the command's engine. Default: they do. */
+  readonly ignoresProviderEngine?: true;
   /** The name of the switch with which the command contacts no engine. Default: it has none. */
   readonly offlineSwitch?: string;
 }

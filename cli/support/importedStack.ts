@@ -42,7 +42,7 @@ export function stackFileText(
   encrypted: EncryptedPart,
 ): string {
   const entries = Object.entries(settings).map(
-    ([key, value]) => [`${project}:${key}`, value] as const,
+    ([key, value]) => [key.includes(":") ? key : `${project}:${key}`, value] as const,
   );
   const content = { ...encrypted, config: { ...Object.fromEntries(entries), ...encrypted.config } };
   // Pulumi reads YAML 1.1, in which words such as `yes` and `on` have to be quoted.

@@ -3,21 +3,22 @@ import * as pulumi from "@pulumi/pulumi";
 import { maxDepth, nestingError } from "../../lib/host/json.ts";
 import { namePart } from "../../lib/naming/names.ts";
 import { containerType, unknownString } from "../../lib/naming/resourceTypes.ts";
-import { offlineEngine } from "../../lib/cluster/preflight/offline.ts";
 import { clusterLabel, ownResources } from "../../lib/cluster/state/ownResources.ts";
+import { deployedEngine } from "../../lib/cluster/state/recorded.ts";
 import { configurationOf, secretArguments, inputAt } from "../../lib/settings/arguments.ts";
 import type { App } from "../../lib/settings/apps/app.ts";
 import { configuredEngines, selectEngines } from "../../lib/settings/settings.ts";
 import type { Workload } from "../../lib/settings/program/workload.ts";
 import { claim, type Cluster } from "../stack/cluster.ts";
 import { readResources } from "../stack/identity.ts";
-import { unknown, valueOf } from "../stack/outputValues.ts";
+import { valueOf } from "../stack/outputValues.ts";
 import {
   isProtected,
   partlyKnownValue,
   providerSettings,
   resourcesOf,
 } from "../stack/pulumiInternals.ts";
+import { programEngine } from "./programEngine.ts";
 import { refuseMoved, refuseOptions } from "./programOptions.ts";
 
 interface ProgramArgs {
@@ -63,7 +64,8 @@ export async function programCluster(
   const configured = configurationOf(clusterArgs, (error) => fileErrors.push(error));
   // These arguments take precedence over Pulumi's options, which a cluster may have inherited.
   const isNamed = Boolean(configured["dockerHost"]) || configuredEngines(configured).length > 0;
-  const values = { ...(isNamed ? {} : await engineOf(inherited)), ...configured };
+  const deployed = deployedEngine(ownResources(resources, name, part));
+  const values = { ...(isNamed ? {} : await programEngine(inherited, deployed)), ...configured };
   const provider = isNamed ? undefined : inherited;
   return {
     project: namePart(pulumi.getProject()),
@@ -121,28 +123,6 @@ function namedSecrets({ secrets = {}, groups = {}, balancer }: SecretArgs) {
   ]);
   const all = [...names, balancer?.tls?.certificate ?? []].flat();
   return Object.fromEntries(all.map((name) => [name, unknownString]));
-}
-
-/** The settings of the engine that Pulumi's options or the program's configuration name, as for any Docker resource. */
-async function engineOf(provider: docker.Provider | undefined): Promise<Record<string, string>> {
-  if (provider === undefined) {
-    const config = new pulumi.Config("docker");
-    return engineSettings(config.get("host"), config.get("certPath"));
-  }
-  const [host, certPath] = await Promise.all([valueOf(provider.host), valueOf(provider.certPath)]);
-  if (host !== unknown) return engineSettings(host, certPath);
-  // In a preview an unset host is unknown too. The state distinguishes the two cases.
-  const providerUrn = await valueOf(provider.urn);
-  const recorded = (await readResources()).find(({ urn }) => urn === providerUrn);
-  const { host: recordedHost, certPath: path } = recorded?.outputs ?? {};
-  return engineSettings(recorded ? recordedHost : offlineEngine, path);
-}
-
-function engineSettings(host: unknown, certPath?: unknown): Record<string, string> {
-  return {
-    ...(typeof host === "string" && { dockerHost: host }),
-    ...(typeof certPath === "string" && { dockerCertPath: certPath }),
-  };
 }
 
 /**

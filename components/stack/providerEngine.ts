@@ -6,7 +6,7 @@ import type { Cluster } from "./cluster.ts";
 import { readResources } from "./identity.ts";
 import { secretConfigKeys } from "./pulumiInternals.ts";
 
-/** Puts the stand-alone program's cluster on the engine in `docker:host`, where that key applies. */
+/** Puts the stand-alone program's cluster on the engine in `docker:context` or `docker:host`, where those keys apply. */
 export async function withProviderEngine(cluster: Cluster): Promise<Cluster> {
   const { configuration, project } = cluster;
   const readDeployed = async () => deployedEngine(await readResources());

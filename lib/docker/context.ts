@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { UserError } from "../host/errors.ts";
-import { allowedEngineHosts, type EngineHost, formatEngineHost, parseEngineHost } from "./host.ts";
+import { allowedEngineHosts, defaultHost, type EngineHost, formatEngineHost, parseEngineHost } from "./host.ts";
 
 export interface ChosenEngine extends EngineHost {
   /** What selected it, for messages, for example `DOCKER_HOST`. */
@@ -39,6 +39,12 @@ export function chosenEngine(env: NodeJS.ProcessEnv): ChosenEngine | undefined {
   const usesTls = tlsVariable !== undefined && address.kind === "tcp";
   const certPath = usesTls ? certFolder(env) : undefined;
   return { host: formatEngineHost(address), source, certPath };
+}
+
+/** The engine of `docker --context NAME`. The context `default` has no files: it is `DOCKER_HOST`, or else the local socket. */
+export function namedContext(name: string, env = process.env): EngineHost {
+  if (name !== "default") return contextEngine(name, clientFolder(env));
+  return chosenEngine({ ...env, DOCKER_CONTEXT: name }) ?? { host: defaultHost };
 }
 
 function clientFolder(env: NodeJS.ProcessEnv): string {

@@ -173,8 +173,11 @@ async function loadProjectStack(parsed: Arguments, line: CommandLine): Promise<C
   const { stack } = parsed;
   process.env[commandStackVariable] = stack;
   const env = await providePulumi(stack, line);
-  const decrypts = !holds(line.skipsSecrets, parsed);
-  const configured = await readStack(stack, env, line.state !== undefined, decrypts);
+  const configured = await readStack(stack, env, {
+    needsState: line.state !== undefined,
+    decrypts: !holds(line.skipsSecrets, parsed),
+    ignoresProviderEngine: line.ignoresProviderEngine === true,
+  });
   const engines = await enginesOf(stack, configured.settings, isOffline(line, parsed));
   const target = { ...configured, ...engines, env: pulumiEnvironment(env, engines) };
   const needs = imageNeeds(target.settings, line.bringsUp === true);

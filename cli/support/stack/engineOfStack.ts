@@ -71,14 +71,13 @@ export function pulumiEnvironment(
  */
 const sshParallelism = 8;
 
-/** Whether a stack's file configures a Docker engine or base images. Reads the file directly: Pulumi may not be installed yet. */
+/** Whether a stack's files configure a Docker engine or base images. Reads the file directly: Pulumi may not be installed yet. */
 export function namesEngineOrImages(stack: string): boolean {
-  const file = stackFileOf(stack);
-  const text = existsSync(file) ? yamlText(file) : undefined;
+  const texts = ["Pulumi.yaml", stackFileOf(stack)].filter(existsSync).map(yamlText);
   return new RegExp(
-    `^\\s*["']?(docker:host|${project}:(dockerHost|engines|builderImage|runtimeImage))\\b`,
+    `^\\s*["']?(docker:(host|context)|${project}:(dockerHost|engines|builderImage|runtimeImage))\\b`,
     "m",
-  ).test(text ?? "");
+  ).test(texts.join("\n"));
 }
 
 /** Setup must not pull from Docker Hub what the settings take from a mirror. */

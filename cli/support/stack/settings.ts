@@ -12,7 +12,7 @@ import { stackFileOf } from "../../../lib/host/projectFiles.ts";
 import type { AppGroup } from "../../../lib/settings/apps/groups.ts";
 import { configSizeError } from "../../../lib/settings/configSize.ts";
 import { maxExecBytes } from "../../../lib/settings/program/program.ts";
-import { providerEngine } from "../../../lib/settings/providerEngine.ts";
+import { providerEngine, providerEngineKeys } from "../../../lib/settings/providerEngine.ts";
 import { readGroups } from "../../../lib/settings/readGroups.ts";
 import { configuredEngines, SettingsError } from "../../../lib/settings/settings.ts";
 import { stackFileErrors, stackFileWarnings } from "../../../lib/settings/stackFile.ts";
@@ -33,7 +33,7 @@ export class StackSettings {
     return this.#values[`${project}:${key}`]?.value || undefined;
   }
 
-  /** The settings with the engine in `docker:host`, where the Pulumi program uses that. */
+  /** The settings with the engine in `docker:context` or `docker:host`, where the Pulumi program uses those. */
   async withProviderEngine(
     readDeployed: () => Promise<EngineHost | undefined>,
   ): Promise<StackSettings> {
@@ -83,7 +83,7 @@ type ConfigValues = Readonly<
 /** The settings whose values the commands need, even when they are secrets. */
 const requiredKeys = ["dockerHost", "dockerCertPath", "protect", "retainData", "keyRotation"]
   .map((key) => `${project}:${key}`)
-  .concat("docker:host", "docker:certPath");
+  .concat(providerEngineKeys, "docker:certPath");
 
 /** Asks Pulumi for the configuration of a stack, which need not exist. */
 export async function readSettings(stack: string, env: NodeJS.ProcessEnv): Promise<StackSettings> {

@@ -84,13 +84,13 @@ export async function readState(
 export async function readStack(
   stack: string,
   env: NodeJS.ProcessEnv,
-  needsState = true,
-  decrypts = true,
+  { needsState = true, decrypts = true, ignoresProviderEngine = false } = {},
 ): Promise<ConfiguredStack> {
   const [settings, state] = await Promise.all([
     readSettings(stack, env),
     needsState ? readState(stack, env, decrypts) : noState,
   ]);
+  if (ignoresProviderEngine) return { ...state, stack, env, settings };
   const readDeployed = async () =>
     deployedEngine((needsState ? state : await readState(stack, env, false)).resources);
   return { ...state, stack, env, settings: await settings.withProviderEngine(readDeployed) };
