@@ -52,7 +52,10 @@ await command(
     print(origin);
     await writeStackFile(
       target,
-      { settings: { ...settings, ...withoutProjectEngine() }, secrets: pickSecrets(neededSecrets(settings)) },
+      {
+        settings: { ...settings, ...withoutProjectEngine() },
+        secrets: pickSecrets(neededSecrets(settings)),
+      },
       header,
     );
     const code = await startStack(await target.readAgain(), undefined, (...blocks) =>

@@ -24,6 +24,7 @@ import { agentsAmong, type FoundLabels } from "../../lib/docker/found.ts";
 import { listContainers, listNetworks, listVolumes } from "../../lib/docker/inventory.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { foreground } from "../../lib/host/foreground.mjs";
+import { parseStackName, withOrganization } from "../../lib/host/organization.ts";
 import { onOneLine, print } from "../../lib/host/printable.ts";
 import { mapParallel } from "../../lib/host/run.ts";
 import { formatTable } from "../../lib/host/table.ts";
@@ -101,7 +102,8 @@ export async function readStacks(engine: Engine, env: NodeJS.ProcessEnv) {
   const now = Date.parse((info as { readonly SystemTime: string }).SystemTime);
   const found = stacksIn({ containers, networks, volumes, swarmOwnershipRecords }, now);
   const stacks = await mapParallel(found, readConcurrency, async ({ stack, ids }) => {
-    const isUp = up.includes(stack.name);
+    // Pulumi lists the stacks of all organizations. The state that is read is the one in the command's organization.
+    const isUp = up.some((name) => parseStackName(name).name === stack.name);
     const state = isUp ? await locateState(stack.name, ids, env) : "elsewhere";
     return { ...(state === "here" ? withHostAgent(stack) : stack), state };
   });
@@ -242,7 +244,7 @@ export async function prune(
     expired.map(({ name }) => name),
     // Use a separate process, as the user would: each stack may use a different Docker engine.
     (name) =>
-      foreground(process.execPath, [...stop, "--stack", name, ...options], {
+      foreground(process.execPath, [...stop, "--stack", withOrganization(name), ...options], {
         env: environmentFor(engine),
       }),
   );

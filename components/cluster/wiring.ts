@@ -5,7 +5,7 @@ import { storedEngines } from "../../lib/docker/storedEngines.ts";
 import { noKey } from "../../lib/serf/keyring.ts";
 import { noticeType } from "../../lib/naming/resourceTypes.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
-import { qualifiedStackName } from "../stack/identity.ts";
+import { qualifiedStackName } from "../stack/runMode.ts";
 import { settingsToRecord } from "../stack/review.ts";
 import { runScript } from "../stack/runScript.ts";
 import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";

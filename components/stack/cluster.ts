@@ -2,13 +2,14 @@ import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import type { Engines } from "../../lib/docker/engine.ts";
 import type { RecordedResource } from "../../lib/naming/resourceTypes.ts";
-import { adviseForStack } from "../../lib/host/advice.ts";
+import { adviseForStack, withoutProject } from "../../lib/host/organization.ts";
 import { declaredKeys, stackFileOf } from "../../lib/host/projectFiles.ts";
 import type { RegistryLogin } from "../../lib/docker/images/logins.ts";
 import { selectEngines } from "../../lib/settings/settings.ts";
 import { stackFileErrors, stackFileWarnings } from "../../lib/settings/stackFile.ts";
 import { table } from "../../lib/settings/table.ts";
 import { secretConfigKeys } from "./pulumiInternals.ts";
+import { qualifiedStackName } from "./runMode.ts";
 
 /**
  * One cluster of a program. It alone determines names, labels, resources, settings, state and Docker engine, so that a
@@ -57,7 +58,7 @@ export interface Cluster {
 /** The cluster of the stand-alone program, whose settings are the stack's. */
 export function stackCluster(): Cluster {
   const [project, stack] = [pulumi.getProject(), pulumi.getStack()];
-  adviseForStack(stack);
+  adviseForStack(withoutProject(qualifiedStackName()));
   const namespace = `${project}:`;
   const isUsersOwn = (key: string) =>
     !Object.hasOwn(table, key) &&

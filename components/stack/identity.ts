@@ -11,7 +11,7 @@ import {
 } from "../../lib/cluster/state/recorded.ts";
 import type { Cluster } from "./cluster.ts";
 import { readStackResources } from "./pulumiInternals.ts";
-import { isUnitTest } from "./runMode.ts";
+import { isUnitTest, qualifiedStackName } from "./runMode.ts";
 import { rememberRuns } from "./scriptNotes.ts";
 
 /** Like {@link recordedOwner}, but also works for a stack that has no resources yet. */
@@ -76,12 +76,6 @@ export async function readClusterState(cluster: Cluster): Promise<RecordedState>
     `The stack ${pulumi.getStack()} was called ${stack} when it was brought up, and everything that it created still ` +
       `has that name. Rename it back with \`pulumi stack rename ${stack}\`, or run \`pulumi destroy\` first.`,
   );
-}
-
-/** The name by which Pulumi finds this stack in its backend. A unit test has no organization. */
-export function qualifiedStackName(): string {
-  if (isUnitTest()) return pulumi.getStack();
-  return [pulumi.getOrganization(), pulumi.getProject(), pulumi.getStack()].join("/");
 }
 
 /** The resources in the stack's state. */

@@ -14,6 +14,7 @@ import { clientError } from "../../lib/docker/client.ts";
 import { answerTime, type Engine, pingEngine } from "../../lib/docker/engine.ts";
 import { removedEngines, storedEngine } from "../../lib/docker/storedEngines.ts";
 import { byUsage, scriptLine } from "../../lib/host/advice.ts";
+import { withoutProject } from "../../lib/host/organization.ts";
 import { printable } from "../../lib/host/printable.ts";
 import { matchesUrn } from "../../lib/host/pulumiCommand.ts";
 import { dockerProviderType } from "../../lib/naming/resourceTypes.ts";
@@ -21,6 +22,7 @@ import type { ImageBuilder } from "../../lib/serf/image.ts";
 import { newKey } from "../../lib/serf/keyring.ts";
 import type { Cluster } from "./cluster.ts";
 import { readResources } from "./identity.ts";
+import { qualifiedStackName } from "./runMode.ts";
 import type { Layer } from "./layer.ts";
 import { knownValue } from "./outputValues.ts";
 import { pulumiCommand } from "./pulumiInternals.ts";
@@ -106,7 +108,7 @@ async function engineRemovalErrors(engine: Engine, { resourcePrefix }: Cluster):
     return [
       `engines has no ${name} any more, but ${host} does not answer, so what the stack has there cannot be removed ` +
         `(${(error as Error).message}); start that engine, or, if it is lost permanently, drop it from the state with ` +
-        `\`${byUsage(scriptLine("pulumi", "state"), "pulumi state")} delete --stack ${pulumi.getStack()} --yes --target-dependents ${provider}\`, and its node from ` +
+        `\`${byUsage(scriptLine("pulumi", "state"), "pulumi state")} delete --stack ${withoutProject(qualifiedStackName())} --yes --target-dependents ${provider}\`, and its node from ` +
         "the Swarm with `docker node rm --force`",
     ];
   }

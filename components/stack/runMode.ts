@@ -10,6 +10,12 @@ export function isUnitTest(): boolean {
   return hasMocks();
 }
 
+/** The name by which Pulumi finds this stack in its backend. A unit test has no organization. */
+export function qualifiedStackName(): string {
+  if (isUnitTest()) return pulumi.getStack();
+  return [pulumi.getOrganization(), pulumi.getProject(), pulumi.getStack()].join("/");
+}
+
 /** Whether the program must have no side effects, which is true for everything but an `up`. */
 export function isReadOnlyRun(): boolean {
   return pulumi.runtime.isDryRun() || isUnitTest() || isRefreshOrDestroy();

@@ -1,7 +1,7 @@
 /** Input, output and error handling shared by the helper scripts in `programs`. */
 import { text } from "node:stream/consumers";
-import { adviseForStack } from "../host/advice.ts";
 import { parseJson } from "../host/json.ts";
+import { adviseForStack } from "../host/organization.ts";
 import { print, printable } from "../host/printable.ts";
 import { type Labels, stackLabel } from "../naming/labels.ts";
 

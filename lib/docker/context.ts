@@ -3,7 +3,13 @@ import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { UserError } from "../host/errors.ts";
-import { allowedEngineHosts, defaultHost, type EngineHost, formatEngineHost, parseEngineHost } from "./host.ts";
+import {
+  allowedEngineHosts,
+  defaultHost,
+  type EngineHost,
+  formatEngineHost,
+  parseEngineHost,
+} from "./host.ts";
 
 export interface ChosenEngine extends EngineHost {
   /** What selected it, for messages, for example `DOCKER_HOST`. */

@@ -2,26 +2,17 @@
  * The parts of messages that tell the reader what to type. The standalone program has a stack configuration, and either
  * npm scripts or `npx serf-cluster`. In another program, a cluster has arguments instead.
  */
+import { commandStackVariable, inOrganization, runningStack } from "./organization.ts";
 import { isInstalled } from "./packageFolder.ts";
 import { isInOtherProgram } from "./usage.ts";
 
-/** Names the stack of the running npm script, also for the processes that it starts. */
-export const commandStackVariable = "SERF_COMMAND_STACK";
-
-let programStack: string | undefined;
-
-/** Names the stack of the standalone program or its helper script, which plain Pulumi may run with `--stack`. */
-export function adviseForStack(stack: string): void {
-  programStack = stack;
-}
-
 /** Each step names its stack: pasted without it, the command would change the default or the selected stack. */
-function stackOption(stack = process.env[commandStackVariable] ?? programStack): string {
+function stackOption(stack = runningStack()): string {
   return stack === undefined || isInOtherProgram() ? "" : `--stack ${stack}`;
 }
 
 function words(...parts: readonly (string | undefined)[]): string {
-  return parts.filter(Boolean).join(" ");
+  return inOrganization(parts.filter(Boolean).join(" ").split(" ")).join(" ");
 }
 
 /** Chooses the wording for the standalone program, or for a program with `SerfCluster`. */
@@ -71,7 +62,7 @@ function pathOption(key: string): string {
 export function scriptLine(name: string, args?: string): string {
   if (isInstalled) return words("npx serf-cluster", name, args);
   const script = ["start", "stop"].includes(name) ? `npm ${name}` : `npm run ${name}`;
-  return args === undefined ? script : `${script} -- ${args}`;
+  return args === undefined ? script : words(script, "--", args);
 }
 
 /** As {@link scriptLine}, in backticks. It is for the stack of the running script or program, unless `args` name one. */

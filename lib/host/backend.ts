@@ -7,6 +7,8 @@ import { ownFolder } from "./ownFolder.ts";
 import { projectLocations } from "./projectFiles.ts";
 import { shellQuote } from "./shellQuote.ts";
 
+const cloudUrl = /^https?:/;
+
 export function backendUrl(env: NodeJS.ProcessEnv): string {
   const configuredUrl = env["PULUMI_BACKEND_URL"] || projectLocations().backend || loginIn(env).url;
   return configuredUrl || "https://api.pulumi.com";
@@ -43,6 +45,11 @@ export function isStateLost(currentBackend: string, backend: string): boolean {
   return /^(file|s3|gs):/.test(currentBackend) && isSameBackend(backend, currentBackend);
 }
 
+/** Whether the backend is Pulumi Cloud, also a self-hosted one. */
+export function hasOrganizations(env: NodeJS.ProcessEnv): boolean {
+  return cloudUrl.test(backendUrl(env));
+}
+
 /** Whether other machines may use the backend as well. */
 export function isShared(env: NodeJS.ProcessEnv): boolean {
   return !backendName(env).startsWith("file:");
@@ -60,6 +67,7 @@ export function backendAddress(name: string): string {
 
 /** How to work with the state in a backend from another clone, as part of a sentence. */
 export function wayToShare(name: string): string {
+  if (cloudUrl.test(name)) return `log in to ${name} and name its stack with --stack ORG/NAME`;
   const { host, path, folder } = partsOf(name);
   if (host !== undefined && host !== hostname())
     return "move that state to a backend that both reach";

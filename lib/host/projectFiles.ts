@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { parse } from "yaml";
 import { UserError } from "./errors.ts";
+import { parseStackName } from "./organization.ts";
 
 interface ProjectFile {
   readonly backend?: { readonly url?: string } | null;
@@ -55,7 +56,7 @@ export function projectName(): string {
 }
 
 export function stackFileOf(stack: string): string {
-  return join(projectLocations().stackFolder, `Pulumi.${stack}.yaml`);
+  return join(projectLocations().stackFolder, `Pulumi.${parseStackName(stack).name}.yaml`);
 }
 
 export function stackOfFile(file: string): string {

@@ -1,11 +1,13 @@
 // The keys of a stack's configuration that are no settings.
 import * as pulumi from "@pulumi/pulumi";
-import { writeFileSync } from "node:fs";
-import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { StackSettings } from "../../cli/support/stack/settings.ts";
 import { stackCluster } from "../../components/stack/cluster.ts";
 import { withProviderEngine } from "../../components/stack/providerEngine.ts";
 import { deployedEngine } from "../../lib/cluster/state/recorded.ts";
+import { providerEngine } from "../../lib/settings/providerEngine.ts";
+import { writeContext } from "./support/dockerContext.ts";
 import { declare, ofType, stateOf, types } from "./support/mocks.ts";
 import { deploy } from "./support/program.ts";
 import { settingsErrorsOf } from "./support/settings.ts";
@@ -30,8 +32,20 @@ test("a key that Pulumi.yaml declares is the user's own, and any other gets advi
   ]);
 });
 
-describe("docker:host", () => {
+describe("docker:host and docker:context", () => {
   const [named, other] = ["tcp://named.example:2375", "ssh://other.example"];
+  const socket = "unix:///run/user/docker.sock";
+  let contextCerts: string;
+  beforeEach(() => {
+    const folder = temporaryFolder();
+    vi.stubEnv("DOCKER_CONFIG", folder);
+    vi.stubEnv("DOCKER_CONTEXT", "lab");
+    writeContext(folder, "lab", other);
+    contextCerts = writeContext(folder, "tls", named);
+    mkdirSync(contextCerts, { recursive: true });
+  });
+  afterEach(() => vi.unstubAllEnvs());
+  const onlyContext = (name: string) => ({ "docker:host": "", "docker:context": name });
   const provider = (outputs: object) => [types.provider, "default-engine", outputs] as const;
   const deployedOn = (outputs: object) =>
     stateOf([provider(outputs), [types.network, "network", {}]]);
@@ -87,6 +101,40 @@ describe("docker:host", () => {
       config: { "serf:engines": JSON.stringify([{ name: "a", host: other }]) },
       warning: "engines is set",
     },
+    { title: "a context", config: onlyContext("lab"), host: other },
+    { title: "a context and a host", config: { "docker:context": "lab" }, host: other },
+    {
+      title: "a stack that runs in its context",
+      config: onlyContext("lab"),
+      state: deployedOn({ host: other }),
+      host: other,
+    },
+    {
+      title: "a context that was ignored",
+      config: onlyContext("lab"),
+      state: deployedOn({}),
+      warning: `To move it to ${other}, without its data, run \`npm stop -- --stack test\` and then`,
+    },
+    {
+      title: "a context that was ignored for a host",
+      config: { "docker:context": "lab", "docker:host": socket },
+      state: deployedOn({ host: socket }),
+      host: socket,
+      warning: "docker:context is ignored",
+    },
+    {
+      title: "a machine that lacks the stack's context",
+      config: onlyContext("missing"),
+      state: deployedOn({ host: other }),
+      host: other,
+      warning: "There is no Docker context missing",
+    },
+    {
+      title: "a context and dockerHost",
+      config: { ...onlyContext("missing"), "serf:dockerHost": named },
+      host: named,
+      warning: "ignores docker:context, because dockerHost is set",
+    },
   ])("means the same to the program and the scripts with $title", async (row) => {
     const { state = [], host, certPath, warning } = row;
     const config = { "docker:host": named, ...row.config } as Record<string, string>;
@@ -105,6 +153,26 @@ describe("docker:host", () => {
       Promise.resolve(deployedEngine(state)),
     );
     expect(keys.map((key) => settings.value(key))).toEqual([host, certPath]);
+  });
+
+  const valuesFor = async (context: string) => {
+    const configured = (key: string) => (key === "docker:context" ? context : undefined);
+    return (await providerEngine(configured, () => Promise.resolve(undefined))).values;
+  };
+
+  test("a context brings its certificates", async () => {
+    expect(await valuesFor("tls")).toEqual({ dockerHost: named, dockerCertPath: contextCerts });
+  });
+
+  test("the context default is the local socket, whichever context is current", async () => {
+    vi.stubEnv("DOCKER_HOST", "");
+    expect(await valuesFor("default")).toEqual({ dockerHost: "unix:///var/run/docker.sock" });
+  });
+
+  test("a new stack is refused if its context does not exist", async () => {
+    await expect(deploy({ config: onlyContext("missing") })).rejects.toThrow(
+      /^docker:context is "missing", which this machine cannot use\. .* dockerHost works on every machine/,
+    );
   });
 
   test("is refused in a new stack if it is no address", async () => {

@@ -5,8 +5,10 @@ import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
 import { clientEngine } from "../../../lib/docker/engine.ts";
 import { refusePodman } from "../../../lib/docker/unsupported.ts";
 import { enginesFrom } from "../../../lib/docker/storedEngines.ts";
-import { commandStackVariable, scriptLine } from "../../../lib/host/advice.ts";
+import { scriptLine } from "../../../lib/host/advice.ts";
+import { backendAddress, backendName, hasOrganizations } from "../../../lib/host/backend.ts";
 import { UserError } from "../../../lib/host/errors.ts";
+import { commandStackVariable, parseStackName } from "../../../lib/host/organization.ts";
 import { print } from "../../../lib/host/printable.ts";
 import { isInOtherProgram } from "../../../lib/host/usage.ts";
 import { allowedStackNames, isStackName, project } from "../../../lib/naming/names.ts";
@@ -29,7 +31,10 @@ import {
 import { defaultStack } from "./workspace.ts";
 
 export interface Arguments<Own = Options> {
+  /** The short name. */
   readonly stack: string;
+  /** Its organization in Pulumi Cloud. Default: Pulumi's default organization. */
+  readonly organization?: string | undefined;
   /** Whether the user chose the stack, by the option, by `PULUMI_STACK` or by selecting it; if not, it is `dev`. */
   readonly isNamed: boolean;
   readonly positionals: readonly string[];
@@ -157,7 +162,9 @@ async function withSelectedStack<Own extends Options>(
     env,
     holds(line.changesStack, parsed) ? line.name : undefined,
   );
-  return stack === undefined ? parsed : { ...parsed, stack, isNamed: true };
+  if (stack === undefined) return parsed;
+  const selected = splitName(stack, "The selected stack's name");
+  return { ...parsed, ...selected, isNamed: selected.stack !== defaultStack };
 }
 
 // Imported lazily, because the commands of another program do not need the setup.
@@ -170,9 +177,16 @@ async function providePulumi(stack: string, { bringsUp }: CommandLine): Promise<
 }
 
 async function loadProjectStack(parsed: Arguments, line: CommandLine): Promise<CommandStack> {
-  const { stack } = parsed;
-  process.env[commandStackVariable] = stack;
+  const { stack, organization } = parsed;
+  const fullName = organization === undefined ? stack : `${organization}/${stack}`;
+  process.env[commandStackVariable] = fullName;
   const env = await providePulumi(stack, line);
+  if (organization !== undefined && !hasOrganizations(env)) {
+    throw new UserError(
+      `Stack ${fullName} is in an organization, but the backend ${backendAddress(backendName(env))} has none. Log in to ` +
+        `Pulumi Cloud, or use --stack ${stack}.`,
+    );
+  }
   const configured = await readStack(stack, env, {
     needsState: line.state !== undefined,
     decrypts: !holds(line.skipsSecrets, parsed),
@@ -219,15 +233,24 @@ export function parseCommandLine<const Own extends Options>(
 }
 
 /** The stack's name from the option, or else from `PULUMI_STACK`, as in Pulumi. */
-function stackOf(stackOption: string | undefined): Pick<Arguments, "stack" | "isNamed"> {
+function stackOf(
+  stackOption: string | undefined,
+): Pick<Arguments, "stack" | "organization" | "isNamed"> {
   if (isInOtherProgram()) return { stack: stackOption ?? "", isNamed: stackOption !== undefined };
   const named = stackOption ?? (process.env["PULUMI_STACK"] || undefined);
-  const stack = named ?? defaultStack;
-  if (!isStackName(stack)) {
-    const source = stackOption === undefined ? "PULUMI_STACK" : "The stack's name";
-    throw new UserError(`${source} must consist of ${allowedStackNames}, but is "${stack}".`);
-  }
-  return { stack, isNamed: named !== undefined };
+  const source = stackOption === undefined ? "PULUMI_STACK" : "The stack's name";
+  return { ...splitName(named ?? defaultStack, source), isNamed: named !== undefined };
+}
+
+function splitName(text: string, source: string): Pick<Arguments, "stack" | "organization"> {
+  const { organization, project: namedProject = project, name } = parseStackName(text);
+  if (!isStackName(name))
+    throw new UserError(`${source} must consist of ${allowedStackNames}, but is "${name}".`);
+  if (namedProject !== project)
+    throw new UserError(
+      `${source} must be NAME, ORG/NAME or ORG/${project}/NAME, but is "${text}".`,
+    );
+  return { stack: name, ...(organization !== undefined && { organization }) };
 }
 
 /** A path relative to the folder in which the user typed the command. */

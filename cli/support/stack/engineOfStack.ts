@@ -5,6 +5,7 @@ import { isInOtherProgram } from "../../../lib/host/usage.ts";
 import { labelsOf, stateLabel } from "../../../lib/naming/labels.ts";
 import { project, namesOf } from "../../../lib/naming/names.ts";
 import { statesOf, describeOwner } from "../../../lib/cluster/observe/leftovers.ts";
+import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
 import {
   allowedEngineHosts,
   type EngineHost,
@@ -12,14 +13,14 @@ import {
   parseEngineHost,
 } from "../../../lib/docker/host.ts";
 import { listContainers, listVolumes } from "../../../lib/docker/inventory.ts";
-import { backendName, isSameBackend } from "../../../lib/host/backend.ts";
+import { backendName, hasOrganizations, isSameBackend } from "../../../lib/host/backend.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { printNote } from "../../../lib/host/printable.ts";
 import { firstAnswer } from "../../../lib/host/run.ts";
 import { stackFileOf, yamlText } from "../../../lib/host/projectFiles.ts";
 import type { ImageNeeds } from "../../setup/toolchain.ts";
 import type { StackSettings } from "./settings.ts";
-import { ownerOf, type Stack } from "./state.ts";
+import { ownerOf, readState, type Stack } from "./state.ts";
 
 type StackEngines = Pick<Stack, "engines" | "engine">;
 
@@ -114,7 +115,14 @@ export async function warnIfForeignCluster({ stack, env, engine }: Stack): Promi
   const [state] = statesOf(
     (await listVolumes(engine)).filter(({ name }) => name === ownershipRecord),
   );
-  if (state?.backend === undefined || isSameBackend(state.backend, backendName(env))) return;
+  if (state?.backend === undefined) return;
+  if (isSameBackend(state.backend, backendName(env))) {
+    if (!hasOrganizations(env)) return;
+    // Each organization can have a stack of this name, so only the state's identity tells them apart.
+    const { resources, stateError } = await readState(stack, env, false);
+    if (stateError !== undefined || readRecordedState(resources).identity === state.identity)
+      return;
+  }
   printNote(`This is ${describeOwner(stack, state)}, which is not the current state.`);
 }
 

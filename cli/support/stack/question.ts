@@ -2,6 +2,7 @@ import { createInterface } from "node:readline/promises";
 import type { Writable } from "node:stream";
 import { ownCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
+import { withOrganization } from "../../../lib/host/organization.ts";
 import { print } from "../../../lib/host/printable.ts";
 import { type Stack, stacksThatAreUp } from "./state.ts";
 
@@ -18,11 +19,12 @@ export async function confirmDefaultStack(
   command: string,
   unchanged = "Nothing was removed.",
 ): Promise<boolean> {
-  const others = (await stacksThatAreUp(env)).filter((name) => name !== stack);
+  const fullName = withOrganization(stack);
+  const others = (await stacksThatAreUp(env)).filter((name) => name !== fullName);
   if (others.length === 0) return true;
   return await confirmAtTerminal(
-    `You did not name a stack. Besides ${stack}, ${others.join(", ")} ${others.length === 1 ? "is" : "are"} up.`,
-    `${question} ${stack}?`,
+    `You did not name a stack. Besides ${fullName}, ${others.join(", ")} ${others.length === 1 ? "is" : "are"} up.`,
+    `${question} ${fullName}?`,
     `${unchanged} Name the stack: ${ownCommand(command, `--stack ${stack}`)}.`,
     { unchanged },
   );

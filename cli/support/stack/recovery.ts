@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { project } from "../../../lib/naming/names.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { print } from "../../../lib/host/printable.ts";
+import { withOrganization } from "../../../lib/host/organization.ts";
 import { ownFolder } from "../../../lib/host/ownFolder.ts";
 import { pause } from "../../../lib/host/run.ts";
 import { startTimeOf } from "../../../lib/host/startTime.mjs";
@@ -15,7 +16,7 @@ import { keepingSelection } from "./workspace.ts";
 
 /** A file that exists while an `up` is running. If the `up` fails or is killed, the file stays. */
 export function unfinishedMark(stack: string): string {
-  return join(ownFolder, "unfinished", stack);
+  return join(ownFolder, "unfinished", withOrganization(stack).replace("/", "."));
 }
 
 export async function begin(stack: string): Promise<void> {

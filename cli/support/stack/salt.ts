@@ -11,7 +11,7 @@ import { mkdir, readdir, realpath, rename, rm, writeFile } from "node:fs/promise
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { parse, type ScalarTag, type Tags } from "yaml";
-import { commandStackVariable } from "../../../lib/host/advice.ts";
+import { commandStackVariable } from "../../../lib/host/organization.ts";
 import { project } from "../../../lib/naming/names.ts";
 import { ownFolder } from "../../../lib/host/ownFolder.ts";
 import {

@@ -1,6 +1,11 @@
 /** Chooses the stack of a command that names none, and helps with a name that is unknown. */
 import { existsSync } from "node:fs";
 import { UserError } from "../../../lib/host/errors.ts";
+import {
+  parseStackName,
+  withOrganization,
+  withoutProject,
+} from "../../../lib/host/organization.ts";
 import { printNote } from "../../../lib/host/printable.ts";
 import { configFiles, stackFileOf, stackOfFile } from "../../../lib/host/projectFiles.ts";
 import { isStackName } from "../../../lib/naming/names.ts";
@@ -22,18 +27,21 @@ export async function followSelection(
   // Only Pulumi knows whether the selection is for this backend, and whether that stack still exists. It lists no stack
   // while any state is damaged.
   const stacks = await listStacks(env).catch(() => [{ name: recorded, current: true }]);
-  const selected = stacks.find(({ current }) => current)?.name ?? defaultStack;
+  const selected = withoutProject(stacks.find(({ current }) => current)?.name ?? defaultStack);
   if (selected === defaultStack) return undefined;
+  const { name } = parseStackName(selected);
+  // Only the organization differs from the default. Another organization's dev is never what the user means.
+  const isDefault = name === defaultStack;
   const advice = "Name the stack with --stack NAME.";
-  if (!hasTerminal()) {
+  if (!isDefault && !hasTerminal()) {
     printNote(
       `warning: Pulumi has stack ${selected} selected, but without a terminal this command uses ${defaultStack}. ${advice}`,
     );
     return undefined;
   }
-  if (!isStackName(selected))
+  if (!isStackName(name))
     throw new UserError(`This command cannot use the selected stack, ${selected}. ${advice}`);
-  if (change === undefined) printNote(`Using the selected stack, ${selected}.`);
+  if (isDefault || change === undefined) printNote(`Using the selected stack, ${selected}.`);
   else if (!(await ask(`Run \`${change}\` on the selected stack, ${selected}?`, process.stderr)))
     throw new UserError(`Nothing was changed. ${advice}`);
   return selected;
@@ -46,7 +54,8 @@ export async function knownStacksHint(stack: string, env: NodeJS.ProcessEnv): Pr
   const withState = await listStacks(env).catch(() => undefined);
   if (withState === undefined) return "";
   const known = [...new Set([...withFile, ...withState.map(({ name }) => name)])].sort();
-  if (known.length === 0 || known.includes(stack)) return "";
+  if (known.length === 0 || known.includes(stack) || known.includes(withOrganization(stack)))
+    return "";
   return `\nThe known stacks are ${known.join(", ")}.`;
 }
 

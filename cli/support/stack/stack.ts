@@ -1,5 +1,7 @@
 /** Calls Pulumi for the commands. */
+import { hasOrganizations } from "../../../lib/host/backend.ts";
 import { foreground } from "../../../lib/host/foreground.mjs";
+import { inOrganization } from "../../../lib/host/organization.ts";
 import { retry } from "../../../lib/host/poll.ts";
 import { printNote } from "../../../lib/host/printable.ts";
 import { CommandError, run, type RunOptions } from "../../../lib/host/run.ts";
@@ -18,7 +20,7 @@ export async function pulumi(
 ): Promise<number> {
   const interruption = new AbortController();
   const options = { ...output, env, isApart: true, signalled: () => interruption.abort() };
-  const code = await withoutSalts(() => foreground("pulumi", args, options), env);
+  const code = await withoutSalts(() => foreground("pulumi", forBackend(args, env), options), env);
   // If Pulumi is interrupted while it deletes resources, it skips the remaining ones and reports success.
   const deletes = args[0] === "up" || args[0] === "destroy";
   if (code !== 0 || !deletes || !interruption.signal.aborted) return code;
@@ -26,6 +28,14 @@ export async function pulumi(
     "error: Pulumi was interrupted, and may have skipped resources. Run the command again.",
   );
   return 1;
+}
+
+/**
+ * A new stack is previewed in a scratch backend, which has no organizations. `PULUMI_DEFAULT_ORGANIZATION` would be simpler, but an
+ * older Pulumi ignores it without a word.
+ */
+function forBackend(args: readonly string[], env: NodeJS.ProcessEnv): readonly string[] {
+  return hasOrganizations(env) ? inOrganization(args) : args;
 }
 
 /**
@@ -105,8 +115,9 @@ export async function runPulumi(
   env: NodeJS.ProcessEnv,
   { input, timeout = 60_000 }: Pick<RunOptions, "input" | "timeout"> = {},
 ): Promise<string> {
+  const allArgs = [...forBackend(args, env), "--non-interactive"];
   let failures = 0;
-  return await retry(() => run("pulumi", [...args, "--non-interactive"], { timeout, env, input }), {
+  return await retry(() => run("pulumi", allArgs, { timeout, env, input }), {
     isTransient: async (error) =>
       failedWith(error, unreadableStateError) &&
       (++failures < maxAttempts || (await removeEmptyAttributes(env))),

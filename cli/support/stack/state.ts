@@ -9,6 +9,7 @@ import {
 import type { Engine, Engines } from "../../../lib/docker/engine.ts";
 import { ownCommand, scriptLine, stackTitle, upCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
+import { withoutProject } from "../../../lib/host/organization.ts";
 import { projectName } from "../../../lib/host/projectFiles.ts";
 import { CommandError } from "../../../lib/host/run.ts";
 import { isInOtherProgram } from "../../../lib/host/usage.ts";
@@ -175,11 +176,11 @@ export async function listStacks(env: NodeJS.ProcessEnv): Promise<ListedStack[]>
   return JSON.parse(await runPulumi(["stack", "ls", "--json"], env)) as ListedStack[];
 }
 
-/** The stacks of the project in this backend that have resources. */
+/** The stacks of the project in this backend that have resources. Those outside the default organization are `ORG/NAME`. */
 export async function stacksThatAreUp(env: NodeJS.ProcessEnv): Promise<string[]> {
   return (await listStacks(env))
     .filter(({ resourceCount }) => resourceCount !== 0)
-    .map(({ name }) => name.split("/").at(-1)!);
+    .map(({ name }) => withoutProject(name));
 }
 
 /** Reads the state again, without the time that its secrets take. */

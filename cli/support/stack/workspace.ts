@@ -8,6 +8,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { pulumiHome } from "../../../lib/host/backend.ts";
 import { parseJson } from "../../../lib/host/json.ts";
+import { withoutProject } from "../../../lib/host/organization.ts";
 import { ownFolder } from "../../../lib/host/ownFolder.ts";
 import { project } from "../../../lib/naming/names.ts";
 import { replaceFile } from "./salt.ts";
@@ -30,7 +31,7 @@ export function hasTerminal(): boolean {
   return process.stdin.isTTY && process.stderr.isTTY;
 }
 
-/** The stacks other than the default that the user has selected, one for each backend. */
+/** The stacks other than the default that the user has selected, one for each backend, with their organizations. */
 export async function userSelections(env: NodeJS.ProcessEnv): Promise<string[]> {
   const file = workspaceFile(env);
   if ((await read(timeFile)) === timeOf(file)) return [];
@@ -39,7 +40,7 @@ export async function userSelections(env: NodeJS.ProcessEnv): Promise<string[]> 
     readonly stack?: string;
     readonly stacks?: Readonly<Record<string, string>>;
   };
-  const names = [stack, ...Object.values(stacks)].map((name) => name.split("/").at(-1)!);
+  const names = [stack, ...Object.values(stacks)].map(withoutProject);
   return names.filter((name) => name !== defaultStack);
 }
 

@@ -1,11 +1,12 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { run } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { packedPackage, programFor } from "../../support/installedProgram.ts";
 import { remainsOf } from "../../support/inspect.ts";
+import { configText, removeRemains } from "../../support/project.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 import { dockerBy, SecondEngine, type Way } from "./secondEngine.ts";
 import { whyHostsUnavailable } from "../../support/hosts/site.ts";
@@ -153,6 +154,51 @@ describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
     await run("docker", ["context", "use", "elsewhere"]);
     project.configure(stack, config);
     await comesUpAndGoes();
+  });
+
+  test("named by docker:context, which moves no stack, and which a runner may lack", async () => {
+    const client = { DOCKER_CONFIG: join(folder, "contexts") };
+    stub(client);
+    const file = (name: string) => `${name}=${join(engine.tls.certPath, `${name}.pem`)}`;
+    const endpoint = [`host=${engine.tls.host}`, ...["ca", "cert", "key"].map(file)].join();
+    await run("docker", ["context", "create", "lab", "--docker", endpoint]);
+    const useContext = (name: string) =>
+      project.write(`Pulumi.${stack}.yaml`, `${configText(config)}  docker:context: ${name}\n`);
+    project.configure(stack, config);
+    useContext("mistyped");
+    expect(await project.refuse("start", "--stack", stack)).toContain(
+      "There is no Docker context mistyped",
+    );
+    expect(await remainsOf(stack)).toEqual([]);
+
+    // A version that ignored the key has left the stack on the default engine.
+    project.configure(stack, config);
+    await project.succeed("start", "--stack", stack);
+    useContext("lab");
+    expect(
+      await project.succeed("pulumi", "up", "--yes", "--expect-no-changes", "--stack", stack),
+    ).toContain("docker:context is ignored, because the stack runs on unix:");
+    await project.succeed("stop", "--stack", stack);
+    expect(await remainsOf(stack)).toEqual([]);
+
+    await comesUpAndGoes(async () => {
+      stub({ DOCKER_CONFIG: join(folder, "runner") });
+      await project.expectNoChange(stack);
+      stub(client);
+    });
+
+    // Pulumi.yaml names the context for all stacks, except review stacks.
+    const projectFile = project.read("Pulumi.yaml");
+    onTestFinished(() => project.write("Pulumi.yaml", projectFile));
+    project.write("Pulumi.yaml", projectFile.replace(/^config:$/m, "$&\n  docker:context: lab"));
+    project.configure(stack, config);
+    await comesUpAndGoes();
+    const review = ["--stack", `${stack}-review`];
+    onTestFinished(() => removeRemains(`${stack}-review`));
+    await project.succeed("review", "--from", stack, ...review);
+    expect(await containersOn(engine.tls)).toEqual([]);
+    await project.succeed("stop", ...review);
+    expect(await remainsOf(`${stack}-review`)).toEqual([]);
   });
 
   test("a program's cluster runs on its provider's engine, alongside a local cluster", async () => {

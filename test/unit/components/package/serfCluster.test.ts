@@ -15,6 +15,8 @@ import {
 } from "../../support/mocks.ts";
 import { downEngine, joinersIn } from "../../support/program.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
+import { writeContext } from "../../support/dockerContext.ts";
+import { temporaryFolder } from "../../support/temporaryFolder.ts";
 import { answerWith, one, run } from "./support/clusters.ts";
 
 afterEach(() => {
@@ -185,6 +187,23 @@ describe("the engine", () => {
       (name) => ofType(declared, types.provider)[`${name}-provider`]!.inputs["host"],
     );
     expect(hosts).toEqual([host, undefined]);
+  });
+
+  test.each([
+    ["a provider", { context: "lab" }],
+    ["a provider that also has a host", { context: "lab", host: "tcp://there.example:2375" }],
+    ["the provider's variable", { host: "tcp://there.example:2375" }, "lab"],
+    ["the program's configuration"],
+  ])("is that of the context of %s", async (_, args?: docker.ProviderArgs, variable?: string) => {
+    const [folder, host] = [temporaryFolder(), "ssh://lab.example"];
+    writeContext(folder, "lab", host);
+    vi.stubEnv("DOCKER_CONFIG", folder);
+    vi.stubEnv("DOCKER_CONTEXT", variable);
+    const { declared } = await run((Cluster) => {
+      if (args === undefined) pulumi.runtime.setConfig("docker:context", "lab");
+      return [new Cluster("app", {}, args && { provider: new docker.Provider("there", args) })];
+    });
+    expect(hostOf(declared)).toBe(host);
   });
 
   test("is that of the program's configuration for the provider", async () => {

@@ -3,6 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { chosenEngine } from "../../../../lib/docker/context.ts";
+import { writeContext } from "../../support/dockerContext.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 let folder: string;
@@ -11,15 +12,7 @@ beforeEach(() => {
   folder = temporaryFolder();
 });
 
-/** The files as `docker context create` writes them. */
-function context(name: string, host: string): string {
-  const id = createHash("sha256").update(name).digest("hex");
-  const meta = join(folder, "contexts", "meta", id);
-  mkdirSync(meta, { recursive: true });
-  const Endpoints = { docker: { Host: host, SkipTLSVerify: false } };
-  writeFileSync(join(meta, "meta.json"), JSON.stringify({ Name: name, Endpoints }));
-  return join(folder, "contexts", "tls", id, "docker");
-}
+const context = (name: string, host: string) => writeContext(folder, name, host);
 
 const chosen = (env: NodeJS.ProcessEnv = {}) => chosenEngine({ DOCKER_CONFIG: folder, ...env });
 

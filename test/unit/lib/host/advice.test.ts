@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, test, vi } from "vitest";
 import * as advice from "../../../../lib/host/advice.ts";
+import { commandStackVariable } from "../../../../lib/host/organization.ts";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
 
 const usage = vi.hoisted(() => ({ isInstalled: false }));
@@ -49,7 +50,7 @@ function errorOf(values: Record<string, string>, stack = "dev-app"): string {
 }
 
 test("after an npm script, advice can be typed as it is", () => {
-  vi.stubEnv(advice.commandStackVariable, "dev");
+  vi.stubEnv(commandStackVariable, "dev");
   expect(advice.assignment("balancer.port", 8081)).toBe(
     "`npm run pulumi -- config set --stack dev --path balancer.port 8081`",
   );
@@ -88,7 +89,7 @@ describe("in a program with SerfCluster", () => {
 });
 
 test("each step names the stack of the running command", () => {
-  vi.stubEnv(advice.commandStackVariable, "prod");
+  vi.stubEnv(commandStackVariable, "prod");
   expect(advice.destroyCommand()).toBe("`npm stop -- --stack prod`");
   expect(advice.upCommand()).toBe("`npm start -- --stack prod`");
   expect(advice.upCommand("other")).toBe("`npm start -- --stack other`");
@@ -96,4 +97,25 @@ test("each step names the stack of the running command", () => {
     "`npm run forget -- --stack prod 192.0.2.1`",
   );
   expect(advice.ownCommand("stacks", "--prune")).toBe("`npm run stacks -- --prune`");
+});
+
+test("advice keeps the organization of the running command's stack", () => {
+  vi.stubEnv(commandStackVariable, "acme/prod");
+  expect([
+    advice.destroyCommand(),
+    advice.upCommand("other"),
+    advice.configCommand("rm", "ttl"),
+    advice.ownCommand("pulumi", "stack init prod"),
+    advice.ownCommand("pulumi", "config cp --stack prod --dest dev"),
+  ]).toEqual([
+    "`npm stop -- --stack acme/prod`",
+    "`npm start -- --stack acme/other`",
+    "npm run pulumi -- config rm --stack acme/prod ttl",
+    "`npm run pulumi -- stack init acme/prod`",
+    "`npm run pulumi -- config cp --stack acme/prod --dest acme/dev`",
+  ]);
+  usage.isInstalled = true;
+  expect(advice.scriptLine("start", "--stack prod")).toBe(
+    "npx serf-cluster start --stack acme/prod",
+  );
 });

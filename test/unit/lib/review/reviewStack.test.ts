@@ -49,6 +49,7 @@ shared: &shared { hostFolders: { /data: /srv/data }, image: db }
 config:
   dockerHost: ssh://prod.example
   docker:host: ssh://prod.example
+  docker:context: prod
   serf:balancer: '{"port":80,"address":"192.0.2.1","tls":{"certificate":"pem"}}'
   serf:agent: { statsd_addr: "stats.example:8125" }
   serf:groups:
@@ -67,7 +68,7 @@ config:
     },
   });
   expect(leftOut).toEqual([
-    ...["dockerHost", "docker:host", "balancer.address", "balancer.tls"],
+    ...["dockerHost", "docker:host", "docker:context", "balancer.address", "balancer.tls"],
     ...["agent.statsd_addr", "groups.own.app"],
     ...[
       "groups.db.app.hostFolders",

@@ -50,6 +50,20 @@ test("PULUMI_STACK names the stack, is overridden by --stack, and is ignored if 
   expect(parse("load")).toMatchObject({ stack: "dev", isNamed: false });
 });
 
+test.each([
+  ["acme/prod", "acme"],
+  ["Acme_1/serf/prod", "Acme_1"],
+  ["organization/serf/prod", undefined],
+])("the stack %s is split into its organization and its short name", (name, expected) => {
+  const { stack, organization } = parse("load", "--stack", name);
+  expect([stack, organization]).toEqual(["prod", expected]);
+});
+
+test.each(["acme/shop/prod", "/prod", "acme/", "a/serf/b/c", "acme//prod", "acme/Prod"])(
+  "the stack %s is refused",
+  (name) => expect(() => parse("load", "--stack", name)).toThrow(/^The stack's name must/),
+);
+
 test("an invalid stack name is rejected with its source", () => {
   expect(() => parse("load", "--stack", "A_b")).toThrow(
     /^The stack's name must consist of lower-case letters.*, but is "A_b"/,

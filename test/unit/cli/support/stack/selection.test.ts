@@ -1,16 +1,18 @@
 import { createHash } from "node:crypto";
 import { mkdirSync, realpathSync, utimesSync, writeFileSync } from "node:fs";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { commandsByTopic } from "../../../../../cli/commandLines/help.ts";
 import { command } from "../../../../../cli/support/stack/arguments.ts";
 import { ask } from "../../../../../cli/support/stack/question.ts";
+import { unfinishedMark } from "../../../../../cli/support/stack/recovery.ts";
 import { runPulumi } from "../../../../../cli/support/stack/stack.ts";
 import { keepingSelection, userSelections } from "../../../../../cli/support/stack/workspace.ts";
 import { UserError } from "../../../../../lib/host/errors.ts";
+import { commandStackVariable } from "../../../../../lib/host/organization.ts";
 import { CommandError } from "../../../../../lib/host/run.ts";
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
-const env = vi.hoisted(() => ({ PULUMI_HOME: "home" }));
+const env = vi.hoisted(() => ({ PULUMI_HOME: "home", PULUMI_BACKEND_URL: "" }));
 
 vi.mock(import("../../../../../cli/support/stack/question.ts"));
 vi.mock(import("../../../../../cli/support/stack/stack.ts"), async (original) => ({
@@ -28,20 +30,27 @@ vi.mock(import("../../../../../cli/setup/main.ts"), () => ({
 const { argv, stdin, stderr } = process;
 const [folder, terminals] = [process.cwd(), [stdin.isTTY, stderr.isTTY]] as const;
 let notes: string[];
-let pulumi: { selected?: string; selections: number; isPassphraseWrong?: true };
+let pulumi: { listed: string[]; selected?: string; selections: number; isPassphraseWrong?: true };
 
 beforeEach(() => {
   process.chdir(temporaryFolder());
   for (const path of [".serf", "home/workspaces"]) mkdirSync(path, { recursive: true });
   for (const file of ["Pulumi.yaml", "Pulumi.dev.yaml"]) writeFileSync(file, "{}");
-  [notes, pulumi, stdin.isTTY, stderr.isTTY] = [[], { selections: 0 }, true, true];
+  [notes, pulumi, stdin.isTTY, stderr.isTTY] = [
+    [],
+    { listed: ["staging", "demo"], selections: 0 },
+    true,
+    true,
+  ];
+  env.PULUMI_BACKEND_URL = "file:///a";
   vi.resetAllMocks();
+  vi.stubEnv(commandStackVariable, undefined);
   vi.stubEnv("PULUMI_STACK", undefined);
   vi.spyOn(console, "error").mockImplementation((line: string) => notes.push(line));
   vi.mocked(runPulumi).mockImplementation((args) => {
     if (pulumi.isPassphraseWrong && args.includes("--show-secrets"))
       return Promise.reject(new CommandError("pulumi", "", "incorrect passphrase", new Error()));
-    const stacks = ["staging", "demo"].map((name) => ({ name, current: name === pulumi.selected }));
+    const stacks = pulumi.listed.map((name) => ({ name, current: name === pulumi.selected }));
     return Promise.resolve(JSON.stringify(args[1] === "ls" ? stacks : {}));
   });
 });
@@ -57,7 +66,14 @@ afterEach(() => {
 function select(stack: string): void {
   const hash = createHash("sha1").update(realpathSync("Pulumi.yaml")).digest("hex");
   const file = `home/workspaces/serf-${hash}-workspace.json`;
-  writeFileSync(file, JSON.stringify({ stacks: { "file:///a": `organization/serf/${stack}` } }));
+  writeFileSync(
+    file,
+    JSON.stringify({
+      stacks: {
+        "file:///a": stack.replace(/^(?:(.*)\/)?/, (_, owner = "organization") => `${owner}/serf/`),
+      },
+    }),
+  );
   utimesSync(file, 0, ++pulumi.selections);
   pulumi.selected = stack;
 }
@@ -135,6 +151,49 @@ test("in a terminal, the user's selection outlasts the creation of another stack
   select("staging");
   await createByScript("demo");
   expect(await userSelections(env)).toEqual(["staging"]);
+});
+
+describe("with Pulumi Cloud", () => {
+  beforeEach(() => {
+    env.PULUMI_BACKEND_URL = "https://cloud.example";
+    pulumi.listed = ["dev", "acme/dev", "acme/prod"];
+  });
+
+  /** The stack with its organization, and the file that marks its unfinished `up`. */
+  async function targetOf(typed: string) {
+    const stack = await stackOf(typed);
+    return [process.env[commandStackVariable], unfinishedMark(stack)];
+  }
+
+  test.each([true, false])(
+    "another organization's dev is followed; terminal: %s",
+    async (isTTY) => {
+      select("acme/dev");
+      stdin.isTTY = isTTY;
+      expect(await targetOf("stop")).toEqual(["acme/dev", ".serf/unfinished/acme.dev"]);
+      expect(notes).toEqual(["Using the selected stack, acme/dev."]);
+      expect(await targetOf("stop --stack dev")).toEqual(["dev", ".serf/unfinished/dev"]);
+    },
+  );
+
+  test("its other stacks change only after a yes", async () => {
+    select("acme/prod");
+    await expect(stackOf("start")).rejects.toThrow("Nothing was changed.");
+    vi.mocked(ask).mockResolvedValue(true);
+    expect(await targetOf("start")).toContain("acme/prod");
+  });
+
+  test("the selection outlasts the creation of the default organization's dev", async () => {
+    select("acme/dev");
+    await createByScript("dev");
+    expect(await userSelections(env)).toEqual(["acme/dev"]);
+  });
+});
+
+test("a self-managed backend refuses an organization", async () => {
+  await expect(stackOf("stop --stack acme/dev")).rejects.toThrow(
+    /^Stack acme\/dev is in an organization, but the backend file:.* has none\./,
+  );
 });
 
 test("an error lists the known stacks only if the stack is unknown", async () => {
