@@ -57,6 +57,14 @@ describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
     for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value);
   }
 
+  /** Gives the docker client a configuration folder of its own, with a context for the engine. */
+  async function createContext(context: string, client: string): Promise<void> {
+    stub({ DOCKER_CONFIG: join(folder, client) });
+    const file = (name: string) => `${name}=${join(engine.tls.certPath, `${name}.pem`)}`;
+    const endpoint = [`host=${engine.tls.host}`, ...["ca", "cert", "key"].map(file)].join();
+    await run("docker", ["context", "create", context, "--docker", endpoint]);
+  }
+
   async function containersOn(way: Way): Promise<string[]> {
     const list = await dockerBy(way, ["ps", "--format", "{{.Names}}"]);
     return list.split("\n").filter(Boolean).sort();
@@ -147,21 +155,14 @@ describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
   });
 
   test("named by the docker client's context", async () => {
-    stub({ DOCKER_CONFIG: join(folder, "client") });
-    const file = (name: string) => `${name}=${join(engine.tls.certPath, `${name}.pem`)}`;
-    const endpoint = [`host=${engine.tls.host}`, ...["ca", "cert", "key"].map(file)].join();
-    await run("docker", ["context", "create", "elsewhere", "--docker", endpoint]);
+    await createContext("elsewhere", "client");
     await run("docker", ["context", "use", "elsewhere"]);
     project.configure(stack, config);
     await comesUpAndGoes();
   });
 
   test("named by docker:context, which moves no stack, and which a runner may lack", async () => {
-    const client = { DOCKER_CONFIG: join(folder, "contexts") };
-    stub(client);
-    const file = (name: string) => `${name}=${join(engine.tls.certPath, `${name}.pem`)}`;
-    const endpoint = [`host=${engine.tls.host}`, ...["ca", "cert", "key"].map(file)].join();
-    await run("docker", ["context", "create", "lab", "--docker", endpoint]);
+    await createContext("lab", "laptop");
     const useContext = (name: string) =>
       project.write(`Pulumi.${stack}.yaml`, `${configText(config)}  docker:context: ${name}\n`);
     project.configure(stack, config);
@@ -184,21 +185,24 @@ describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
     await comesUpAndGoes(async () => {
       stub({ DOCKER_CONFIG: join(folder, "runner") });
       await project.expectNoChange(stack);
-      stub(client);
+      stub({ DOCKER_CONFIG: join(folder, "laptop") });
     });
+  });
 
-    // Pulumi.yaml names the context for all stacks, except review stacks.
+  test("named by docker:context in Pulumi.yaml, which a review stack leaves out", async () => {
+    await createContext("lab", "team");
     const projectFile = project.read("Pulumi.yaml");
     onTestFinished(() => project.write("Pulumi.yaml", projectFile));
     project.write("Pulumi.yaml", projectFile.replace(/^config:$/m, "$&\n  docker:context: lab"));
     project.configure(stack, config);
-    await comesUpAndGoes();
-    const review = ["--stack", `${stack}-review`];
-    onTestFinished(() => removeRemains(`${stack}-review`));
-    await project.succeed("review", "--from", stack, ...review);
-    expect(await containersOn(engine.tls)).toEqual([]);
-    await project.succeed("stop", ...review);
-    expect(await remainsOf(`${stack}-review`)).toEqual([]);
+    const review = `${stack}-review`;
+    onTestFinished(() => removeRemains(review));
+    await comesUpAndGoes(async () => {
+      await project.succeed("review", "--from", stack, "--stack", review);
+      expect(await containersOn(engine.tls)).toEqual(names);
+      await project.succeed("stop", "--stack", review);
+      expect(await remainsOf(review)).toEqual([]);
+    });
   });
 
   test("a program's cluster runs on its provider's engine, alongside a local cluster", async () => {
