@@ -15,6 +15,7 @@ import { isInstalled, ownPath } from "../../lib/host/packageFolder.ts";
 import { stackFileOf } from "../../lib/host/projectFiles.ts";
 import { planVariable } from "../../lib/host/pulumiCommand.ts";
 import { proposedChange } from "../../lib/review/preview.ts";
+import { withUnknownSecrets } from "./planSecrets.ts";
 import { parallelism, pulumi } from "./stack/stack.ts";
 import type { Stack } from "./stack/state.ts";
 import { hasEmbeddedBackend } from "./stack/stateFiles.ts";
@@ -66,7 +67,7 @@ export async function addOrigin(file: string, origin: PlanOrigin): Promise<void>
         "where the engine answers, or set dockerHost to an address that begins with ssh://.",
     );
   }
-  const plan = JSON.parse(text) as object;
+  const plan = withUnknownSecrets(JSON.parse(text) as object);
   const savedOrigin = { ...origin, change: proposedChange(process.env) };
   await writeFile(file, `${JSON.stringify({ ...plan, [originKey]: savedOrigin }, null, 2)}\n`);
 }
