@@ -85,6 +85,8 @@ export class Storage extends pulumi.ComponentResource {
     const input = pulumi.secret({ gossipKey, rpcToken });
     const generation = pulumi.unsecret(input.apply(args.filesGeneration));
     this.files = { image, volumes, generation };
+    // The other parts wait for the first, which writes and removes the editions of the handlers.
+    const dependsOn = [...needed];
     this.write = (name, { part, fleets, environment: engine }, parent) => {
       // Separate from the secrets, so that a preview shows what changes. It prints the whole of a variable that does.
       const environment = {
@@ -93,9 +95,9 @@ export class Storage extends pulumi.ComponentResource {
         SERF_GROUPS: toJson({ fleets }),
       };
       const run = { create: "configurations", environment, input };
-      return runScript(name, run, { parent, dependsOn: [...needed] });
+      return runScript(name, run, { parent, dependsOn: [...dependsOn] });
     };
-    this.write(name, { part: "members", fleets: [seedConfig] }, this);
+    dependsOn.push(this.write(name, { part: "members", fleets: [seedConfig] }, this));
     this.registerOutputs({ generation });
   }
 }

@@ -22,7 +22,8 @@ import type { WorkloadImage } from "./workloadImage.ts";
 export function declareTemplateCheck(plan: StackPlan, group: string, image: WorkloadImage): void {
   const { agents, settings, labels, nameOf, recorded } = plan;
   const { workload } = settings.groups.find(({ name }) => name === group)!;
-  const check = templateCheckOf(`groups.${group}.workload`, workload!, labels);
+  const { edition } = agents.seedConfig;
+  const check = templateCheckOf(`groups.${group}.workload`, workload!, labels, edition);
   if (check === undefined) return;
   const id = `${group}-workload-templates`;
   const [passed] = commandInputs(

@@ -58,7 +58,7 @@ export async function checkEngines(
   if (!isRefreshOrDestroy()) {
     const usesClient =
       builder === "client" ||
-      settings.handlerFolder !== undefined ||
+      (settings.handlerFolder !== undefined && settings.swarm === "services") ||
       wanted.workloadImages.size > 0 ||
       (settings.hostAgent && settings.hostAgentIn === "process") ||
       layer.needsDockerClient;

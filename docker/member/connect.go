@@ -58,11 +58,14 @@ func connectionError(err error) string {
 	return err.Error()
 }
 
-// connectToAgent is connect for the RPC of this container's agent. It first prints each file at or below the given paths
-// as a line "file BASE64 PATH", and then the RPC token as a line "token TOKEN".
+// connectToAgent is connect for the RPC of this container's agent. It first prints each file at or directly in the given
+// paths as a line "file BASE64 PATH", and then the RPC token as a line "token TOKEN".
 func connectToAgent(paths []string) int {
 	for _, root := range paths {
 		filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+			if err == nil && entry.IsDir() && path != root {
+				return fs.SkipDir
+			}
 			if err == nil && entry.Type().IsRegular() {
 				content, _ := os.ReadFile(path)
 				fmt.Println("file", base64.StdEncoding.EncodeToString(content), path)

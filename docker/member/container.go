@@ -9,6 +9,7 @@ import (
 
 	"serf-member/internal/agent"
 	"serf-member/internal/container"
+	"serf-member/internal/edition"
 	"serf-member/internal/exit"
 	"serf-member/internal/workload"
 )
@@ -27,6 +28,7 @@ func runAgent(arguments []string) int {
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, container.LeaveSignal, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGWINCH)
 	signal.Notify(reloads, container.ReloadSignal)
 	reserveThreads()
+	edition.Follow(arguments[0])
 
 	serfAgent := agent.New(arguments[0], arguments[1:])
 	if container.HasWorkload() {

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"serf-member/internal/container"
+	"serf-member/internal/edition"
 	"serf-member/internal/exit"
 	"serf-member/internal/handler"
 	"serf-member/internal/workload"
@@ -24,7 +25,7 @@ func install([]string) int {
 		steps = append(steps, link("handle"), link("agent"), link("task"), addUser(), eachHandlerFile(makeReadable))
 		steps = append(steps, os.MkdirAll("/tmp", 0o777), os.Chmod("/tmp", 0o777|os.ModeSticky))
 	}
-	if err := errors.Join(steps...); err != nil {
+	if err := errors.Join(append(steps, edition.Install())...); err != nil {
 		return exit.Failure(err)
 	}
 	return 0

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"serf-member/internal/agent"
+	"serf-member/internal/edition"
 	"serf-member/internal/exit"
 	"serf-member/internal/handler"
 	"serf-member/internal/proc"
@@ -30,8 +31,9 @@ var commands = map[string]func(arguments []string) int{
 	"handle":          handler.Run,
 	"relay":           proc.Relay,
 	"sh":              handler.RunAsShell,
-	"check-handlers":  handler.Check,
-	"check-templates": templates.Check,
+	"check-handlers":  edition.Before(handler.Check),
+	"check-templates": edition.Before(templates.Check),
+	"remove-editions": edition.Remove,
 	"render":          templates.RunRender,
 	"templates":       templates.Command,
 	"hosts":           handler.WriteHosts,

@@ -15,6 +15,11 @@ export interface ArchivedFile {
   readonly modified?: Date;
 }
 
+export interface ArchiveEntry extends ArchivedFile {
+  /** The target of a symbolic link. Default: it is no link. */
+  readonly link?: string;
+}
+
 /** Milliseconds. There may be many files. */
 const timeout = 600_000;
 
@@ -64,26 +69,36 @@ export async function putArchive(
 
 /** The regular files in an archive. Their paths begin with the name of the archived file or folder. */
 export async function filesOfArchive(archive: Buffer | undefined): Promise<ArchivedFile[]> {
+  return (await entriesOfArchive(archive)).filter(({ link }) => link === undefined);
+}
+
+/** Like {@link filesOfArchive}, with the symbolic links. */
+export async function entriesOfArchive(archive: Buffer | undefined): Promise<ArchiveEntry[]> {
   if (archive === undefined) return [];
   const entries = extract();
   entries.end(archive);
-  const files: ArchivedFile[] = [];
+  const files: ArchiveEntry[] = [];
   for await (const entry of entries) {
     const content = await buffer(entry);
-    const { type, name: path, mode, mtime: modified } = entry.header;
+    const { type, name: path, mode, mtime: modified, linkname } = entry.header;
     if (type === "file") files.push({ path, content, mode, modified });
+    if (type === "symlink") files.push({ path, content, link: linkname! });
   }
   return files;
 }
 
-/** @param files with paths relative to the container's root. Missing parent folders are created. */
+/** @param files with paths relative to the container's root; that of a folder ends in a slash. Missing parents are created. */
 export async function putFiles(
   engine: Engine,
   container: string,
-  files: readonly ArchivedFile[],
+  files: readonly ArchiveEntry[],
 ): Promise<void> {
   const archive = pack();
-  for (const { path, content, mode = 0o644 } of files) archive.entry({ name: path, mode }, content);
+  for (const { path: name, content, mode = 0o644, link } of files) {
+    if (link !== undefined) archive.entry({ name, type: "symlink", linkname: link });
+    else if (name.endsWith("/")) archive.entry({ name, type: "directory", mode });
+    else archive.entry({ name, mode }, content);
+  }
   archive.finalize();
   await putArchive(engine, container, "/", await buffer(archive));
 }

@@ -62,11 +62,13 @@ export function memberChanges(
   const reloaded = reloadedGroups(steps);
   const startStep = steps.find(({ urn }) => urn.endsWith(`${hostAgentType}$${commandType}::host`));
   const isProcessChanged = startStep === undefined || actionOf(startStep) !== "same";
+  const scripts = changedScripts(steps);
   const found = steps.flatMap((step) => {
     const change = hostProcessChange(step, isProcessChanged) ?? memberChange(step, reloaded);
     if (change === undefined) return [];
     const { inputs, ...member } = change;
     const reasons = reasonsOf(inputs, member.group, settings);
+    if (inputs.includes("edition") && scripts.length > 0) reasons.push(describeScripts(scripts));
     return [withDrift({ ...member, reasons }, step, drift)];
   });
   const changes = withHostMoves(found).map((change) =>
@@ -233,10 +235,37 @@ function reloadedGroups(steps: readonly PreviewStep[]): ReloadedGroups {
   return new Map(groups.filter(([, { keys }]) => keys.length > 0));
 }
 
+/** The files and subfolders at the top of `handlerFolder` that are added, edited or removed. */
+export function changedScripts(steps: readonly PreviewStep[]): string[] {
+  return steps.flatMap((step) => {
+    const [before, after] = [step.oldState, step.newState].map((state) =>
+      configurationsIn(state?.inputs?.["environment"])?.fleets?.find(
+        ({ group }) => group === "seed",
+      ),
+    );
+    if (actionOf(step) !== "update" || !before || !after) return [];
+    return differingKeys(before.scriptHashes ?? {}, after.scriptHashes ?? {});
+  });
+}
+
+function describeScripts(scripts: readonly string[]): string {
+  const names = [...new Set(scripts)].sort();
+  const more = names.length > maxScripts ? ` and ${names.length - maxScripts} more` : "";
+  return `the handler${names.length > 1 ? "s" : ""} ${names.slice(0, maxScripts).join(", ")}${more}`;
+}
+
+/** Scripts beyond this number are counted. */
+const maxScripts = 5;
+
 /** The configurations that a command writes, by group; empty for any other resource. */
 function groupConfigsIn(inputs: Values = {}): ReadonlyMap<string, Values> {
   const groupConfigs = configurationsIn(inputs["environment"])?.fleets ?? [];
   // These take no reload.
-  const unread = { count: undefined, roster: undefined, declared: undefined };
+  const unread = {
+    count: undefined,
+    roster: undefined,
+    declared: undefined,
+    scriptHashes: undefined,
+  };
   return new Map(groupConfigs.map((config) => [config.group, { ...config, ...unread }]));
 }

@@ -101,6 +101,7 @@ const causes: readonly Cause[] = [
   },
   { inputs: "workloadPorts", settings: "workload.port", phrase: "the ports for templates" },
   { inputs: "eventHandlers", settings: "handlers", phrase: "other handlers" },
+  { inputs: "edition", settings: "handlerFolder" },
   {
     inputs: "join joinPort isFirst peers",
     settings: `join peers subnet gossipPort hostAgentPort publishAddress ${advertised}`,

@@ -52,6 +52,12 @@ export interface ReloadableConfig {
   readonly workloadPorts?: Readonly<Record<string, number>>;
 }
 
+/** One state of the folder of the setting `handlerFolder`. */
+export interface Edition {
+  readonly folder: string;
+  readonly hash: string;
+}
+
 export interface TemplatesConfig {
   readonly files: readonly {
     readonly target: string;
@@ -119,6 +125,11 @@ export function countFiles({ group, count }: GroupConfig): [string, string][] {
   return count === undefined ? [] : [[`${group}.count`, `${count}\n`]];
 }
 
+/** The file that names a group's {@link Edition}; see lib/cluster/configuration/editions.ts. */
+export function editionFile(group: string): string {
+  return `${group}.edition`;
+}
+
 /** The file with {@link GroupConfig.declared}, which docker/member/internal/group/declared.go reads. */
 export const declaredFile = "declared";
 
@@ -165,6 +176,10 @@ export interface GroupConfig extends ReloadableConfig {
   readonly roster?: readonly string[];
   /** For the seed of a stack with metrics: the names of all members in Serf, by group. Default: none. */
   readonly declared?: Readonly<Record<string, readonly string[]>>;
+  /** The same for all groups. Default: there is no `handlerFolder`. */
+  readonly edition?: Edition;
+  /** For the seed: what a review compares of that edition. */
+  readonly scriptHashes?: Readonly<Record<string, string>>;
 }
 
 /** A group's configuration before its join address is known. */

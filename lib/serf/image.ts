@@ -8,6 +8,7 @@ export interface ImageChoice {
   readonly builderImage: string | undefined;
   readonly runtimeImage: string | undefined;
   readonly handlerFolder?: string | undefined;
+  readonly swarm?: string;
 }
 
 /** The build context of the images. Relative, so that the state contains no path of a particular machine. */
@@ -15,10 +16,11 @@ export const buildContext = ownPath("docker");
 
 /** Fills in the fallbacks for base images that are not set. */
 export function imageChoice(choice: ImageChoice, fallbacks: FallbackImages): ImageChoice {
-  const { serfVersion, builderImage, runtimeImage, handlerFolder } = choice;
+  const { serfVersion, builderImage, runtimeImage, handlerFolder, swarm } = choice;
   return {
     serfVersion,
-    ...(handlerFolder !== undefined && { handlerFolder }),
+    // Containers get the scripts through the configuration volume, which services do not have.
+    ...(handlerFolder !== undefined && swarm === "services" && { handlerFolder }),
     builderImage: builderImage ?? fallbacks.builderImage,
     runtimeImage: runtimeImage ?? fallbacks.runtimeImage,
   };

@@ -172,8 +172,7 @@ export const table = {
     argument: "Readonly<Record<string, string | boolean | SerfHandlerArgs>>",
     description: "Event handlers, in addition to the built-in load handler",
     allowed: "a map from scripts to the events that they handle",
-    change:
-      "running agents reload the setting; a new or changed script rebuilds the image, which replaces the members",
+    change: "running agents reload the setting",
     // The allowed values depend on which scripts exist; see settings.ts.
     read: (reader, key) =>
       reader.textOf(key) === undefined ? {} : reader.within(key, handlerForm).values,
@@ -183,7 +182,7 @@ export const table = {
     meaning: "none; only the scripts in docker/handlers are available",
     allowed: "a path relative to the project, for example ./handlers",
     parse: (received) => (isInProject(received) ? received : undefined),
-    change: "the image is rebuilt with the directory's scripts, which replaces the members",
+    change: "running members get new and changed scripts; Swarm services are replaced",
   }),
   events: json("array", {
     argument: "readonly SerfEventArgs[]",

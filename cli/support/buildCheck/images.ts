@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { checkedApp } from "../../../lib/apps/startCheck.ts";
 import type { BuildSource } from "../../../lib/cluster/builds/builds.ts";
 import { builtImage, type ImageNaming, userBuild } from "../../../lib/cluster/builds/builtImage.ts";
+import { planEdition } from "../../../lib/cluster/configuration/handlerFolder.ts";
 import {
   type CheckedContainer,
   findStartErrors,
@@ -56,7 +57,7 @@ export async function checkGroup(context: CheckContext, group: AppGroup): Promis
   const { ref: image, source } = planWorkloadImage(context, group, base);
   await buildMemberImage(engine, { ...source, labels });
   if (handlers) await checkHandlers(engine, { ...handlers, ...trial, image });
-  const templates = templateCheckOf(setting, workload, labels);
+  const templates = templateCheckOf(setting, workload, labels, planEdition(settings).edition);
   if (templates) await checkTemplates(engine, { ...templates, image });
 }
 

@@ -9,6 +9,7 @@ import {
   templatesFile,
   tokenPath,
 } from "../../../lib/serf/config.ts";
+import { findEdition } from "../../../lib/cluster/configuration/editions.ts";
 import { keyringFile, sealedGeneration } from "../../../lib/serf/keyring.ts";
 import { jobRole, roleLabel } from "../../../lib/naming/labels.ts";
 import type { SwarmObservation } from "../../../lib/cluster/swarm/convergence.ts";
@@ -128,6 +129,8 @@ function changedFiles({ storage }: DeclaredState, { files }: ObservedCluster): s
   const changed = expectedFiles.flatMap(([name = "", content]) =>
     files.get(name) === content ? [] : [name],
   );
+  const { edition } = fleets[0]!;
+  if (edition && findEdition(files, edition) === undefined) changed.push("of handlerFolder");
   // With no changed file, the seal is of another generation or covers a file that is not known here.
   return changed.length > 0 ? changed : ["seal"];
 }

@@ -6,6 +6,7 @@ import {
   configFile,
   countFiles,
   declaredFile,
+  editionFile,
   groupConfig,
   hasTemplatesFile,
   keyringPath,
@@ -25,6 +26,7 @@ import {
 import { groupLabel, type Labels } from "../../naming/labels.ts";
 import {
   readConfigVolume,
+  removeEditions,
   withWriter,
   type WriterArgs,
   writeConfigVolume,
@@ -34,6 +36,7 @@ import { runningAgentContainers, type FoundContainer } from "../../docker/found.
 import { listContainers } from "../../docker/inventory.ts";
 import { checkKeyChange } from "../keys/keyChange.ts";
 import { namedAgent, suffixesOf } from "../membership/own.ts";
+import { pointerTo, provideEdition, unusedEditions } from "./editions.ts";
 import { awaitTagRemoval } from "./removedTags.ts";
 import { retiredKeyFiles } from "../keys/retiredKeys.ts";
 import { rosterFiles } from "./roster.ts";
@@ -88,7 +91,16 @@ export async function updateConfigurations(
       .filter((config) => hasTemplatesFile(config) || existingFiles.has(templatesFile(config)[0]))
       .map(templatesFile);
     const roster = hasKeys ? rosterFiles(existingFiles, groupConfigs[0]?.roster) : [];
+    const edition = await provideEdition(engine, writer, existingFiles, groupConfigs[0]?.edition);
+    const pointers = groupConfigs
+      .map(({ group }) => [editionFile(group), pointerTo(edition)] as const)
+      .filter(([file]) => edition !== undefined || existingFiles.has(file));
+    // Only one part seals the edition, because the seal of a removed host agent is never renewed.
+    const sealedEdition = new Map(
+      hasKeys && edition ? [[edition, groupConfigs[0]!.edition!.hash]] : [],
+    );
     const files = new Map([
+      ...pointers,
       ...configs,
       ...templates,
       ...roster,
@@ -97,9 +109,16 @@ export async function updateConfigurations(
     const declared = groupConfigs[0]?.declared;
     if (hasKeys && (declared || existingFiles.has(declaredFile)))
       files.set(declaredFile, JSON.stringify(declared ?? {}));
-    const fileNames = [...files.keys(), ...(hasKeys ? [tokenName, keyringName] : [])];
+    const fileNames = [
+      ...files.keys(),
+      ...sealedEdition.keys(),
+      ...(hasKeys ? [tokenName, keyringName] : []),
+    ];
     const sealEntry = (written: ReadonlyMap<string, string>) =>
-      [sealFile(part), createSeal(written, fileNames, generation)] as const;
+      [
+        sealFile(part),
+        createSeal(new Map([...written, ...sealedEdition]), fileNames, generation),
+      ] as const;
     const hasReaders = agents.some((agent) => hasKeys || configs.has(configFileOf(agent)));
     if (!hasReaders && !existingFiles.has(sealFile(part))) {
       // No agent can read one file before the others, so a single request writes all of them.
@@ -112,7 +131,7 @@ export async function updateConfigurations(
     // Without an intact seal, an interrupted run may have written files that no agent has reloaded.
     const isCurrent = (config: GroupConfig) =>
       isSealed(existingFiles, part) &&
-      [configFile(config.group), templatesFile(config)[0]].every(
+      [configFile(config.group), templatesFile(config)[0], editionFile(config.group)].every(
         (file) => existingFiles.get(file) === files.get(file),
       );
     const changed = groupConfigs
@@ -136,6 +155,8 @@ export async function updateConfigurations(
       })),
     );
     if (hasKeys) {
+      const unused = unusedEditions(existingFiles).filter((name) => name !== edition);
+      await removeEditions(engine, input, unused);
       await rotateTo(engine, gossipKey, {
         keys: parseKeyring(keyring),
         write: (keys) => writeConfigVolume(engine, writer, [[keyringName, keyringFile(keys)]]),

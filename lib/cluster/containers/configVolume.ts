@@ -1,13 +1,14 @@
-import { basename } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { type Pack, pack } from "tar-stream";
-import { filesOfArchive, putArchive } from "../../docker/archive.ts";
+import { entriesOfArchive, putArchive } from "../../docker/archive.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { inspect } from "../../docker/inventory.ts";
-import { withContainer } from "../../docker/requests.ts";
+import { containerLog } from "../../docker/logs.ts";
+import { awaitExitCode, startContainer, withContainer } from "../../docker/requests.ts";
 import { roleLabel } from "../../naming/labels.ts";
-import type { VolumeNames } from "../../naming/names.ts";
+import { memberProgram, type VolumeNames } from "../../naming/names.ts";
 import { agentUser, configFolder, dataFolder } from "../../serf/config.ts";
+import { volumeFilesOf } from "../configuration/editions.ts";
 import { engineMounts } from "./description.ts";
 
 export interface WriterArgs {
@@ -17,19 +18,37 @@ export interface WriterArgs {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** Runs `work` with a temporary container that mounts the volumes and is never started. */
+/** Runs `work` with a temporary container that mounts the volumes and is not started. */
 export function withWriter<T>(
   engine: Engine,
   { image, volumes, labels }: WriterArgs,
   work: (container: string) => Promise<T>,
+  process: object = {},
 ): Promise<T> {
   const Mounts = engineMounts(volumes).map((mount) => ({ ...mount, ReadOnly: false }));
   const Labels = { ...labels, [roleLabel]: "writer" };
   return withContainer(
     engine,
-    { Image: image, Labels, HostConfig: { NetworkMode: "none", Mounts } },
+    { ...process, Image: image, Labels, HostConfig: { NetworkMode: "none", Mounts } },
     work,
   );
+}
+
+/** Removes editions from the configuration volume, which the engine's API cannot. One stays while a handler runs in it. */
+export async function removeEditions(
+  engine: Engine,
+  args: WriterArgs,
+  names: readonly string[],
+): Promise<void> {
+  if (names.length === 0) return;
+  const run = async (container: string) => {
+    await startContainer(engine, container);
+    if ((await awaitExitCode(engine, container)) === 0) return;
+    const log = await containerLog(engine, container);
+    throw new Error(`Previous handlers could not be removed from ${args.volumes.config}: ${log}`);
+  };
+  const Entrypoint = [memberProgram, "remove-editions", ...names];
+  await withWriter(engine, args, run, { Entrypoint, User: "0" });
 }
 
 /** Writes files into an agent's configuration volume, which the agent's own container mounts read-only. */
@@ -47,16 +66,16 @@ export async function writeAgentFiles(
   );
 }
 
-/** The contents of the files in the configuration volume, by name. */
+/** The contents of the files in the configuration volume, by name; see {@link volumeFilesOf}. */
 export async function readConfigVolume(
   engine: Engine,
   container: string,
 ): Promise<Map<string, string>> {
   const path = `/containers/${container}/archive?path=${configFolder}`;
-  const files = await filesOfArchive(
+  const files = await entriesOfArchive(
     (await engine.client.request({ method: "GET", path })) as Buffer,
   );
-  return new Map(files.map(({ path, content }) => [basename(path), content.toString()]));
+  return volumeFilesOf(files.map((file) => ({ ...file, path: file.path.replace(/^.*?\//, "") })));
 }
 
 type Files = Iterable<readonly [name: string, content: string]>;

@@ -16,6 +16,7 @@ import {
 import { type AgentStart, startArguments } from "../../serf/start.ts";
 import { stopGrace } from "../../serf/stop.ts";
 import { type Metrics, metricsPort } from "../../settings/metrics.ts";
+import { handlersPath } from "../../settings/program/memberPaths.ts";
 import type { PublishedPort } from "../../settings/program/publishedPorts.ts";
 import type { CommonDescription } from "./userContainer.ts";
 import { type MemberWorkload, workloadOverrides } from "./workload.ts";
@@ -148,6 +149,8 @@ function describeAgent(container: AgentContainer): ContainerDescription {
     isRootReadOnly: true,
     tmpfs: {
       "/run": agentTmpfsOptions,
+      // Only links; see docker/member/internal/edition.
+      [handlersPath]: agentTmpfsOptions.replace("0700", "0755"),
       "/tmp": "size=16m,mode=1777,noexec,nosuid,nodev",
     },
     droppedCapabilities: ["ALL"],

@@ -3,7 +3,9 @@ import { secretPath } from "../../docker/secrets.ts";
 import { agentUser, dataFolder, rpcPort, runFolder } from "../../serf/config.ts";
 import type { Advertised } from "../../serf/start.ts";
 import { stopGrace } from "../../serf/stop.ts";
+import { handlersPath } from "../../settings/program/memberPaths.ts";
 import type { Workload } from "../../settings/program/workload.ts";
+import { isAtOrBelow } from "../../settings/values/paths.ts";
 import type { UploadedFile } from "../files/uploads.ts";
 import { type Dependency, waitTimeout } from "./dependencies.ts";
 import { describeUserContainer } from "./userContainer.ts";
@@ -13,6 +15,11 @@ export interface WorkloadFiles {
   readonly uploads: readonly UploadedFile[];
   /** Changes with the uploads; undefined if there are none. */
   readonly filesHash: string | undefined;
+}
+
+/** The files that take precedence over those of `handlerFolder` and of the image. */
+export function handlerUploads({ uploads }: WorkloadFiles): UploadedFile[] {
+  return uploads.filter(({ path }) => isAtOrBelow(path, handlersPath));
 }
 
 export interface MemberWorkload extends Omit<Workload, "image" | "build">, WorkloadFiles {
@@ -87,6 +94,7 @@ function memberProgramSettings(workload: MemberWorkload) {
   );
   const { dependencies } = workload;
   const after = dependencies.length > 0 ? { dependencies, timeout: waitTimeout } : undefined;
+  const handlerFiles = handlerUploads(workload).map(({ path }) => path);
   return {
     port,
     secretFiles,
@@ -97,5 +105,6 @@ function memberProgramSettings(workload: MemberWorkload) {
     minUptime,
     stopTimeout,
     after,
+    ...(handlerFiles.length > 0 && { handlerFiles }),
   };
 }

@@ -2,17 +2,16 @@
 import { imageCheck } from "../../settings/program/commands.ts";
 import { addedPrograms, handlersPath } from "../../settings/program/memberPaths.ts";
 import type { Workload } from "../../settings/program/workload.ts";
-import { isAtOrBelow } from "../../settings/values/paths.ts";
 import type { CheckedContainer } from "../containers/startCheck.ts";
-import type { WorkloadFiles } from "../containers/workload.ts";
+import { handlerUploads, type WorkloadFiles } from "../containers/workload.ts";
 import type { Trial } from "./trial.ts";
 
 export function workloadCheckInputs(
   setting: string,
   workload: Omit<Workload, "image" | "build"> & WorkloadFiles,
 ): { readonly container: CheckedContainer; readonly trial: Omit<Trial, "image" | "labels"> } {
-  const { environment, user, uploads } = workload;
-  const scripts = uploads.filter(({ path }) => isAtOrBelow(path, handlersPath));
+  const { environment, user } = workload;
+  const scripts = handlerUploads(workload);
   const added = [...addedPrograms, handlersPath];
   const mounts = Object.values(workload.volumes);
   const usesImageCheck = workload.checkCommand.join(" ") === imageCheck;

@@ -4,7 +4,8 @@ import { containerLog } from "../../docker/logs.ts";
 import { awaitExitCode, startContainer, withContainer } from "../../docker/requests.ts";
 import { type Labels, roleLabel } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
-import { agentUser } from "../../serf/config.ts";
+import { agentUser, type Edition } from "../../serf/config.ts";
+import { addEdition } from "../configuration/editions.ts";
 import type { UploadedFile } from "../files/uploads.ts";
 import { writeFiles } from "../files/volumePaths.ts";
 
@@ -16,6 +17,8 @@ export interface Trial {
   readonly user?: string | undefined;
   /** What the setting `files` adds to the handlers of the image. Default: nothing. */
   readonly scripts?: readonly UploadedFile[];
+  /** What the setting `handlerFolder` adds to them. Default: nothing. */
+  readonly edition?: Edition | undefined;
   /** The folders that are volumes in the members. Default: none. */
   readonly mounts?: readonly string[];
   readonly labels: Labels;
@@ -24,14 +27,18 @@ export interface Trial {
 /** @returns the last lines of the command's output if it fails; undefined if it succeeds. */
 export async function runTrial(
   engine: Engine,
-  { image, path, user, scripts = [], mounts = [], labels }: Trial,
+  { image, path, user, scripts = [], edition, mounts = [], labels }: Trial,
   command: readonly string[],
   lines: number,
 ): Promise<string[] | undefined> {
+  const handlerFiles = scripts.map((script) => script.path);
   const spec = {
     Image: image,
     Entrypoint: [memberProgram, ...command],
-    Env: path === undefined ? [] : [`PATH=${path}`],
+    Env: [
+      ...(path === undefined ? [] : [`PATH=${path}`]),
+      ...(scripts.length > 0 ? [`SERF_WORKLOAD=${JSON.stringify({ handlerFiles })}`] : []),
+    ],
     User: user,
     Labels: { ...labels, [roleLabel]: "trial" },
     Volumes: Object.fromEntries(mounts.map((folder) => [folder, {}])),
@@ -47,6 +54,7 @@ export async function runTrial(
       content: Buffer.from(file.content, "base64"),
     }));
     await writeFiles(engine, container, files);
+    if (edition !== undefined) await addEdition(engine, container, edition);
     await startContainer(engine, container);
     const code = await awaitExitCode(engine, container);
     return code === 0 ? undefined : (await containerLog(engine, container, lines)).split("\n");

@@ -5,6 +5,7 @@ import { keyringPath } from "../../serf/config.ts";
 import { parseKeyring, sealedGeneration } from "../../serf/keyring.ts";
 import { agentFiles, runsInAnotherFolder, readRunningAgent } from "../../serf/process.ts";
 import type { Member } from "../../serf/members.ts";
+import { hasEditions } from "../configuration/editions.ts";
 import { readConfigVolume } from "../containers/configVolume.ts";
 import { findDriftedContainers, type Edit, type ExpectedContainer } from "../containers/edits.ts";
 import {
@@ -112,6 +113,7 @@ export async function observeCluster(
 
 /**
  * The files in the configuration volume. Each Docker engine has its own copy; a damaged copy is returned in preference.
+ * A view lacks the editions of the handlers.
  */
 async function filesOf(
   containers: readonly FoundContainer[],
@@ -120,7 +122,7 @@ async function filesOf(
   const byEngine = Map.groupBy(containers, ({ engine }) => engine.name);
   const found = await Promise.all(
     [...byEngine].map(async ([name, engineContainers]) =>
-      view !== undefined && view.engine.name === name
+      view !== undefined && view.engine.name === name && !hasEditions(view.files)
         ? view.files
         : await firstResponse(engineContainers, ({ id, engine }) => readConfigVolume(engine, id)),
     ),

@@ -17,6 +17,7 @@ import { hasEngineList } from "../../settings/engines.ts";
 import { agentOptionsOf, defaultGroup, handlersOf } from "../../settings/groups.ts";
 import { eventHandlers } from "../../settings/handlers.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
+import { planEdition } from "../configuration/handlerFolder.ts";
 import {
   type AgentContainer,
   describeContainer,
@@ -247,6 +248,7 @@ function planJoining(settings: ClusterSettings, members: readonly PlannedMember[
   // Docker Desktop has at times not forwarded published ports to containers on its host network:
   // https://github.com/docker/for-mac/issues/5678
   const hasFallback = seed.publish !== undefined && advertise === undefined && !isHostFirst;
+  const { edition, scriptHashes } = planEdition(settings);
   const oneOfEachGroup = new Map(members.map((member) => [member.group, member])).values();
   const groups = [...oneOfEachGroup].map(
     ({ group, tags, container: { rpcPort, workload } }): GroupSettings => {
@@ -257,6 +259,8 @@ function planJoining(settings: ClusterSettings, members: readonly PlannedMember[
         group,
         tags,
         eventHandlers: eventHandlers(handlersOf(settings, group)),
+        ...(edition && { edition }),
+        ...(group === "seed" && scriptHashes && { scriptHashes }),
         ...(agent && { agent }),
         ...(workload && { count: members.filter((member) => member.group === group).length }),
         ...(templates && { templates }),

@@ -7,6 +7,7 @@ import { hasEngineList } from "../../settings/engines.ts";
 import { agentOptionsOf, defaultGroup, handlersOf } from "../../settings/groups.ts";
 import { eventHandlers } from "../../settings/handlers.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
+import { planEdition } from "../configuration/handlerFolder.ts";
 import type { SizedGroup } from "./agents.ts";
 
 /** @throws UserError if a group has extra joiners, and they would not be members like the others. */
@@ -32,9 +33,11 @@ export function checkExtraJoiners(settings: ClusterSettings, { name, count }: Si
 
 /** The configuration of a group that has only extra joiners. */
 export function extraGroupSettings(settings: ClusterSettings, group: string): GroupSettings {
+  const { edition } = planEdition(settings);
   return {
     group,
     tags: memberTags(group, settings.tags),
     eventHandlers: eventHandlers(handlersOf(settings, group)),
+    ...(edition && { edition }),
   };
 }

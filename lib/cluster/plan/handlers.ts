@@ -2,6 +2,7 @@ import type { Labels } from "../../naming/labels.ts";
 import { handlersOf } from "../../settings/groups.ts";
 import { isBuiltIn } from "../../settings/handlers.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
+import { planEdition } from "../configuration/handlerFolder.ts";
 import type { HandlerCheckInput } from "../imageChecks/handlerCheck.ts";
 
 /**
@@ -22,7 +23,8 @@ export function handlerCheckOf(
       .filter((handler) => !isBuiltIn(handler))
       .map(({ name }) => [name, settingOf(name)] as const);
   });
+  const { edition } = planEdition(settings);
   return entries.length === 0
     ? undefined
-    : { subject, handlers: Object.fromEntries(entries), labels };
+    : { subject, handlers: Object.fromEntries(entries), labels, ...(edition && { edition }) };
 }

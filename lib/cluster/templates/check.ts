@@ -3,6 +3,7 @@ import type { Engine } from "../../docker/engine.ts";
 import { findImage } from "../../docker/images/pull.ts";
 import { onOneLine } from "../../host/printable.ts";
 import type { Labels } from "../../naming/labels.ts";
+import type { Edition } from "../../serf/config.ts";
 import { forMembers, type Template } from "../../settings/program/templates.ts";
 import type { Workload } from "../../settings/program/workload.ts";
 import { runTrial, type Trial } from "../imageChecks/trial.ts";
@@ -23,13 +24,14 @@ export function templateCheckOf(
   setting: string,
   workload: Omit<Workload, "image" | "build">,
   labels: Labels,
+  edition?: Edition,
 ): Omit<TemplateCheckInput, "image"> | undefined {
   const { joinFirst, user, environment, files, volumes } = workload;
   const templates = workload.templates.map(forMembers);
   if (templates.length === 0) return undefined;
   const mounts = Object.values(volumes);
   const checksPrograms = Object.keys(files).length === 0 && mounts.length === 0;
-  const trial = { user, path: environment["PATH"], mounts, labels };
+  const trial = { user, path: environment["PATH"], mounts, labels, ...(edition && { edition }) };
   return { ...trial, setting, templates, joinFirst, checksPrograms, checksTargets: true };
 }
 

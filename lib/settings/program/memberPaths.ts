@@ -18,6 +18,7 @@ const reservedPaths = [
   ...addedPrograms,
   ...["hosts", "load", "prune"].map((builtIn) => `${handlersPath}/${builtIn}`),
   "/etc/serf/workload.json",
+  "/etc/serf/image-handlers",
   configFolder,
   dataFolder,
   // In most images /var/run is a link to /run.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"serf-member/internal/container"
+	"serf-member/internal/edition"
 	"serf-member/internal/events"
 	"serf-member/internal/exit"
 	"serf-member/internal/logs"
@@ -44,6 +45,7 @@ func Run(arguments []string) int {
 		logs.Printf("INFO", "handler %s skips %s, which it has had, or which is from before this member met its sender", name, eventName())
 		return 0
 	}
+	defer edition.Hold(name)()
 	code, reason := exit.NotRun, ""
 	run, err := startHandler(filepath.Join(container.HandlerFolder, name))
 	if err == nil {

@@ -33,10 +33,10 @@ import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { eventsVolume, namesOf } from "../../../../lib/naming/names.ts";
 import { withJoinAddress } from "../../../../lib/serf/config.ts";
 import {
-  buildArgsOf,
   buildContext,
   type FallbackImages,
   imageChoice,
+  serfBuild,
 } from "../../../../lib/serf/image.ts";
 import { newKey } from "../../../../lib/serf/keyring.ts";
 import type { Member } from "../../../../lib/serf/members.ts";
@@ -111,7 +111,7 @@ export class ClusterBed {
   async configure(changes: Config): Promise<Plan> {
     this.#config = { ...this.#config, ...changes };
     const { engine, labels, names } = this;
-    const plan = this.#plan();
+    const plan = this.plan();
     const { settings, agents } = plan;
     await this.#provideBase(plan);
     const { seed, gateway, endpoint, joinerGroups, hostGroup, seedConfig } = agents;
@@ -131,7 +131,7 @@ export class ClusterBed {
 
   /** The host agent, which is a process. */
   get hostAgent(): HostAgentInput {
-    const { settings, agents } = this.#plan();
+    const { settings, agents } = this.plan();
     const { name, address, tags } = agents.hosts[0]!;
     const { isHostFirst: isFirst, gateway, endpoint, seed } = agents;
     const { hostAgentPort: port, rpcPort, profile, convergenceTimeout: timeout } = settings;
@@ -160,18 +160,22 @@ export class ClusterBed {
 
   /** The containers that an `up` would recreate because of their agents. */
   async drifted(): Promise<string[]> {
+    return [...(await this.observe()).drifted!.keys()];
+  }
+
+  async observe(): ReturnType<typeof observeCluster> {
     const owner = { labels: this.labels, recorded: new Set<string>() };
     const inventory = await readInventories([this.engine], owner);
     const containers = await listContainers(this.engine, this.labels);
     const known = { host: this.#hostView(), expectedFor: () => undefined };
-    return [...(await observeCluster({ ...inventory, containers }, known)).drifted!.keys()];
+    return await observeCluster({ ...inventory, containers }, known);
   }
 
   #hostView() {
-    return hostView(this.names, this.#plan().settings.rpcPort);
+    return hostView(this.names, this.plan().settings.rpcPort);
   }
 
-  #plan(): Plan {
+  plan(): Plan {
     const { stack, names, engine } = this;
     const fallbacks = this.#fallbacks;
     const values = Object.fromEntries(
@@ -204,14 +208,9 @@ export class ClusterBed {
   }
 
   /** Provides the images, the volumes and the network. */
-  async #provideBase({ settings, agents, workloadImages }: Plan): Promise<void> {
+  async #provideBase({ settings, workloadImages }: Plan): Promise<void> {
     const { engine, labels, names } = this;
-    const serf = {
-      image: agents.seed.container.image,
-      context: buildContext,
-      buildArgs: buildArgsOf(imageChoice(settings, this.#fallbacks)),
-      handlerFolder: settings.handlerFolder,
-    };
+    const serf = serfBuild(names.prefix, imageChoice(settings, this.#fallbacks));
     for (const source of [serf, ...[...workloadImages.values()].map(({ source }) => source)]) {
       if (!(await findImage(engine, source.image)))
         await buildMemberImage(engine, { ...source, labels });

@@ -1,3 +1,4 @@
+import { resolve } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { newKey } from "../../../../lib/serf/keyring.ts";
 import { docker } from "../../../support/docker.ts";
@@ -69,6 +70,7 @@ test("each member runs the events of its life once, through a replacement, a res
     "--network=host",
     "--env=SERF_RPC_ADDR=127.0.0.1:19203",
     "--entrypoint=sh",
+    `--volume=${resolve("test/live/engine/cluster/scripts")}:/etc/serf/handlers:ro`,
   ];
   await docker(["run", "--detach", ...options, image, "-c", plainAgent]);
   await expect.poll(() => docker(["logs", plain]), wait).toContain("Join completed");

@@ -1,0 +1,129 @@
+// Package edition gives a running member the scripts of the setting handlerFolder.
+//
+// An edition is one state of that folder. A deployment writes each into a folder of its own in the configuration volume,
+// and then names it in a file beside each group's configuration; see lib/cluster/configuration/editions.ts. The member's
+// handler folder has links into one edition, and switches to another only while no handler runs.
+package edition
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"strings"
+	"syscall"
+
+	"serf-member/internal/container"
+	"serf-member/internal/exit"
+	"serf-member/internal/logs"
+)
+
+// The link to the member's edition. The links to its files lead through this one, so one rename switches them all.
+const currentPath = container.HandlerFolder + "/.serf-edition"
+
+// pointerPath returns the file that names the edition which the member should have.
+func pointerPath() string { return filepath.Join(container.RunFolder(), "edition") }
+
+// declared returns that edition's folder. It is empty without a handlerFolder, and while a deployment rewrites the file.
+func declared() string {
+	content, _ := os.ReadFile(pointerPath())
+	if name, isComplete := strings.CutSuffix(string(content), "\n"); isComplete {
+		return filepath.Join(container.ConfigFolder, name)
+	}
+	return ""
+}
+
+// Follow switches to the group's edition now and after each reload, for those who run a script without `handle`. It takes
+// the name of the group's configuration.
+func Follow(file string) {
+	reloads := make(chan os.Signal, 1)
+	signal.Notify(reloads, container.ReloadSignal)
+	os.MkdirAll(container.RunFolder(), 0o700)
+	pointer := filepath.Join(container.ConfigFolder, strings.TrimSuffix(file, ".json")+".edition")
+	report(replaceWithLink(pointerPath(), pointer))
+	report(Switch())
+	go func() {
+		for range reloads {
+			report(Switch())
+		}
+	}()
+}
+
+// Switch waits for a running handler, and then switches to the declared edition.
+func Switch() error {
+	folder, err := lock(container.HandlerFolder, syscall.LOCK_EX)
+	if err != nil {
+		return err
+	}
+	defer folder.Close()
+	return link(declared())
+}
+
+// Hold switches to the declared edition for a handler that is about to start. Until release, the member keeps that
+// edition, and no deployment removes it.
+func Hold(handler string) (release func()) {
+	next := declared()
+	// Serf keeps starting a removed or renamed script until it has reloaded.
+	isRemoved := container.Exists(filepath.Join(currentPath, handler)) && !container.Exists(filepath.Join(next, handler))
+	// Without waiting, since this may be the child of a running handler.
+	if folder, err := lock(container.HandlerFolder, syscall.LOCK_EX|syscall.LOCK_NB); err == nil {
+		if next != "" && !isRemoved {
+			report(link(next))
+		}
+		folder.Close()
+	}
+	folder, err := lock(container.HandlerFolder, syscall.LOCK_SH)
+	report(err)
+	// There is none without a handlerFolder.
+	current, _ := lock(currentPath, syscall.LOCK_SH)
+	return func() {
+		current.Close()
+		folder.Close()
+	}
+}
+
+// Remove deletes the named editions, except those in which a handler of any member still runs.
+func Remove(names []string) int {
+	for _, name := range names {
+		path := filepath.Join(container.ConfigFolder, name)
+		folder, err := lock(path, syscall.LOCK_EX|syscall.LOCK_NB)
+		if err == nil {
+			err = errors.Join(os.RemoveAll(path), folder.Close())
+		}
+		if err != nil && !errors.Is(err, syscall.EWOULDBLOCK) {
+			return exit.Failure(err)
+		}
+	}
+	return 0
+}
+
+// Before returns a command that first switches to the declared edition, for a container without an agent.
+func Before(command func([]string) int) func([]string) int {
+	return func(arguments []string) int {
+		if declared() != "" {
+			if err := Switch(); err != nil {
+				return exit.Failure(fmt.Errorf("cannot add the scripts of handlerFolder: %w", err))
+			}
+		}
+		return command(arguments)
+	}
+}
+
+func lock(path string, how int) (*os.File, error) {
+	folder, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(folder.Fd()), how); err != nil {
+		folder.Close()
+		return nil, err
+	}
+	return folder, nil
+}
+
+func report(err error) {
+	if err != nil {
+		logs.Printf("ERR", "%s was not updated: %v", container.HandlerFolder, err)
+	}
+}

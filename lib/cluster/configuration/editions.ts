@@ -1,0 +1,88 @@
+/**
+ * Delivers the scripts of `handlerFolder` through the configuration volume. The engine writes no file atomically, so an
+ * edition gets a new folder, and a group's {@link editionFile} names that folder once it is complete. Members switch to
+ * it between two handlers; see docker/member/internal/edition.
+ */
+import { randomBytes } from "node:crypto";
+import { type ArchiveEntry, putFiles } from "../../docker/archive.ts";
+import type { Engine } from "../../docker/engine.ts";
+import { configFolder, type Edition, editionFile, runFolder } from "../../serf/config.ts";
+import { hashFiles, readEdition } from "./handlerFolder.ts";
+
+const editionsFolder = "editions";
+
+/** By name. Each edition counts as one file, such as `editions/1a2b`, which contains the hash of its files. */
+type VolumeFiles = ReadonlyMap<string, string>;
+
+/** @param entries with paths relative to the configuration volume. */
+export function volumeFilesOf(entries: readonly ArchiveEntry[]): Map<string, string> {
+  const nameOf = ({ path }: ArchiveEntry) => path.split("/").slice(0, 2).join("/");
+  return new Map(
+    [...Map.groupBy(entries, nameOf)].map(([name, files]) => {
+      if (!isEdition(name)) return [name, files[0]!.content.toString()];
+      const relative = files.map((file) => ({ ...file, path: file.path.slice(name.length + 1) }));
+      return [name, hashFiles(relative)];
+    }),
+  );
+}
+
+function isEdition(name: string): boolean {
+  return name.startsWith(`${editionsFolder}/`);
+}
+
+/** The name of an intact copy of the edition. */
+export function findEdition(files: VolumeFiles, { hash }: Edition): string | undefined {
+  return [...files.keys()].sort().find((name) => isEdition(name) && files.get(name) === hash);
+}
+
+/**
+ * Writes an edition unless the volume has an intact copy. A damaged copy is not overwritten, since handlers may run in it.
+ *
+ * @returns the copy's name; undefined if there are no scripts.
+ */
+export async function provideEdition(
+  engine: Engine,
+  container: string,
+  existing: VolumeFiles,
+  edition: Edition | undefined,
+): Promise<string | undefined> {
+  if (edition === undefined) return undefined;
+  const found = findEdition(existing, edition);
+  if (found !== undefined) return found;
+  const name = `${editionsFolder}/${randomBytes(6).toString("hex")}`;
+  const inVolume = (path: string) => `${configFolder.slice(1)}/${path}`;
+  await putFiles(engine, container, [
+    // Nobody needs to list it, and a member of 0.5.0 would load every file that it can list whenever it is observed.
+    { path: `${inVolume(editionsFolder)}/`, content: Buffer.alloc(0), mode: 0o711 },
+    ...readEdition(edition).map((file) => ({ ...file, path: inVolume(`${name}/${file.path}`) })),
+  ]);
+  return name;
+}
+
+/** The content of an {@link editionFile}. The line break shows that the file is complete. */
+export function pointerTo(name: string | undefined): string {
+  return `${name ?? "none"}\n`;
+}
+
+/** Gives an edition to a container that has no agent, and so no group. */
+export async function addEdition(
+  engine: Engine,
+  container: string,
+  edition: Edition,
+): Promise<void> {
+  const content = Buffer.from(
+    pointerTo(await provideEdition(engine, container, new Map(), edition)),
+  );
+  await putFiles(engine, container, [{ path: `${runFolder.slice(1)}/edition`, content }]);
+}
+
+/** Whether the stack has an edition. */
+export function hasEditions(files: VolumeFiles): boolean {
+  return isEdition(files.get(editionFile("seed")) ?? "");
+}
+
+/** The editions that no group's file names. */
+export function unusedEditions(files: VolumeFiles): string[] {
+  const contents = new Set(files.values());
+  return [...files.keys()].filter((name) => isEdition(name) && !contents.has(pointerTo(name)));
+}
