@@ -1,5 +1,6 @@
 /** Completes a verdict with what a preview does besides changing members. With several stacks, a reviewer sees only that line. */
 import { changedSettings } from "./facts.ts";
+import { changedScripts } from "./members.ts";
 import { isUsersResource, partsOf, type Preview, type PreviewStep } from "./preview.ts";
 import type { ProgramChange } from "./programs.ts";
 import type { Summary } from "./verdict.ts";
@@ -40,6 +41,7 @@ export function verdictOf(
   const effects = [
     ...programs.flatMap((program) => programEffects(program, settings)),
     ...editedTemplates.map((group): Effect => ["The workload", group, "gets new templates"]),
+    ...changedScripts(changed).map((name): Effect => ["The handler", name, "changes"]),
     ...changed.filter(isUsersResource).flatMap(resourceEffect),
   ];
   if (effects.length === 0 && !members.hasChanges) {

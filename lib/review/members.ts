@@ -67,8 +67,9 @@ export function memberChanges(
     const change = hostProcessChange(step, isProcessChanged) ?? memberChange(step, reloaded);
     if (change === undefined) return [];
     const { inputs, ...member } = change;
-    const reasons = reasonsOf(inputs, member.group, settings);
-    if (inputs.includes("edition") && scripts.length > 0) reasons.push(describeScripts(scripts));
+    const known = reasonsOf(inputs, member.group, settings);
+    const hasNewScripts = inputs.includes("edition") && scripts.length > 0;
+    const reasons = hasNewScripts ? withScripts(known, scripts) : known;
     return [withDrift({ ...member, reasons }, step, drift)];
   });
   const changes = withHostMoves(found).map((change) =>
@@ -237,7 +238,7 @@ function reloadedGroups(steps: readonly PreviewStep[]): ReloadedGroups {
 
 /** The files and subfolders at the top of `handlerFolder` that are added, edited or removed. */
 export function changedScripts(steps: readonly PreviewStep[]): string[] {
-  return steps.flatMap((step) => {
+  const names = steps.flatMap((step) => {
     const [before, after] = [step.oldState, step.newState].map((state) =>
       configurationsIn(state?.inputs?.["environment"])?.fleets?.find(
         ({ group }) => group === "seed",
@@ -246,16 +247,18 @@ export function changedScripts(steps: readonly PreviewStep[]): string[] {
     if (actionOf(step) !== "update" || !before || !after) return [];
     return differingKeys(before.scriptHashes ?? {}, after.scriptHashes ?? {});
   });
-}
-
-function describeScripts(scripts: readonly string[]): string {
-  const names = [...new Set(scripts)].sort();
-  const more = names.length > maxScripts ? ` and ${names.length - maxScripts} more` : "";
-  return `the handler${names.length > 1 ? "s" : ""} ${names.slice(0, maxScripts).join(", ")}${more}`;
+  // Each Docker engine has such a step.
+  return [...new Set(names)].sort();
 }
 
 /** Scripts beyond this number are counted. */
 const maxScripts = 5;
+
+function withScripts(reasons: readonly string[], scripts: readonly string[]): string[] {
+  const more = scripts.length > maxScripts ? ` and ${scripts.length - maxScripts} more` : "";
+  const reason = `handlerFolder: ${scripts.slice(0, maxScripts).join(", ")}${more}`;
+  return [...reasons.filter((other) => other !== "handlerFolder"), reason];
+}
 
 /** The configurations that a command writes, by group; empty for any other resource. */
 function groupConfigsIn(inputs: Values = {}): ReadonlyMap<string, Values> {

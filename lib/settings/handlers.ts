@@ -239,9 +239,11 @@ export function isInProject(path: string): boolean {
 export function readHandlerFiles(dir: string): HandlerFile[] {
   return readdirSync(dir)
     .sort()
-    .map((name) => ({ name, stats: statSync(join(dir, name)) }))
-    .filter(({ stats }) => stats.isFile())
-    .map(({ name, stats }) => ({ name, isExecutable: (stats.mode & 0o100) !== 0 }));
+    .flatMap((name) => {
+      // A link may lead to a file that only the members have.
+      const stats = statSync(join(dir, name), { throwIfNoEntry: false });
+      return stats?.isFile() ? { name, isExecutable: (stats.mode & 0o100) !== 0 } : [];
+    });
 }
 
 /** The middle of the error for a handler without a script; the names of the existing scripts follow. */

@@ -13,7 +13,12 @@ export interface Inputs extends Partial<
   readonly entrypoints?: string[];
   readonly healthcheck?: { tests: string[]; interval: string; timeout: string; retries: number };
   readonly sysctls?: Record<string, string>;
-  readonly uploads?: readonly { file: string; content?: string; contentBase64?: string }[];
+  readonly uploads?: readonly {
+    file: string;
+    content?: string;
+    contentBase64?: string;
+    mode?: number | undefined;
+  }[];
   readonly start?: boolean;
 }
 
@@ -40,7 +45,8 @@ export async function createContainer(inputs: Inputs & { name: string }): Promis
   for (const { name, endpoint } of more) {
     await post(`/networks/${name}/connect`, { Container: id, EndpointConfig: endpoint });
   }
-  const files = uploads.map(({ file, content, contentBase64 = "" }) => ({
+  const files = uploads.map(({ file, content, contentBase64 = "", mode }) => ({
+    mode,
     path: file.slice(1),
     content: content === undefined ? Buffer.from(contentBase64, "base64") : Buffer.from(content),
   }));

@@ -7,6 +7,7 @@ import { afterAll, beforeAll } from "vitest";
 import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { containerArgs, containerLabels } from "../../../../lib/cluster/containers/args.ts";
 import { describeContainer } from "../../../../lib/cluster/containers/description.ts";
+import { withMode } from "../../../../lib/cluster/files/uploads.ts";
 import {
   type HostAgentInput,
   startHostAgent,
@@ -242,8 +243,14 @@ export class ClusterBed {
     } as const;
     const labels = containerLabels(this.labels, description, marks);
     const inputs = containerArgs(name, description, labels);
+    const uploads = (container.workload?.uploads ?? []).map(withMode);
     await createContainer({
       ...inputs,
+      uploads: uploads.map(({ path, content, mode }) => ({
+        file: path,
+        contentBase64: content,
+        mode,
+      })),
       networksAdvanced: inputs.networksAdvanced ?? [{ name: "host" }],
     });
   }

@@ -267,11 +267,11 @@ test.each([
   expect(declared.map(({ name }) => name)).toContain("app-web-1-app");
 });
 
-test("the scripts of a folder in the program are in the image, and run for their events", async () => {
+test("the scripts of a folder in the program reach the members, and run for their events", async () => {
   const handlerFolder = "./examples/web";
   const { declared } = await one({ handlerFolder, handlers: { serve: "user:serve" } });
-  expect(told(declared, "app-image-build")).toMatchObject({ context: "docker", handlerFolder });
   const [fleet] = configurationsIn(declared, "app-storage").fleets;
+  expect(fleet).toMatchObject({ edition: { folder: handlerFolder } });
   expect(fleet!.eventHandlers).toContain("user:serve=/usr/local/bin/handle serve 5");
 });
 

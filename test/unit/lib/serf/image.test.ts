@@ -7,7 +7,7 @@ import {
   isRepository,
   registryOf,
 } from "../../../../lib/docker/images/registry.ts";
-import { imageRef } from "../../../../lib/serf/image.ts";
+import { imageChoice, imageRef } from "../../../../lib/serf/image.ts";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
 import { place } from "../../support/settings.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
@@ -101,6 +101,17 @@ test("an image's name depends on the user's own handlers, and not on where they 
   expect(nameWith()).not.toBe(before);
   writeFileSync(join(first, "deploy"), "echo 2\n");
   expect(nameWith(first)).not.toBe(before);
+});
+
+test("only the image of Swarm services has the user's own handlers", () => {
+  const settings = {
+    serfVersion: "0.11.0",
+    builderImage: "a",
+    runtimeImage: "b",
+    handlerFolder: "c",
+  };
+  expect(imageChoice({ ...settings, swarm: "services" }, {}).handlerFolder).toBe("c");
+  expect(imageChoice({ ...settings, swarm: "off" }, {})).not.toHaveProperty("handlerFolder");
 });
 
 test.each([

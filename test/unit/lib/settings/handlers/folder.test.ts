@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -13,6 +13,7 @@ beforeAll(() => {
   process.chdir(project);
   write("own", "deploy", 0o755);
   write("own", "notes", 0o644);
+  symlinkSync("/only/in/the/image", "own/link");
   write("built-in", "load", 0o755);
   write("copied", "load", 0o755);
 });
