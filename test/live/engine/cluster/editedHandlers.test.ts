@@ -72,7 +72,7 @@ beforeAll(async () => {
   const ofImage = ["a", "b", "c", "lib/image"].map(
     (name) => [`own/${name}`, says("image")] as const,
   );
-  const Dockerfile = `FROM ${await busyboxImage()}\nCOPY own /etc/serf/handlers\nRUN chmod -R 755 /etc/serf/handlers`;
+  const Dockerfile = `FROM ${await busyboxImage()}\nCOPY own /etc/serf/handlers\nRUN chmod -R 755 /etc/serf/handlers && mkdir -p /tmp && chmod 1777 /tmp`;
   write({ ...Object.fromEntries(ofImage), Dockerfile, uploaded: says("files") }, sources);
   await docker(["build", "--tag", image, sources], 120_000);
   const uploaded = join(sources, "uploaded");
@@ -81,10 +81,13 @@ beforeAll(async () => {
   await bed.up({ groups: { web: { count: 1, workload } } });
   await docker(["exec", seed, "serf", "tags", "-set", "own=kept"]);
   initialIds = await ids();
-  return () => docker(["rm", "--force", guest]).then(() => docker(["rmi", image]));
+  return () => docker(["rmi", image]);
 });
 
-afterAll(() => rmSync(handlerFolder, { recursive: true }));
+afterAll(async () => {
+  rmSync(handlerFolder, { recursive: true });
+  await docker(["rm", "--force", guest]);
+});
 
 test("the first handlerFolder reaches running members, below `files` and above the image", async () => {
   const says = "#!/bin/sh\necho folder";
