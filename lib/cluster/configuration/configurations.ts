@@ -25,6 +25,8 @@ import {
 } from "../../serf/keyring.ts";
 import { groupLabel, type Labels } from "../../naming/labels.ts";
 import {
+  outdatedFiles,
+  readConfigEntries,
   readConfigVolume,
   removeEditions,
   withWriter,
@@ -36,7 +38,7 @@ import { runningAgentContainers, type FoundContainer } from "../../docker/found.
 import { listContainers } from "../../docker/inventory.ts";
 import { checkKeyChange } from "../keys/keyChange.ts";
 import { namedAgent, suffixesOf } from "../membership/own.ts";
-import { pointerTo, provideEdition, unusedEditions } from "./editions.ts";
+import { pointerTo, provideEdition, unusedEditions, volumeFilesOf } from "./editions.ts";
 import { awaitTagRemoval } from "./removedTags.ts";
 import { retiredKeyFiles } from "../keys/retiredKeys.ts";
 import { rosterFiles } from "./roster.ts";
@@ -82,10 +84,11 @@ export async function updateConfigurations(
   );
   const configFileOf = (agent: FoundContainer) => configFile(agent.labels[groupLabel] ?? "");
   return await withWriter(engine, input, async (writer) => {
-    const [existingFiles, agents] = await Promise.all([
-      readConfigVolume(engine, writer),
+    const [entries, agents] = await Promise.all([
+      readConfigEntries(engine, writer),
       runningAgents(engine, labels),
     ]);
+    const existingFiles = volumeFilesOf(entries);
     // The file of removed templates is emptied.
     const templates = groupConfigs
       .filter((config) => hasTemplatesFile(config) || existingFiles.has(templatesFile(config)[0]))
@@ -141,8 +144,7 @@ export async function updateConfigurations(
     if (hasKeys) files.set(tokenName, rpcToken);
     if (hasKeys && keyring !== undefined) files.set(keyringName, keyring);
     const retired = hasKeys ? retiredKeyFiles(existingFiles, gossipKey) : [];
-    // Unchanged files are written too, because earlier versions wrote them with a mode that workloads cannot read.
-    await writeConfigVolume(engine, writer, [...files, ...retired]);
+    await writeConfigVolume(engine, writer, outdatedFiles([...files, ...retired], entries));
     const running = await runningAgents(engine, labels);
     const affected = running.filter((agent) => changed.includes(configFileOf(agent)));
     await Promise.all(affected.map(reloadAgent));

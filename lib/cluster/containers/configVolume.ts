@@ -1,6 +1,6 @@
 import { buffer } from "node:stream/consumers";
 import { type Pack, pack } from "tar-stream";
-import { entriesOfArchive, putArchive } from "../../docker/archive.ts";
+import { type ArchiveEntry, entriesOfArchive, putArchive } from "../../docker/archive.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { inspect } from "../../docker/inventory.ts";
 import { containerLog } from "../../docker/logs.ts";
@@ -71,11 +71,19 @@ export async function readConfigVolume(
   engine: Engine,
   container: string,
 ): Promise<Map<string, string>> {
+  return volumeFilesOf(await readConfigEntries(engine, container));
+}
+
+/** With paths relative to the configuration volume. */
+export async function readConfigEntries(
+  engine: Engine,
+  container: string,
+): Promise<ArchiveEntry[]> {
   const path = `/containers/${container}/archive?path=${configFolder}`;
   const files = await entriesOfArchive(
     (await engine.client.request({ method: "GET", path })) as Buffer,
   );
-  return volumeFilesOf(files.map((file) => ({ ...file, path: file.path.replace(/^.*?\//, "") })));
+  return files.map((file) => ({ ...file, path: file.path.replace(/^.*?\//, "") }));
 }
 
 type Files = Iterable<readonly [name: string, content: string]>;
@@ -83,6 +91,16 @@ type Files = Iterable<readonly [name: string, content: string]>;
 const owner = { uid: agentUser, gid: agentUser };
 /** A workload runs as any user, and reads the files as a member of the group. */
 const agentOnlyAccess = { ...owner, mode: 0o440 };
+
+/**
+ * The files that have to be written. A file is missing for a moment when the engine writes it, and a handler that runs
+ * `serf` just then would have no token. Earlier versions wrote files with a mode that workloads cannot read.
+ */
+export function outdatedFiles(files: Files, entries: readonly ArchiveEntry[]): Files {
+  const readable = entries.filter(({ mode = 0 }) => (mode & 0o777) === agentOnlyAccess.mode);
+  const present = new Map(readable.map(({ path, content }) => [path, content]));
+  return [...files].filter(([name, content]) => present.get(name)?.toString() !== content);
+}
 
 /** Writes files into the configuration volume, by default readable by the agents only. */
 export async function writeConfigVolume(
