@@ -41,11 +41,11 @@ func Run(arguments []string) int {
 	for container.HasWorkload() && !container.HasWorkloadStarted() {
 		time.Sleep(100 * time.Millisecond)
 	}
+	defer edition.Hold(name)()
 	if !events.Admit(name) {
 		logs.Printf("INFO", "handler %s skips %s, which it has had, or which is from before this member met its sender", name, eventName())
 		return 0
 	}
-	defer edition.Hold(name)()
 	code, reason := exit.NotRun, ""
 	run, err := startHandler(filepath.Join(container.HandlerFolder, name))
 	if err == nil {
