@@ -150,3 +150,13 @@ test("only a return to a retired key gets a warning, and the volume does not kee
   expect(warnings).toEqual([0, 0, 0, 1, 0]);
   expect([...files().values()].join()).not.toContain("second");
 });
+
+test("an unchanged file, which a handler may be reading, is written again only if its mode is wrong", async () => {
+  await update("members");
+  const volume = engine.addVolume("config").files;
+  const token = volume.get("rpc-token");
+  volume.set("keyring", { ...volume.get("keyring")!, mode: 0o400 });
+  await update("members", "10.9.0.3");
+  expect(volume.get("rpc-token")).toBe(token);
+  expect(volume.get("keyring")!.mode).toBe(0o440);
+});
