@@ -15,8 +15,10 @@ export function readArchive(
   if (volume === undefined && file === undefined) return undefined;
   const archive = pack();
   if (file !== undefined) archive.entry({ name: basename(path) }, file);
-  for (const [name, { content }] of volume === undefined ? [] : engine.addVolume(volume).files) {
-    archive.entry({ name: join(basename(path), name) }, content);
+  for (const [name, { content, mode }] of volume === undefined
+    ? []
+    : engine.addVolume(volume).files) {
+    archive.entry({ name: join(basename(path), name), mode: mode ?? 0o644 }, content);
   }
   archive.finalize();
   return buffer(archive);
