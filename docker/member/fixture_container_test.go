@@ -53,6 +53,8 @@ func inSandbox(t *testing.T) {
 func newContainer(t *testing.T) *testContainer {
 	number := int(containerCount.Add(1))
 	c := &testContainer{t: t, root: t.TempDir(), number: number, hostname: fmt.Sprint("container-", number), hasShell: true}
+	// Every image has it.
+	expect.NoError(t, os.MkdirAll(c.root+container.HandlerFolder, 0o755))
 	t.Cleanup(func() {
 		c.crash()
 		races, _ := filepath.Glob(c.root + "/race.*")

@@ -125,7 +125,7 @@ export function countFiles({ group, count }: GroupConfig): [string, string][] {
   return count === undefined ? [] : [[`${group}.count`, `${count}\n`]];
 }
 
-/** The file that names a group's {@link Edition}; see lib/cluster/configuration/editions.ts. */
+/** The file that names a group's {@link Edition}; see lib/cluster/editions/volume.ts. */
 export function editionFile(group: string): string {
   return `${group}.edition`;
 }

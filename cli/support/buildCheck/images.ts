@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { checkedApp } from "../../../lib/apps/startCheck.ts";
 import type { BuildSource } from "../../../lib/cluster/builds/builds.ts";
 import { builtImage, type ImageNaming, userBuild } from "../../../lib/cluster/builds/builtImage.ts";
-import { planEdition } from "../../../lib/cluster/configuration/handlerFolder.ts";
+import { planEdition } from "../../../lib/cluster/editions/handlerFolder.ts";
 import {
   type CheckedContainer,
   findStartErrors,

@@ -9,7 +9,7 @@ import {
   templatesFile,
   tokenPath,
 } from "../../../lib/serf/config.ts";
-import { findEdition } from "../../../lib/cluster/configuration/editions.ts";
+import { findEdition } from "../../../lib/cluster/editions/volume.ts";
 import { keyringFile, sealedGeneration } from "../../../lib/serf/keyring.ts";
 import { jobRole, roleLabel } from "../../../lib/naming/labels.ts";
 import type { SwarmObservation } from "../../../lib/cluster/swarm/convergence.ts";

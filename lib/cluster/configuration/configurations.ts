@@ -38,7 +38,7 @@ import { runningAgentContainers, type FoundContainer } from "../../docker/found.
 import { listContainers } from "../../docker/inventory.ts";
 import { checkKeyChange } from "../keys/keyChange.ts";
 import { namedAgent, suffixesOf } from "../membership/own.ts";
-import { pointerTo, provideEdition, unusedEditions, volumeFilesOf } from "./editions.ts";
+import { pointerTo, provideEdition, unusedEditions, volumeFilesOf } from "../editions/volume.ts";
 import { awaitTagRemoval } from "./removedTags.ts";
 import { retiredKeyFiles } from "../keys/retiredKeys.ts";
 import { rosterFiles } from "./roster.ts";

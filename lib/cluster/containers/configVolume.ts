@@ -8,7 +8,7 @@ import { awaitExitCode, startContainer, withContainer } from "../../docker/reque
 import { roleLabel } from "../../naming/labels.ts";
 import { memberProgram, type VolumeNames } from "../../naming/names.ts";
 import { agentUser, configFolder, dataFolder } from "../../serf/config.ts";
-import { volumeFilesOf } from "../configuration/editions.ts";
+import { volumeFilesOf } from "../editions/volume.ts";
 import { engineMounts } from "./description.ts";
 
 export interface WriterArgs {

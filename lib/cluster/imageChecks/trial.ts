@@ -5,7 +5,7 @@ import { awaitExitCode, startContainer, withContainer } from "../../docker/reque
 import { type Labels, roleLabel } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
 import { agentUser, type Edition } from "../../serf/config.ts";
-import { addEdition } from "../configuration/editions.ts";
+import { addEdition } from "../editions/volume.ts";
 import type { UploadedFile } from "../files/uploads.ts";
 import { writeFiles } from "../files/volumePaths.ts";
 

@@ -5,7 +5,7 @@ import { keyringPath } from "../../serf/config.ts";
 import { parseKeyring, sealedGeneration } from "../../serf/keyring.ts";
 import { agentFiles, runsInAnotherFolder, readRunningAgent } from "../../serf/process.ts";
 import type { Member } from "../../serf/members.ts";
-import { hasEditions } from "../configuration/editions.ts";
+import { hasEditions } from "../editions/volume.ts";
 import { readConfigVolume } from "../containers/configVolume.ts";
 import { findDriftedContainers, type Edit, type ExpectedContainer } from "../containers/edits.ts";
 import {

@@ -7,7 +7,7 @@ import { hasEngineList } from "../../settings/engines.ts";
 import { agentOptionsOf, defaultGroup, handlersOf } from "../../settings/groups.ts";
 import { eventHandlers } from "../../settings/handlers.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
-import { planEdition } from "../configuration/handlerFolder.ts";
+import { planEdition } from "../editions/handlerFolder.ts";
 import type { SizedGroup } from "./agents.ts";
 
 /** @throws UserError if a group has extra joiners, and they would not be members like the others. */

@@ -2,7 +2,7 @@ import type { Labels } from "../../naming/labels.ts";
 import { handlersOf } from "../../settings/groups.ts";
 import { isBuiltIn } from "../../settings/handlers.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
-import { planEdition } from "../configuration/handlerFolder.ts";
+import { planEdition } from "../editions/handlerFolder.ts";
 import type { HandlerCheckInput } from "../imageChecks/handlerCheck.ts";
 
 /**

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import {
   planEdition,
   readEdition,
-} from "../../../../../lib/cluster/configuration/handlerFolder.ts";
+} from "../../../../../lib/cluster/editions/handlerFolder.ts";
 import type { ClusterSettings } from "../../../../../lib/settings/types.ts";
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
