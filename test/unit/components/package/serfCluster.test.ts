@@ -10,7 +10,6 @@ import {
   labelsIn,
   ofType,
   revealSecret,
-  told,
   types,
 } from "../../support/mocks.ts";
 import { downEngine, joinersIn } from "../../support/program.ts";
