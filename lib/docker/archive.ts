@@ -82,7 +82,7 @@ export async function entriesOfArchive(archive: Buffer | undefined): Promise<Arc
     const content = await buffer(entry);
     const { type, name: path, mode, mtime: modified, linkname } = entry.header;
     if (type === "file") files.push({ path, content, mode, modified });
-    if (type === "symlink") files.push({ path, content, link: linkname! });
+    if (type === "symlink") files.push({ path, content, link: linkname });
   }
   return files;
 }

@@ -190,7 +190,7 @@ test("a changed copy breaks the seal, and is replaced", async () => {
     image,
     "sh",
     "-c",
-    `echo echo changed >> /config/${(await editions())[0]}/helper`,
+    `echo echo changed >> /config/${(await editions())[0]!}/helper`,
   ]);
   expect(await run(seed, "./helper")).toBe("7\nchanged");
   expect(sealedGeneration((await bed.observe()).files!)).toBeUndefined();

@@ -1,10 +1,7 @@
 import { symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import {
-  planEdition,
-  readEdition,
-} from "../../../../../lib/cluster/editions/handlerFolder.ts";
+import { planEdition, readEdition } from "../../../../../lib/cluster/editions/handlerFolder.ts";
 import type { ClusterSettings } from "../../../../../lib/settings/types.ts";
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
