@@ -166,7 +166,9 @@ export async function updateConfigurations(
         ownAgents: running.map(namedAgent),
       });
     }
-    await writeConfigVolume(engine, writer, [sealEntry(await readConfigVolume(engine, writer))]);
+    // A rotation has changed the keyring.
+    const written = hasKeys ? await readConfigVolume(engine, writer) : files;
+    await writeConfigVolume(engine, writer, [sealEntry(written)]);
     return changed.length;
   });
 }
