@@ -45,5 +45,6 @@ test.each([
   };
   await deployWatched(spy, { state: stateOf(state) });
   const all = awaited.map((type) => expect.objectContaining({ __pulumiType: type }) as unknown);
-  expect(found).toMatchObject({ storage: all, joiners: all });
+  const storage = expect.objectContaining({ __name: "storage" }) as unknown;
+  expect(found).toMatchObject({ storage: all, joiners: [...all, storage] });
 });
