@@ -1,7 +1,7 @@
 // Package edition gives a running member the scripts of the setting handlerFolder.
 //
 // An edition is one state of that folder. A deployment writes each into a folder of its own in the configuration volume,
-// and then names it in a file beside each group's configuration; see lib/cluster/configuration/editions.ts. The member's
+// and then names it in a file beside each group's configuration; see lib/cluster/editions/volume.ts. The member's
 // handler folder has links into one edition, and switches to another only while no handler runs.
 package edition
 
