@@ -3,7 +3,7 @@ import type { View } from "../cluster/membership/views.ts";
 import { type SwarmTasksInput, waitForTasks } from "../cluster/swarm/convergence.ts";
 import { localViews } from "../cluster/swarm/members.ts";
 import type { Engine } from "../docker/engine.ts";
-import { taskLog } from "../docker/logs.ts";
+import { endingOf, searchedLines, taskLog } from "../docker/logs.ts";
 import { listSwarmObjects, readSwarm, scaleService, type SwarmTask } from "../docker/swarm.ts";
 import { poll } from "../host/poll.ts";
 import { quoted } from "../host/printable.ts";
@@ -44,7 +44,7 @@ export async function findServiceFailure(
   const instance = tasks.swarm.tasks.find(
     ({ isRunning, address }) => isRunning && addresses.includes(address!),
   );
-  const log = await taskLog(engine, instance?.id ?? "", logLines, secrets);
+  const log = endingOf(await taskLog(engine, instance?.id ?? "", searchedLines, secrets), logLines);
   return (
     `${failure[0]} ${isBalanced ? "sends it no requests: " : ""}${failure[1]}. Fix the setting or the app, and run \`up\` again.` +
     (log === "" ? "" : ` The log of an instance ends:\n${quoted(log)}`)

@@ -10,7 +10,7 @@ import { demultiplex } from "./frames.ts";
 import { containerMask } from "./secrets.ts";
 
 /** How many entries of a log are read, so that some are left without the stack frames. */
-const searchedLines = 200;
+export const searchedLines = 200;
 
 /**
  * A sentence with the last lines of a container's log: masked, shortened and safe to print.
@@ -23,9 +23,26 @@ export async function describeLogTail(
   lines = 12,
   since = 0,
 ): Promise<string> {
-  const log = withoutStackFrames(await containerLog(engine, container, searchedLines, since));
-  const ending = log.split("\n").slice(-lines).join("\n");
+  const ending = endingOf(await containerLog(engine, container, searchedLines, since), lines);
   return ending === "" ? "Its log is empty." : `Its log ends:\n${quoted(ending)}`;
+}
+
+/** How many lines an uncaught error of Node.js may take without its frames. A database's error has twenty properties. */
+const maxCrashLines = 40;
+
+/**
+ * The last lines of a log, without most stack frames. If Node.js has crashed there, they begin no later than its
+ * report, which has the file and the line first, then the source, and then a line that points into the source.
+ */
+export function endingOf(log: string, count: number): string {
+  const lines = withoutStackFrames(log).split("\n").slice(-maxCrashLines);
+  const hasCrashed = lines.slice(-count).some((line) => /^Node\.js v\d/.test(line));
+  const start = lines.findLastIndex(
+    (line, index) => /^\S.*:\d+$/.test(line) && /^\s*\^+\s*$/.test(lines[index + 2] ?? ""),
+  );
+  return lines
+    .slice(-Math.max(count, hasCrashed && start >= 0 ? lines.length - start : 0))
+    .join("\n");
 }
 
 /**

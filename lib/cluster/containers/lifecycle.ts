@@ -1,6 +1,6 @@
 import { EngineError, ignoreEngineError } from "../../docker/api.ts";
 import { type Engine, listOnEach, pingEngine } from "../../docker/engine.ts";
-import { containerLog } from "../../docker/logs.ts";
+import { containerLog, endingOf, searchedLines } from "../../docker/logs.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { inspect, listOwnContainers } from "../../docker/inventory.ts";
 import {
@@ -131,11 +131,11 @@ const routineErrors = /agent\.ipc: |remote state is not encrypted|invalid msgTyp
 
 /** The last lines of a member's log. Of an agent beside a workload only errors count, since it has the last word. */
 export async function memberLog(engine: Engine, container: string): Promise<string> {
-  const lines = (await containerLog(engine, container, 200)).split("\n");
+  const lines = (await containerLog(engine, container, searchedLines)).split("\n");
   const isRelevant = (line: string) =>
     !line.startsWith(agentLogPrefix) ||
     (/\[ERR|==> (Error|Failed|Invalid)/.test(line) && !routineErrors.test(line));
-  return lines.filter(isRelevant).slice(-12).join("\n");
+  return endingOf(lines.filter(isRelevant).join("\n"), 12);
 }
 
 /** The maximum number of logs shown: when many containers exit, the reason is usually the same. */

@@ -24,7 +24,7 @@ import {
   storedView,
   type View,
 } from "../membership/views.ts";
-import { taskLog } from "../../docker/logs.ts";
+import { endingOf, searchedLines, taskLog } from "../../docker/logs.ts";
 import { readSwarm, type Swarm, type SwarmPart } from "../../docker/swarm.ts";
 import {
   type SwarmComparison,
@@ -256,7 +256,7 @@ async function logsOf(
   // All logs are read, because a task that Docker could not start has none.
   const failed = failures.filter(({ task }) => task !== undefined);
   const logs = failed.map(async ({ service, task }) => {
-    const log = await taskLog(engine, task!, 10, secrets);
+    const log = endingOf(await taskLog(engine, task!, searchedLines, secrets), 10);
     return log === "" ? "" : `\nThe log of a failed task of ${service} ends:\n${quoted(log)}`;
   });
   const nonEmpty = (await Promise.all(logs)).filter((log) => log !== "");

@@ -132,3 +132,18 @@ test("the members of a state without an identity do not include those of another
   });
   expect(await agentContainers(engine, labels)).toMatchObject([{ name: "own" }]);
 });
+
+test.each([0, 20])(
+  "the log of a Node.js crash with %i properties begins with the file and the line",
+  async (count) => {
+    const lines = (length: number, text: string) => Array.from({ length }, () => text);
+    const report = ["/app/server.js:3", "connect();", "^", "", "Error: no database"];
+    const properties = lines(count, "  detail: undefined,");
+    const frames = lines(10, "    at load (node:internal/modules:1:2)");
+    const log = [...report, ...frames, ...properties, "Node.js v24.1.0"].join("\n");
+    engine.addContainer("a", { state: "exited", log });
+    const text = await logsOfExited(engine, ["a"]);
+    expect(text).toContain("ends:\n  /app/server.js:3\n  connect();\n  ^\n  Error: no database\n");
+    expect(text.match(/at load/g)).toHaveLength(1);
+  },
+);
