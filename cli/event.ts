@@ -5,23 +5,38 @@ import { serfCommands } from "./commandLines/cluster.ts";
 import { throughAgent } from "./support/agents.ts";
 import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
 import { payloadFrom } from "./support/events.ts";
+import { timeoutFrom } from "./support/queryTally.ts";
+import { sendAndWait } from "./support/results/event.ts";
 import { command } from "./support/stack/arguments.ts";
-import { print } from "../lib/host/printable.ts";
+import { print, printNote } from "../lib/host/printable.ts";
 
 await command(
   serfCommands.event,
-  async ({ positionals: [name = "", argument], options: { coalesce = true }, ...target }) => {
+  async ({ positionals: [name = "", argument], options, ...target }) => {
+    const { coalesce = true, wait = false, json = false } = options;
+    if (!wait && (json || options.timeout !== undefined))
+      throw new UserError(
+        "--json and --timeout are about the handlers' results, so they need --wait.",
+      );
+    const timeout = timeoutFrom(options.timeout ?? "60");
     const payload = await payloadFrom(argument);
     await requireOwnCluster(target);
-    const agentName = await throughAgent(target.engine, target.stack, async (agent) => {
+    return await throughAgent(target.engine, target.stack, async (agent) => {
       const errors = eventErrors({ name, payload }, agent.options);
       if (errors.length > 0) throw new UserError(errors.join("\n"));
-      await agent.rpc.event(name, payload, coalesce);
-      return agent.name;
+      const send = async () => {
+        await agent.rpc.event(name, payload, coalesce);
+        const report = json ? printNote : print;
+        report(`Event ${name} (${payload.length} bytes) was sent through ${agent.name}.`);
+        const warning = eventWarning({ name, payload });
+        if (warning !== undefined) report(warning);
+      };
+      if (!wait) return await send().then(() => 0);
+      const sendTimed = async () => {
+        const [times] = await agent.rpc.withLamportTime("event", send);
+        return { event: `user:${name}`, payload, ...times };
+      };
+      return await sendAndWait(target, agent, sendTimed, { timeout, json });
     });
-    print(`Event ${name} (${payload.length} bytes) was sent through ${agentName}.`);
-    const warning = eventWarning({ name, payload });
-    if (warning !== undefined) print(warning);
-    return 0;
   },
 );

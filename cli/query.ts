@@ -1,6 +1,5 @@
 /** `npm run query -- NAME [PAYLOAD]`: sends a query and prints the members' answers. */
 import { memberNameOf, withOwnership } from "../lib/cluster/membership/own.ts";
-import { ownCommand } from "../lib/host/advice.ts";
 import { withoutSuffix } from "../lib/naming/names.ts";
 import type { Member } from "../lib/serf/members.ts";
 import { UserError } from "../lib/host/errors.ts";
@@ -19,6 +18,8 @@ import { shortNameOf } from "./support/stack/clusters.ts";
 import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
 import { payloadFrom, readablePayload, shownPayload } from "./support/events.ts";
 import { expectationFrom, QueryTally, timeoutFrom } from "./support/queryTally.ts";
+import { outcomeJson } from "./support/results/outcomes.ts";
+import { describeSilence, explainSilence } from "./support/results/query.ts";
 import { command } from "./support/stack/arguments.ts";
 import { print, printNote, onOneLine } from "../lib/host/printable.ts";
 
@@ -32,7 +33,7 @@ await command(
     const tags = tagFilters(options.tag);
     await requireOwnCluster(target);
     const silent = await membersWithoutHandlers(target.engine, stack);
-    const { tally, seconds } = await throughAgent(target.engine, stack, async (agent) => {
+    const { tally, seconds, silence } = await throughAgent(target.engine, stack, async (agent) => {
       const { rpc } = agent;
       const nodes = await fullNames(agent, stack, options.node);
       const query = { name, payload, nodes, tags, timeout };
@@ -42,22 +43,24 @@ await command(
       const tally = new QueryTally(asked, silent);
       const width = Math.max(...asked.map((name) => name.length));
       const start = performance.now();
-      for await (const record of rpc.query(query)) {
+      const [times, records] = await rpc.withLamportTime("query", () => rpc.startQuery(query));
+      for await (const record of records) {
         tally.add(record);
         if (options.json) printJson(record);
         else printAnswer(record, width);
         if (tally.isComplete) break;
       }
-      return { tally, seconds: (performance.now() - start) / 1000 };
+      const seconds = (performance.now() - start) / 1000;
+      const sent = { event: `query:${name}`, payload, ...times };
+      return {
+        tally,
+        seconds,
+        silence: await explainSilence(target, agent, sent, tally.unanswered),
+      };
     });
-    const done = { type: "done", ...tally.summary(seconds) };
+    const done = { type: "done", ...tally.summary(seconds), unanswered: silence.map(outcomeJson) };
     print(options.json ? JSON.stringify(done) : tally.sentence(seconds));
-    if (done.answered === 0 && !options.json) {
-      printNote(
-        `A member answers only if it has a handler for query:${name} that prints something; see the setting handlers. ` +
-          `${ownCommand("logs")} shows the errors of handlers.`,
-      );
-    }
+    if (!options.json) for (const text of describeSilence(silence)) printNote(text);
     const shortfall = tally.shortfall(expected);
     if (shortfall !== undefined) throw new UserError(shortfall);
     return 0;

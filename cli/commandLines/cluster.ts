@@ -89,6 +89,11 @@ export const serfCommands = {
         // Serf's agent waits up to 3 s for more events, and 1 s after the last one.
         help: "when events of one name follow each other within 3 s, only the last is delivered; the default, turn it off with --no-coalesce",
       },
+      wait: {
+        help: "prints each member's result, and fails unless all handlers of the stack have succeeded",
+      },
+      timeout: { value: "SECONDS", help: "with --wait: how long to wait; default: 60" },
+      json: { help: "with --wait: prints JSON" },
     },
     state: "any",
     changesStack: true,
@@ -97,7 +102,8 @@ export const serfCommands = {
   query: {
     name: "query",
     summary: "Sends a query and prints each answer as it arrives.",
-    details: "Members answer with a handler for it. A PAYLOAD of - is read from standard input.",
+    details:
+      "Members answer with a handler for it; for the others, the reason is printed. A PAYLOAD of - is read from standard input.",
     example: "load --node joiner-1",
     positionals: ["NAME", "[PAYLOAD]"],
     options: {

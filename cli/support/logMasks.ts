@@ -5,11 +5,9 @@ import { secretsIn } from "../../lib/docker/secrets.ts";
 import { type Mask, maskOf } from "../../lib/host/masking.ts";
 import { printNote } from "../../lib/host/printable.ts";
 import { isInOtherProgram } from "../../lib/host/usage.ts";
+import { taskLabel } from "../../lib/naming/labels.ts";
 import { secretType } from "../../lib/naming/resourceTypes.ts";
 import { readProgramState, readState, type Stack } from "./stack/state.ts";
-
-/** Docker's label on the container of a Swarm's task. */
-const taskLabel = "com.docker.swarm.task.id";
 
 /**
  * Returns the mask of each container. Where the secrets cannot be read, this only warns: logs are needed most when

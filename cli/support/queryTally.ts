@@ -34,6 +34,10 @@ export class QueryTally {
     return this.#answered.size === this.#members.size;
   }
 
+  get unanswered(): string[] {
+    return [...this.#members].filter((name) => !this.#answered.has(name));
+  }
+
   summary(seconds: number) {
     return {
       answered: this.#answered.size,
@@ -50,9 +54,7 @@ export class QueryTally {
 
   /** Undefined when enough members have answered. */
   shortfall(expected: number | "all"): string | undefined {
-    const silent = [...this.#members].filter(
-      (name) => !this.#answered.has(name) && !mayLackHandlers(name),
-    );
+    const silent = this.unanswered.filter((name) => !mayLackHandlers(name));
     const wanted = expected === "all" ? Math.max(this.#answered.size + silent.length, 1) : expected;
     if (this.#answered.size >= wanted) return undefined;
     return (

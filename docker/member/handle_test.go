@@ -32,7 +32,7 @@ func TestOnlyAHandlerThatSucceedsHasAResponse(t *testing.T) {
 		want   outcome
 	}{
 		"good":    {"#!/bin/sh\necho yes; echo note >&2", outcome{0, "yes\n", "[INFO] handler good" + event + "note\n"}},
-		"bad":     {"#!/bin/sh\necho yes; echo a >&2; echo b >&2; exit 3", outcome{3, "", "[ERR] handler bad" + event + "exit code 3: a | b\n"}},
+		"bad":     {"#!/bin/sh\necho yes; echo a >&2; echo b >&2; exit 3", outcome{3, "", "[ERR] handler bad" + event + "exit code 3: yes | a | b\n"}},
 		"bare":    {"echo yes", outcome{0, "yes\n", ""}},
 		"long":    {"yes | head -c 100000; echo end", outcome{0, strings.Repeat("y\n", 4094) + "end\n", ""}},
 		"missing": {"", outcome{127, "", "[ERR] handler missing" + event + "exit code 127: fork/exec " + container.HandlerFolder + "/missing: no such file or directory\n"}},

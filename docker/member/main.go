@@ -11,6 +11,7 @@ import (
 	"serf-member/internal/exit"
 	"serf-member/internal/handler"
 	"serf-member/internal/proc"
+	"serf-member/internal/results"
 	"serf-member/internal/templates"
 	"serf-member/internal/workload"
 )
@@ -28,6 +29,7 @@ var commands = map[string]func(arguments []string) int{
 	"peers":           agent.ReportPeers,
 	"connect":         connect,
 	"rpc":             connectToAgent,
+	"results":         results.Ask,
 	"handle":          handler.Run,
 	"relay":           proc.Relay,
 	"sh":              handler.RunAsShell,

@@ -7,6 +7,7 @@ import {
   roleLabel,
   stackLabel,
   stateLabel,
+  taskLabel,
 } from "../naming/labels.ts";
 import { namesFromLabels } from "../naming/names.ts";
 import { query } from "./api.ts";
@@ -95,7 +96,7 @@ export async function readInventories(engines: Engines, owner: Owner): Promise<I
  * stack's image inherits the labels, but has no role. Service tasks belong to Swarm.
  */
 export function isManagedContainer({ labels }: FoundContainer): boolean {
-  return labels[roleLabel] !== undefined && labels["com.docker.swarm.task.id"] === undefined;
+  return labels[roleLabel] !== undefined && labels[taskLabel] === undefined;
 }
 
 /**

@@ -15,8 +15,8 @@ export interface Tunnel {
   readonly head: string;
 }
 
-/** A command of docker/member/connect.go, with its arguments. */
-export type TunnelCommand = readonly ["connect" | "rpc", ...string[]];
+/** A command of docker/member, with its arguments. */
+export type TunnelCommand = readonly ["connect" | "rpc" | "results", ...string[]];
 
 /** The container could not connect. The message is the system's reason, such as `connection refused`. */
 export class ConnectionError extends Error {

@@ -205,3 +205,6 @@ export function ownershipLabels(
     ...(autoPorts && { [autoPortsLabel]: JSON.stringify(autoPorts) }),
   };
 }
+
+/** Docker's label on the container of a Swarm's task. */
+export const taskLabel = "com.docker.swarm.task.id";

@@ -14,7 +14,11 @@ const [int64, int32, int16] = [9, 5, 3];
 const oneByte = 1;
 
 /** Serf's defaults in bytes, by key of its configuration. */
-const defaultLimits = { user_event_size_limit: 512, query_size_limit: 1024 };
+const defaultLimits = {
+  user_event_size_limit: 512,
+  query_size_limit: 1024,
+  query_response_size_limit: 1024,
+};
 
 /**
  * The validation errors of an event, as sentences. Numbers that grow with the cluster's clock are counted at their
@@ -74,6 +78,31 @@ export function queryErrors(
     `The query takes ${size} bytes, but must fit into a gossip packet of ${gossipLimit} to reach any other member, ` +
       "whatever query_size_limit allows. Shorten its payload.",
   ];
+}
+
+/**
+ * Why Serf does not send a member's response of this many bytes; undefined if it does.
+ *
+ * @param configuredLimit 0 for the default.
+ */
+export function responseError(
+  member: string,
+  bytes: number,
+  configuredLimit: number,
+): string | undefined {
+  const limit = configuredLimit || defaultLimits.query_response_size_limit;
+  const message = {
+    LTime: int64,
+    ID: int32,
+    From: packed(member),
+    Flags: oneByte,
+    Payload: packed(bytes),
+  };
+  if (oneByte + packedMap(message) <= limit) return undefined;
+  return (
+    `its handler printed at least ${bytes} bytes, but a response can have ${limit} with Serf's header; ` +
+    "the setting agent.query_response_size_limit raises that"
+  );
 }
 
 type Content = Pick<Query, "name" | "payload">;

@@ -35,6 +35,12 @@ export function membersFrom(body: unknown): Member[] {
   return members.sort((a, b) => compareNames(a.name, b.name));
 }
 
+/** The Lamport time that the next event or query gets, from the answer to `stats`. */
+export function clockFrom(body: unknown, kind: "event" | "query"): number {
+  const section = fields(fields(body, "statistics")["serf"], "statistics");
+  return Number(text(section[`${kind}_time`]));
+}
+
 /** A member's network coordinate, in seconds. The distance between two coordinates estimates the round-trip time. */
 export interface Coordinate {
   readonly place: number[];

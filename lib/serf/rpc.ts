@@ -3,6 +3,7 @@ import type { Duplex } from "node:stream";
 import { RpcConnection, type RpcOptions } from "./connection.ts";
 import type { Member } from "./members.ts";
 import {
+  clockFrom,
   type Coordinate,
   coordinateFrom,
   eventFrom,
@@ -19,6 +20,14 @@ const longestQuery = 60;
 
 /** Milliseconds between liveness checks of a stream's agent. */
 const heartbeat = 10_000;
+
+/** The Lamport times from `from` to before `to`. That is one time, unless another event arrived in the same moment. */
+export interface LamportRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+type RawQuery = Omit<Query, "payload"> & { readonly payload: Uint8Array | null };
 
 export class SerfRpc extends RpcConnection {
   /** @throws RpcError when the agent does not answer, uses another version or refuses the token. */
@@ -37,6 +46,20 @@ export class SerfRpc extends RpcConnection {
 
   async event(name: string, payload: Uint8Array, coalesce: boolean): Promise<void> {
     await this.request("event", { Name: name, Payload: payload, Coalesce: coalesce });
+  }
+
+  /**
+   * Serf does not say which Lamport time it gives an event or a query, so this reads the clock before and after it.
+   * The three requests leave together, and the agent handles them in order.
+   */
+  async withLamportTime<T>(
+    kind: "event" | "query",
+    send: () => Promise<T>,
+  ): Promise<[LamportRange, T]> {
+    const clock = async () =>
+      clockFrom(await this.request("stats", undefined, { body: "unless refused" }), kind);
+    const [from, result, to] = await Promise.all([clock(), send(), clock()]);
+    return [{ from, to }, result];
   }
 
   /**
@@ -83,7 +106,12 @@ export class SerfRpc extends RpcConnection {
   }
 
   /** The acknowledgements and answers to a query, until Serf stops waiting, which is after the query's own timeout. */
-  async *query(query: Omit<Query, "payload"> & { readonly payload: Uint8Array | null }) {
+  async *query(query: RawQuery) {
+    yield* await this.startQuery(query);
+  }
+
+  /** Like {@link query}, but sends it at once. */
+  async startQuery(query: RawQuery) {
     const { name, payload, nodes = [], tags = {}, timeout = 0 } = query;
     const body = {
       FilterNodes: nodes,
@@ -100,6 +128,10 @@ export class SerfRpc extends RpcConnection {
       body,
       (record) => queryRecordFrom(record).type === "done",
     );
+    return this.#answers(records, timeout);
+  }
+
+  async *#answers(records: AsyncIterable<[record: unknown]>, timeout: number) {
     const limit = (timeout || longestQuery) * 1000 + this.timeout;
     const timeoutMessage = `The ${this.who} did not end the query within ${limit / 1000} s.`;
     const timer = setTimeout(() => this.fail(timeoutMessage), limit);

@@ -65,7 +65,7 @@ export class FakeAgent {
         const header = (await values.next()) as IteratorResult<{ Command: string; Seq: number }>;
         if (header.done) break;
         const { Command: command, Seq: seq } = header.value;
-        const hasBody = command !== "list-keys";
+        const hasBody = command !== "list-keys" && command !== "stats";
         const body = (hasBody ? (await values.next()).value : {}) as Request["body"];
         const answer = (error: string, value?: unknown) => {
           const bytes = [encode({ Seq: seq, Error: error })];

@@ -110,6 +110,7 @@ func (a *Agent) Start(output *os.File, variables ...string) (err error) {
 			return err
 		}
 	}
+	a.reportResults()
 	common := []string{"agent", "-config-file=" + agentConfigPath(), "-snapshot=" + a.snapshotPath()}
 	if a.resumesEvents {
 		common = append(common, "-replay")

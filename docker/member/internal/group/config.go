@@ -20,6 +20,7 @@ type Config struct {
 	RetryJoin     []string          `json:"retry_join"`
 	RetryInterval string            `json:"retry_interval"`
 	ReplayOnJoin  bool              `json:"replay_on_join"`
+	ResponseLimit int               `json:"query_response_size_limit"`
 	// Not a key of Serf's; see agent/peers.go.
 	Peers []string `json:"peers"`
 	// All keys, including those above.
@@ -44,6 +45,20 @@ func (c Config) IsOfSeed() bool { return c.Tags["role"] == "seed" }
 
 func (c Config) HasHandler(name string) bool {
 	return slices.ContainsFunc(c.EventHandlers, func(entry string) bool { return strings.Contains(entry, "/handle "+name+" ") })
+}
+
+// HandlersOf returns the names of the handlers that Serf runs for an event such as "user:deploy".
+func (c Config) HandlersOf(event string) (names []string) {
+	kind, _, _ := strings.Cut(event, ":")
+	matches := func(filter string) bool { return filter == "*" || filter == kind || filter == event }
+	for _, entry := range c.EventHandlers {
+		// See eventHandlers in lib/settings/handlers.ts.
+		filters, command, _ := strings.Cut(entry, "=")
+		if words := strings.Fields(command); len(words) > 1 && slices.ContainsFunc(strings.Split(filters, ","), matches) {
+			names = append(names, words[1])
+		}
+	}
+	return names
 }
 
 var userEventFilter = regexp.MustCompile(`(^|,)(user|\*)`)

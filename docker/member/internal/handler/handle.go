@@ -19,6 +19,7 @@ import (
 	"serf-member/internal/exit"
 	"serf-member/internal/logs"
 	"serf-member/internal/proc"
+	"serf-member/internal/results"
 	"serf-member/internal/wait"
 )
 
@@ -27,6 +28,7 @@ import (
 // Serf runs one handler at a time, without a timeout, and handles no other event meanwhile. Of a failure it logs only the
 // exit status. So handle enforces a timeout, and logs which handler failed, for which event and why. Serf gets the
 // handler's standard output, which is the response to a query, only if the handler succeeds, and never its standard error.
+// The result is recorded for the command that has sent the event.
 func Run(arguments []string) int {
 	seconds := 0
 	if len(arguments) == 2 {
@@ -37,6 +39,8 @@ func Run(arguments []string) int {
 	}
 	name := arguments[0]
 	defer events.BeginHandler()()
+	result, input, err := beginResult(name)
+	defer func() { result.Save() }()
 	// The agent's own join comes before the workload that the handler may want to reload.
 	for container.HasWorkload() && !container.HasWorkloadStarted() {
 		time.Sleep(100 * time.Millisecond)
@@ -44,23 +48,43 @@ func Run(arguments []string) int {
 	defer edition.Hold(name)()
 	if !events.Admit(name) {
 		logs.Printf("INFO", "handler %s skips %s, which it has had, or which is from before this member met its sender", name, eventName())
+		result.State = "skipped"
 		return 0
 	}
-	code, reason := exit.NotRun, ""
-	run, err := startHandler(filepath.Join(container.HandlerFolder, name))
+	var run handlerRun
 	if err == nil {
-		code, reason = run.finish(time.Duration(seconds) * time.Second)
-	} else {
-		reason = fmt.Sprintf("exit code %d: %v", code, err)
+		run, err = startHandler(filepath.Join(container.HandlerFolder, name), input)
 	}
-	if code == 0 {
-		os.Stdout.Write(run.stdout.Content())
-		if text := proc.LastLines(string(run.stderr.Content())); text != "" {
-			logs.Printf("INFO", "handler %s on %s: %s", name, eventName(), text)
-		}
-	} else {
-		logs.Printf("ERR", "handler %s on %s: %s", name, eventName(), reason)
+	if err != nil {
+		return fail(&result, name, exit.NotRun, "", []string{err.Error()})
 	}
+	start := time.Now()
+	code, timedOut := run.finish(time.Duration(seconds) * time.Second)
+	result.Seconds = time.Since(start).Seconds()
+	if code != 0 {
+		// Many scripts print the cause to standard output.
+		return fail(&result, name, code, timedOut, slices.Concat(lastLines(run.stdout), lastLines(run.stderr)))
+	}
+	response := run.stdout.Content()
+	result.State, result.Size = "succeeded", len(response)
+	os.Stdout.Write(response)
+	if lines := lastLines(run.stderr); len(lines) > 0 {
+		logs.Printf("INFO", "handler %s on %s: %s", name, eventName(), strings.Join(lines, " | "))
+	}
+	return 0
+}
+
+// fail logs a failure, notes it in the result, and returns its exit code.
+func fail(result *results.Run, handler string, code int, timedOut string, lines []string) int {
+	result.State, result.ExitCode, result.Output = "failed", code, []byte(strings.Join(lines, "\n"))
+	reason := fmt.Sprintf("exit code %d", code)
+	if timedOut != "" {
+		result.State, reason = "timed out", timedOut
+	}
+	if len(lines) > 0 {
+		reason += ": " + strings.Join(lines, " | ")
+	}
+	logs.Printf("ERR", "handler %s on %s: %s", handler, eventName(), reason)
 	return code
 }
 
@@ -78,19 +102,21 @@ type handlerRun struct {
 	stdout, stderr *proc.Capture
 }
 
-func startHandler(path string) (run handlerRun, err error) {
-	// Serf keeps the last 8 KiB of a handler's output.
-	if run.stdout, err = proc.NewCapture(8192); err != nil {
+// Serf keeps this much of the end of a handler's output.
+const maxOutputSize = 8192
+
+func startHandler(path string, input *os.File) (run handlerRun, err error) {
+	if run.stdout, err = proc.NewCapture(maxOutputSize); err != nil {
 		return run, err
 	}
-	if run.stderr, err = proc.NewCapture(proc.MaxErrorSize); err != nil {
+	if run.stderr, err = proc.NewCapture(maxOutputSize); err != nil {
 		return run, err
 	}
 	defer run.stdout.Writer.Close()
 	defer run.stderr.Writer.Close()
 	start := func(arguments ...string) (*proc.Process, error) {
 		command := exec.Command(arguments[0], arguments[1:]...)
-		command.Stdin, command.Stdout, command.Stderr = os.Stdin, run.stdout.Writer, run.stderr.Writer
+		command.Stdin, command.Stdout, command.Stderr = input, run.stdout.Writer, run.stderr.Writer
 		command.Env = handlerEnvironment()
 		command.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 		return proc.Start(command)
@@ -114,13 +140,13 @@ func handlerEnvironment() []string {
 		slices.DeleteFunc(os.Environ(), isCPUCount))
 }
 
-// finish waits for the handler, and returns its exit code with the reason for a failure.
+// finish waits for the handler, and returns its exit code. The string is empty unless the handler has timed out.
 func (r handlerRun) finish(timeout time.Duration) (int, string) {
 	deadline := time.Now().Add(timeout)
 	timedOut := fmt.Sprintf("timed out after %.0f s", timeout.Seconds())
 	if !wait.ClosesWithin(r.Exited, timeout) {
 		r.endGroup(syscall.SIGTERM)
-		return exit.TimedOut, r.withError(timedOut)
+		return exit.TimedOut, timedOut
 	}
 	if container.HasWorkload() {
 		r.stdout.Detach()
@@ -130,10 +156,10 @@ func (r handlerRun) finish(timeout time.Duration) (int, string) {
 		r.endGroup(0)
 		grace := max(time.Until(deadline), time.Second)
 		if !wait.ClosesWithin(r.stdout.Closed, grace) || !wait.ClosesWithin(r.stderr.Closed, time.Second) {
-			return exit.TimedOut, r.withError(timedOut + ", because a process that it left behind keeps its output open")
+			return exit.TimedOut, timedOut + ", because a process that it left behind keeps its output open"
 		}
 	}
-	return r.Code, r.withError(fmt.Sprintf("exit code %d", r.Code))
+	return r.Code, ""
 }
 
 // endGroup sends a signal to the handler's process group, and kills what is left of it a second later.
@@ -145,14 +171,6 @@ func (r handlerRun) endGroup(signal syscall.Signal) {
 			return
 		}
 	}
-}
-
-// withError appends the end of the handler's standard error, where a traceback has its cause.
-func (r handlerRun) withError(reason string) string {
-	if text := proc.LastLines(string(r.stderr.Content())); text != "" {
-		return reason + ": " + text
-	}
-	return reason
 }
 
 // RunAsShell is /bin/sh in an image that has none, because Serf starts every handler with `/bin/sh -c`.

@@ -54,6 +54,13 @@ func Printf(level, format string, values ...any) {
 	fmt.Fprintf(Writer(), "    %s [%s] %s\n", time.Now().Format("2006/01/02 15:04:05"), level, text)
 }
 
+// WarnOf logs an error after which the member carries on, if there is one.
+func WarnOf(err error, consequence string) {
+	if err != nil {
+		Printf("WARN", "%s: %v", consequence, err)
+	}
+}
+
 // A Shared is the log of a container with a workload. Only the first process writes to it, so that no other line
 // lands inside one of the workload's. The others get pipes.
 type Shared struct {

@@ -66,12 +66,14 @@ func (c *Capture) Detach() {
 	}
 }
 
-// The number of bytes of a handler's standard error that are logged.
+// The number of bytes of a program's output that are logged.
 const MaxErrorSize = 1000
 
-// LastLines joins the lines of a captured standard error, without a first one that the capture may have cut.
-func LastLines(captured string) string {
-	var lines []string
+// LastLines joins the LinesOf a captured standard error.
+func LastLines(captured string) string { return strings.Join(LinesOf(captured), " | ") }
+
+// LinesOf leaves out empty lines, and a first one that the capture may have cut.
+func LinesOf(captured string) (lines []string) {
 	for line := range strings.Lines(captured) {
 		if line = strings.TrimSpace(line); line != "" {
 			lines = append(lines, line)
@@ -80,7 +82,7 @@ func LastLines(captured string) string {
 	if len(captured) == MaxErrorSize && len(lines) > 1 {
 		lines[0] = "..."
 	}
-	return strings.Join(lines, " | ")
+	return lines
 }
 
 // Relay copies the output of a daemon that a handler has started to the container's log; see capture.detach.

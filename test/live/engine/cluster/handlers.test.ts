@@ -203,7 +203,7 @@ describe("the runner", () => {
   test("sends no response when a handler fails, and logs why", async () => {
     expect(await answers(a, "fails")).toEqual({});
     expect(await complaintOf("fails")).toMatch(
-      /^ {4}\d{4}\/\d\d\/\d\d \d\d:\d\d:\d\d \[ERR\] handler fails on query:fails: exit code 3: no such disk \| and more$/,
+      /^ {4}\d{4}\/\d\d\/\d\d \d\d:\d\d:\d\d \[ERR\] handler fails on query:fails: exit code 3: half an answer \| no such disk \| and more$/,
     );
     await inA("serf", "event", "fails");
     await expect.poll(() => complaintOf("fails"), { timeout: 10_000 }).toContain("on user:fails:");

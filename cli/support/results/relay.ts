@@ -1,0 +1,76 @@
+/** Asks the members what their handlers have done, through one container; see docker/member/internal/results. */
+import { createInterface } from "node:readline";
+import type { Duplex } from "node:stream";
+import type { Engine } from "../../../lib/docker/engine.ts";
+import { openTunnel } from "../../../lib/docker/tunnel.ts";
+import { UserError } from "../../../lib/host/errors.ts";
+import type { LamportRange } from "../../../lib/serf/rpc.ts";
+
+/** An event or a query that has been sent. */
+export interface Sent extends LamportRange {
+  /** As in the setting `handlers`, for example `user:deploy`. */
+  readonly event: string;
+  readonly payload: Uint8Array;
+}
+
+export interface Run {
+  readonly Handler: string;
+  readonly State: "running" | "succeeded" | "failed" | "timed out" | "skipped";
+  readonly ExitCode: number;
+  readonly Seconds: number;
+  /** The bytes of standard output. */
+  readonly Size: number;
+  /** The last lines after a failure, masked, in base64. */
+  readonly Output: string | null;
+}
+
+export interface Reply {
+  readonly Answer: {
+    readonly Handlers: readonly string[] | null;
+    readonly Runs: readonly Run[] | null;
+    readonly HasLater: boolean;
+    readonly ResponseLimit: number;
+  } | null;
+  readonly Error: string;
+}
+
+export interface Addressee {
+  readonly name: string;
+  /** `host:port`; empty for the relay's own member. */
+  readonly address: string;
+}
+
+/** Milliseconds for one request, even if none of a thousand members replies. */
+const requestTimeout = 30_000;
+
+export class Relay {
+  readonly #stream: Duplex;
+  readonly #lines: AsyncIterator<string, undefined>;
+
+  /** @throws if the container does not run, or is of a version that has no relay. */
+  static async open(engine: Engine, container: string): Promise<Relay> {
+    return new Relay((await openTunnel(engine, container, ["results"])).stream);
+  }
+
+  constructor(stream: Duplex) {
+    this.#stream = stream;
+    this.#lines = createInterface({ input: stream })[Symbol.asyncIterator]();
+  }
+
+  /** The replies, in the order of the members. */
+  async ask(sent: Sent, members: readonly Addressee[]): Promise<Reply[]> {
+    const payload = Buffer.from(sent.payload).toString("base64");
+    this.#stream.write(`${JSON.stringify({ ...sent, payload, members })}\n`);
+    const timer = setTimeout(() => this.#stream.destroy(new Error("timed out")), requestTimeout);
+    const line = await this.#lines.next().catch(() => undefined);
+    clearTimeout(timer);
+    if (line?.value !== undefined) return JSON.parse(line.value) as Reply[];
+    throw new UserError(
+      "The handlers' results are unknown, because the container that collects them has stopped answering.",
+    );
+  }
+
+  close(): void {
+    this.#stream.destroy();
+  }
+}

@@ -1,0 +1,30 @@
+package agent
+
+import (
+	"net"
+	"os"
+
+	"serf-member/internal/container"
+	"serf-member/internal/logs"
+	"serf-member/internal/results"
+)
+
+// reportResults listens for UDP at the number of the RPC port, which is the agent's own already.
+func (a *Agent) reportResults() {
+	address := container.RPCAddress()
+	// A container on its host's network has this variable. It stays on loopback, and the commands ask from within it.
+	if container.HasWorkload() || os.Getenv("SERF_RPC_ADDR") == "" {
+		host, _, err := net.SplitHostPort(a.argument("bind"))
+		// A guest need not name its address, and no command asks it.
+		if err != nil {
+			return
+		}
+		_, port, _ := net.SplitHostPort(address)
+		address = net.JoinHostPort(host, port)
+	}
+	connection, err := net.ListenPacket("udp4", address)
+	logs.WarnOf(err, "the results of handlers cannot be reported")
+	if err == nil {
+		go results.Serve(connection, a.Name(), agentConfigPath())
+	}
+}

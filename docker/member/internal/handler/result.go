@@ -1,0 +1,50 @@
+package handler
+
+import (
+	"io"
+	"os"
+	"strconv"
+	"strings"
+
+	"serf-member/internal/masking"
+	"serf-member/internal/proc"
+	"serf-member/internal/results"
+)
+
+// beginResult records that a handler runs for a user event or a query. It reads the payload, and so returns the handler's input.
+func beginResult(handler string) (result results.Run, input *os.File, err error) {
+	lamportTime, err := strconv.Atoi(os.Getenv("SERF_" + strings.ToUpper(os.Getenv("SERF_EVENT")) + "_LTIME"))
+	if err != nil {
+		return result, os.Stdin, nil
+	}
+	payload, err := io.ReadAll(os.Stdin)
+	if err != nil {
+		return result, nil, err
+	}
+	result = results.Run{
+		Event: results.Digest([]byte(eventName())), Payload: results.Digest(payload), LamportTime: lamportTime,
+		Handler: handler, State: "running",
+	}
+	result.Save()
+	input, writer, err := os.Pipe()
+	go func() {
+		// The handler need not read its input.
+		writer.Write(payload)
+		writer.Close()
+	}()
+	return result, input, err
+}
+
+// How many lines of each stream are recorded and logged.
+const maxLines = 20
+
+// lastLines returns the end of a stream, where a traceback has its cause.
+func lastLines(stream *proc.Capture) []string {
+	content := stream.Content()
+	if len(content) == 0 {
+		return nil
+	}
+	text := masking.Mask(string(content), masking.Secrets(), len(content) == maxOutputSize)
+	lines := proc.LinesOf(text[max(0, len(text)-proc.MaxErrorSize):])
+	return lines[max(0, len(lines)-maxLines):]
+}

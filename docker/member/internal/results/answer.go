@@ -1,0 +1,106 @@
+package results
+
+// A Serf query could not fetch the record: it waits in the handlers' queue, even for clients of the RPC, it runs the users'
+// handlers for all queries, and other stacks could read the output. So a member answers datagrams of its own. They are
+// encrypted with the RPC token, which only the members of one stack share, and anything else gets no reply.
+
+import (
+	"bytes"
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"net"
+	"os"
+
+	"serf-member/internal/container"
+	"serf-member/internal/group"
+	"serf-member/internal/logs"
+)
+
+// A question is about one event or query.
+type question struct {
+	// As in "user:deploy".
+	Event string
+	// The digest.
+	Payload string
+	// The sender's Lamport clock before and after the event. They differ by one, unless another event arrived at that moment.
+	From, To int
+}
+
+// An Answer is what a member knows about the event of a question.
+type Answer struct {
+	// The names of the handlers that it has for the event, whether they have run or not.
+	Handlers []string
+	Runs     []Run
+	// Whether a handler has had a later event of the same name.
+	HasLater bool
+	// Zero for Serf's default.
+	ResponseLimit int
+}
+
+// More than Serf allows for an event's name.
+const maxQuestionSize = 16 << 10
+
+// Serve answers until the container stops. The path is that of the configuration which the agent has loaded.
+func Serve(connection net.PacketConn, member, configPath string) {
+	for packet := make([]byte, maxQuestionSize); ; {
+		size, sender, err := connection.ReadFrom(packet)
+		if err == nil {
+			var reply []byte
+			if reply, err = replyTo(packet[:size], member, configPath); reply != nil {
+				_, err = connection.WriteTo(reply, sender)
+			}
+		}
+		logs.WarnOf(err, "the results of handlers were not reported")
+	}
+}
+
+// replyTo ignores a question for another member, which may have had this address. A reply fits only its own question.
+func replyTo(packet []byte, member, configPath string) ([]byte, error) {
+	key, err := stackKey()
+	var asked question
+	if err != nil || unseal(key, packet, []byte(member), &asked) != nil {
+		return nil, err
+	}
+	var config group.Config
+	runs, err := readRuns()
+	if err := errors.Join(err, container.ReadJSON(configPath, &config)); err != nil {
+		return nil, err
+	}
+	answer, event := Answer{Handlers: config.HandlersOf(asked.Event), ResponseLimit: config.ResponseLimit}, Digest([]byte(asked.Event))
+	for _, run := range runs {
+		if run.Event == event && run.LamportTime >= asked.To {
+			answer.HasLater = true
+		} else if run.Event == event && run.LamportTime >= asked.From && run.Payload == asked.Payload {
+			answer.Runs = append(answer.Runs, run)
+		}
+	}
+	return seal(key, answer, packet), nil
+}
+
+func stackKey() (cipher.AEAD, error) {
+	token, err := os.ReadFile(container.TokenPath)
+	if err != nil {
+		return nil, err
+	}
+	key := sha256.Sum256(append([]byte("results "), bytes.TrimSpace(token)...))
+	// This fails only for a key of another length.
+	block, _ := aes.NewCipher(key[:])
+	return cipher.NewGCMWithRandomNonce(block)
+}
+
+// seal encrypts a value so that it can be read only in the same context.
+func seal(key cipher.AEAD, value any, context []byte) []byte {
+	content, _ := json.Marshal(value)
+	return key.Seal(nil, nil, content, context)
+}
+
+func unseal(key cipher.AEAD, packet, context []byte, target any) error {
+	content, err := key.Open(nil, nil, packet, context)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(content, target)
+}

@@ -1,0 +1,92 @@
+package results
+
+import (
+	"cmp"
+	"crypto/cipher"
+	"encoding/json"
+	"fmt"
+	"net"
+	"os"
+	"sync"
+	"time"
+
+	"serf-member/internal/container"
+	"serf-member/internal/exit"
+	"serf-member/internal/logs"
+	"serf-member/internal/wait"
+)
+
+const (
+	// The command asks again after a datagram that is lost or late.
+	replyTimeout = time.Second
+	// Each takes a socket and a buffer.
+	maxParallel = 64
+)
+
+// A Request asks members about an event.
+type Request struct {
+	Event    string
+	Payload  []byte
+	From, To int
+	Members  []Member
+}
+
+// A Member without an address is that of this container, on its host's network.
+type Member struct{ Name, Address string }
+
+// A Reply has either an answer or an error.
+type Reply struct {
+	Answer *Answer
+	Error  string
+}
+
+// Ask reads requests as JSON, and prints a line for each, with the members' replies in their order. So a command needs one
+// connection to one container for any number of members; see cli/support/results/relay.ts.
+func Ask([]string) int {
+	key, err := stackKey()
+	if err != nil {
+		return exit.Failure(err)
+	}
+	fmt.Println("tunnel: connected")
+	slots := make(chan struct{}, maxParallel)
+	for requests := json.NewDecoder(os.Stdin); requests.More(); {
+		var request Request
+		if err := requests.Decode(&request); err != nil {
+			return exit.Failure(err)
+		}
+		asked := question{request.Event, Digest(request.Payload), request.From, request.To}
+		replies := make([]Reply, len(request.Members))
+		var all sync.WaitGroup
+		for index, member := range request.Members {
+			slots <- struct{}{}
+			wait.Go(&all, func() {
+				answer, err := askMember(key, member, asked)
+				replies[index] = Reply{answer, logs.CauseOf(err)}
+				<-slots
+			})
+		}
+		all.Wait()
+		if err := json.NewEncoder(os.Stdout).Encode(replies); err != nil {
+			return exit.Failure(err)
+		}
+	}
+	return 0
+}
+
+func askMember(key cipher.AEAD, member Member, asked question) (answer *Answer, err error) {
+	connection, err := net.Dial("udp4", cmp.Or(member.Address, container.RPCAddress()))
+	if err != nil {
+		return nil, err
+	}
+	defer connection.Close()
+	connection.SetDeadline(time.Now().Add(replyTimeout))
+	packet, reply := seal(key, asked, []byte(member.Name)), make([]byte, 64<<10)
+	if _, err := connection.Write(packet); err != nil {
+		return nil, err
+	}
+	size, err := connection.Read(reply)
+	if err == nil {
+		err = unseal(key, reply[:size], packet, &answer)
+	}
+	return answer, err
+}
