@@ -117,3 +117,12 @@ func TestTheManualsHandlerIgnoresAnOlderEvent(t *testing.T) {
 		expect.Equal(t, fmt.Sprint(step), strings.Contains(result.stderr, "deploying"), step.runs)
 	}
 }
+
+func TestAPositionThatCannotBeReadOrSavedIsLogged(t *testing.T) {
+	inSandbox(t)
+	m := newMember(t, "seed", nil).advertised()
+	m.write(positionPath+"/in-the-way", "", 0o644)
+	m.start()
+	m.awaitLog("[WARN] the position in the events is lost: ")
+	m.awaitLog("[WARN] events may run again after a restart: ")
+}

@@ -62,7 +62,7 @@ func beforeStart(serfAgent *agent.Agent, program *workload.Workload, signals cha
 	}
 	program.After.Await()
 	// Handlers wait for the workload, whose first line may already ask for a member's address.
-	if config, _ := group.ReadConfig(serfAgent.File); program.JoinFirst && config.HasHandler("hosts") {
+	if program.JoinFirst && serfAgent.DeclaredConfig().HasHandler("hosts") {
 		handler.WriteHosts(nil)
 	}
 	return templates.Start(serfAgent, program, signals)

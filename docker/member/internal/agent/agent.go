@@ -182,8 +182,9 @@ func (a *Agent) StayInCluster() {
 		go announceReturn(without(a.known, a.ownAddress()))
 	}
 	// Saved keys are those of another stack's rotation.
-	if keys, _ := keyring.Read(keyring.OwnPath()); !container.Exists(keyring.RotatedPath()) {
-		go keyring.FinishRotation(keys, a.argument("bind"))
+	if !container.Exists(keyring.RotatedPath()) {
+		// Serf does not replace the file in one step.
+		go func() { keyring.FinishRotation(untilRead(keyring.Read, keyring.OwnPath()), a.argument("bind")) }()
 	}
 	if a.isAdvertised() {
 		a.AwaitTags()
@@ -193,7 +194,7 @@ func (a *Agent) StayInCluster() {
 		go greetOthers()
 		go recoverLeavingMembers()
 		// Not a.config, which a reload may be replacing.
-		config, _ := group.ReadConfig(a.File)
+		config := a.DeclaredConfig()
 		if !config.ReplayOnJoin {
 			go a.followEventClock()
 		}

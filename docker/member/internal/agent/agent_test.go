@@ -65,3 +65,15 @@ func TestKnownMembersAreWithheldAcrossFailedStarts(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailedReadIsRepeated(t *testing.T) {
+	errs := []error{os.ErrPermission, nil}
+	got := untilRead(func(file string) (string, error) {
+		err := errs[0]
+		errs = errs[1:]
+		return fmt.Sprint(file, " ", err), err
+	}, "file")
+	if got != "file <nil>" {
+		t.Errorf("got %q", got)
+	}
+}

@@ -3,11 +3,30 @@ package agent
 import (
 	"maps"
 	"path/filepath"
+	"time"
 
 	"serf-member/internal/container"
 	"serf-member/internal/group"
 	"serf-member/internal/keyring"
+	"serf-member/internal/logs"
 )
+
+// untilRead tries again after an error, for a file on which a decision depends that is made only once.
+func untilRead[T any](read func(string) (T, error), file string) T {
+	for attempt := 1; ; attempt++ {
+		content, err := read(file)
+		if err == nil {
+			return content
+		}
+		if attempt == 2 {
+			logs.WarnOf(err, "the member waits until it can read a file")
+		}
+		time.Sleep(time.Second)
+	}
+}
+
+// DeclaredConfig returns the group's current configuration. It may wait.
+func (a *Agent) DeclaredConfig() group.Config { return untilRead(group.ReadConfig, a.File) }
 
 // agentConfigPath returns the file that the agent reads: its group's configuration, with the member's own tags.
 func agentConfigPath() string { return filepath.Join(container.RunFolder(), "agent.json") }

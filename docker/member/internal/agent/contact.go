@@ -22,6 +22,7 @@ import (
 	"serf-member/internal/events"
 	"serf-member/internal/gossip"
 	"serf-member/internal/keyring"
+	"serf-member/internal/logs"
 	"serf-member/internal/serfrpc"
 	"serf-member/internal/wait"
 )
@@ -57,9 +58,9 @@ func (a *Agent) firstEventClock() int {
 // Their agents then drop the other side's past events themselves, which also keeps those from the clients of the RPC.
 func prepareContact(peer string) {
 	// The seed and a deployment may both be joining the peer, and neither must cut the other's wait short.
-	if lock, err := container.OpenLocked(filepath.Join(container.RunFolder(), "contact"), os.O_CREATE); err == nil {
-		defer lock.Close()
-	}
+	lock, err := container.OpenLocked(filepath.Join(container.RunFolder(), "contact"), os.O_CREATE)
+	logs.WarnOf(err, "two first contacts may overlap")
+	defer lock.Close()
 	theirs, peerErr := syncWith(peer, gossip.SerfState{})
 	own, err := serfrpc.Local().Stats()
 	switch {

@@ -27,7 +27,7 @@ import (
 func joinCluster(file string, known []string, ownAddress string, resumesEvents bool) {
 	for attempt := 1; ; attempt++ {
 		// A deployment may change the addresses meanwhile.
-		config, _ := group.ReadConfig(file)
+		config := untilRead(group.ReadConfig, file)
 		replays := resumesEvents || config.ReplayOnJoin
 		// Members that remember this one reconnect to it, even if it has forgotten them.
 		others := slices.Concat(sample(without(aliveAddresses(), ownAddress), 1), sample(without(known, ownAddress), 3))
@@ -140,7 +140,8 @@ func joinAny(addresses []string, replays bool) error {
 
 // lockJoins keeps all other processes and goroutines of this program from joining. The agent runs one join at a time anyway.
 func lockJoins() (unlock func() error) {
+	lock, err := container.OpenLocked(filepath.Join(container.RunFolder(), "join"), os.O_CREATE)
+	logs.WarnOf(err, "a join may overlap with a leave")
 	// Closing no file does no harm.
-	lock, _ := container.OpenLocked(filepath.Join(container.RunFolder(), "join"), os.O_CREATE)
 	return lock.Close
 }

@@ -15,7 +15,6 @@ import (
 
 	"serf-member/internal/exit"
 	"serf-member/internal/gossip"
-	"serf-member/internal/group"
 	"serf-member/internal/logs"
 	"serf-member/internal/serfrpc"
 	"serf-member/internal/wait"
@@ -45,7 +44,7 @@ func (a *Agent) keepJoiningPeers() {
 		lastErrors[name] = logs.CauseOf(err)
 	}
 	for ; ; time.Sleep(peerInterval) {
-		config, _ := group.ReadConfig(a.File)
+		config := a.DeclaredConfig()
 		hasDeparture := len(config.Peers) > 0 && departures.haveHappened()
 		// An agent that has left accepts joins for a few more seconds, so the next round checks again.
 		if hasDeparture || hadDeparture {

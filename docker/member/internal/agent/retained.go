@@ -8,6 +8,7 @@ import (
 	"serf-member/internal/container"
 	"serf-member/internal/events"
 	"serf-member/internal/keyring"
+	"serf-member/internal/logs"
 )
 
 // forgetPreviousStack takes a member out of the cluster that a destroyed stack was in. With retainData, or from a backup, the
@@ -23,7 +24,7 @@ func forgetPreviousStack() {
 		return
 	}
 	forgetCluster()
-	container.ReplaceFile(path, id, 0o644)
+	logs.WarnOf(container.ReplaceFile(path, id, 0o644), "the member will forget its cluster at its next start")
 }
 
 func forgetCluster() {

@@ -11,7 +11,7 @@ import (
 	"syscall"
 )
 
-// ReplaceFile writes a file so that its readers never see a part of it.
+// ReplaceFile writes a file so that its readers never see a part of it, not even after a power loss.
 func ReplaceFile(path string, content []byte, mode os.FileMode) error {
 	temporary := filepath.Join(filepath.Dir(path), fmt.Sprintf(".%s.%d", filepath.Base(path), os.Getpid()))
 	defer os.Remove(temporary)
@@ -22,10 +22,18 @@ func ReplaceFile(path string, content []byte, mode os.FileMode) error {
 		return err
 	}
 	_, err = file.Write(content)
-	if err := errors.Join(err, file.Close()); err != nil {
+	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return err
 	}
-	return os.Rename(temporary, path)
+	if err := os.Rename(temporary, path); err != nil {
+		return err
+	}
+	// The new name is on the disk only with its folder. Some file systems cannot sync one, and the file is in place anyway.
+	if folder, err := os.Open(filepath.Dir(path)); err == nil {
+		folder.Sync()
+		folder.Close()
+	}
+	return nil
 }
 
 func Exists(path string) bool {
@@ -36,10 +44,22 @@ func Exists(path string) bool {
 // OpenLocked waits until no other process or goroutine has the file open in this way.
 func OpenLocked(path string, flags int) (*os.File, error) {
 	file, err := os.OpenFile(path, os.O_RDWR|flags, 0o600)
-	if err == nil {
-		syscall.Flock(int(file.Fd()), syscall.LOCK_EX)
+	if err != nil {
+		return nil, err
 	}
-	return file, err
+	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX); err != nil {
+		file.Close()
+		return nil, &os.PathError{Op: "lock", Path: path, Err: err}
+	}
+	return file, nil
+}
+
+// UnlessMissing returns nil for the error that a file does not exist, and any other error as it is.
+func UnlessMissing(err error) error {
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	return err
 }
 
 // NumberIn returns the number after the prefix in the first line of a file that has the prefix, or else zero.

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"serf-member/internal/container"
+	"serf-member/internal/logs"
 )
 
 // A Position says which events a member has had. It outlasts the member's containers, and counts for as long as the member
@@ -30,7 +31,8 @@ func LegacyClockPath() string { return filepath.Join(container.DataFolder(), "ev
 // ReadPosition returns one without a clock for a new member. The files of an earlier member with its name may still exist, so a
 // deployment gives a member a new ID whenever it is added; see lib/cluster/configuration/roster.ts.
 func ReadPosition() (position Position, isNew bool) {
-	if container.ReadJSON(PositionPath(), &position) != nil {
+	if err := container.ReadJSON(PositionPath(), &position); err != nil {
+		logs.WarnOf(container.UnlessMissing(err), "the position in the events is lost")
 		clock := int(container.NumberIn(LegacyClockPath(), ""))
 		position = Position{Clock: clock, Settled: clock}
 	}
@@ -40,6 +42,10 @@ func ReadPosition() (position Position, isNew bool) {
 		return Position{ID: id}, true
 	}
 	return position, false
+}
+
+func (p Position) save() {
+	logs.WarnOf(container.WriteJSON(PositionPath(), p, 0o644), "events may run again after a restart")
 }
 
 // The number of Lamport times whose events Serf can replay.

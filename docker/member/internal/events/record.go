@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"serf-member/internal/container"
+	"serf-member/internal/logs"
 	"serf-member/internal/serfrpc"
 )
 
@@ -62,7 +63,7 @@ func CreateRecord(position Position) error {
 	if position.Handled == nil {
 		position.Handled = map[string]int{}
 	}
-	container.WriteJSON(PositionPath(), position, 0o644)
+	position.save()
 	os.Remove(LegacyClockPath())
 	record := eventRecord{Position: position, Earlier: position.Handled}
 	return errors.Join(os.WriteFile(handlersPath(), nil, 0o600), container.WriteJSON(eventRecordPath(), record, 0o600))
@@ -70,21 +71,24 @@ func CreateRecord(position Position) error {
 
 // updateEventRecord does nothing in a member that has no record.
 func updateEventRecord(update func(*eventRecord)) {
+	const consequence = "handlers may run past events"
 	file, err := container.OpenLocked(eventRecordPath(), 0)
 	if err != nil {
+		logs.WarnOf(container.UnlessMissing(err), consequence)
 		return
 	}
 	defer file.Close()
 	var record eventRecord
-	previous, _ := io.ReadAll(file)
-	if json.Unmarshal(previous, &record) != nil {
+	previous, err := io.ReadAll(file)
+	if err := errors.Join(err, json.Unmarshal(previous, &record)); err != nil {
+		logs.WarnOf(err, consequence)
 		return
 	}
 	update(&record)
 	if content, _ := json.Marshal(record); !bytes.Equal(content, previous) {
-		file.WriteAt(content, 0)
-		file.Truncate(int64(len(content)))
-		container.WriteJSON(PositionPath(), record.Position, 0o644)
+		_, err := file.WriteAt(content, 0)
+		logs.WarnOf(errors.Join(err, file.Truncate(int64(len(content)))), consequence)
+		record.Position.save()
 	}
 }
 

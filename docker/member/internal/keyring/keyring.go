@@ -72,10 +72,15 @@ func originOf(declared []string) string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, hostname, id, declared)))
 }
 
-// rotatedKeysOr returns the saved keys if they replace the declared ones. Otherwise it removes them.
+// rotatedKeysOr returns the saved keys if they replace the declared ones. It removes outdated ones.
 func rotatedKeysOr(declared []string) []string {
 	var saved rotatedKeys
-	content, _ := os.ReadFile(RotatedPath())
+	content, err := os.ReadFile(RotatedPath())
+	// They may be the only keys that the cluster accepts, so they stay for the next start.
+	if err != nil {
+		logs.WarnOf(container.UnlessMissing(err), "the rotated gossip key is not used")
+		return declared
+	}
 	if json.Unmarshal(content, &saved) == nil && saved.Origin == originOf(declared) && len(saved.Keys) > 0 {
 		return saved.Keys
 	}
@@ -83,7 +88,11 @@ func rotatedKeysOr(declared []string) []string {
 	return declared
 }
 
-// saveRotatedKeys saves the agent's keys if they have changed from the previous ones, and returns the current ones.
+// The keys that could not be saved last, so that a full disk is logged only once for them.
+var unsavedKeys []string
+
+// saveRotatedKeys saves the agent's keys if they have changed from the previous ones, and returns the current ones. After an
+// error it returns the previous ones, so that the next call tries again.
 func saveRotatedKeys(previous, declared []string) []string {
 	own, err := Read(OwnPath())
 	// Serf does not replace the file in one step.
@@ -95,7 +104,11 @@ func saveRotatedKeys(previous, declared []string) []string {
 	} else if !slices.Equal(own, previous) {
 		content, _ := json.Marshal(rotatedKeys{originOf(declared), own})
 		if err := container.ReplaceFile(RotatedPath(), content, 0o600); err != nil {
-			logs.Printf("ERR", "the rotated gossip key will not survive a restart: %v", err)
+			if !slices.Equal(own, unsavedKeys) {
+				logs.Printf("ERR", "the rotated gossip key will not survive a restart: %v", err)
+			}
+			unsavedKeys = own
+			return previous
 		}
 	}
 	return own

@@ -37,3 +37,27 @@ func TestKeysThatLagBehindTheDeclaredOnesAreNotSaved(t *testing.T) {
 		t.Errorf("a restart gets %v, want %v", got, declared)
 	}
 }
+
+func TestKeysThatCouldNotBeSavedAreSavedLater(t *testing.T) {
+	data := t.TempDir() + "/data"
+	t.Setenv("SERF_DATA", data)
+	t.Setenv("SERF_RUN", t.TempDir())
+	declared, rotated := []string{"old"}, []string{"new"}
+	writeKeys(rotated)
+	previous := saveRotatedKeys(declared, declared)
+	os.Mkdir(data, 0o700)
+	saveRotatedKeys(previous, declared)
+	if got := rotatedKeysOr(declared); !slices.Equal(got, rotated) {
+		t.Errorf("a restart gets %v, want %v", got, rotated)
+	}
+}
+
+func TestSavedKeysThatCannotBeReadAreKept(t *testing.T) {
+	t.Setenv("SERF_DATA", t.TempDir())
+	// Not even root can read a folder as a file.
+	os.Mkdir(RotatedPath(), 0o700)
+	rotatedKeysOr([]string{"old"})
+	if _, err := os.Stat(RotatedPath()); err != nil {
+		t.Error(err)
+	}
+}

@@ -5,9 +5,7 @@ package results
 import (
 	"bytes"
 	"crypto/sha256"
-	"errors"
 	"fmt"
-	"io/fs"
 	"path/filepath"
 
 	"serf-member/internal/container"
@@ -41,10 +39,8 @@ func Digest(content []byte) string {
 func recordPath() string { return filepath.Join(container.RunFolder(), "results") }
 
 func readRuns() (runs []Run, err error) {
-	if err = container.ReadJSON(recordPath(), &runs); errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	return runs, err
+	err = container.ReadJSON(recordPath(), &runs)
+	return runs, container.UnlessMissing(err)
 }
 
 // Save adds the run to the record, or updates it there. It needs no lock, because Serf runs one handler at a time.

@@ -87,7 +87,7 @@ func (t *templates) readConfig(holdsEditsBack bool) (group.Templates, error) {
 		config.Files, config.Revision = t.config.Files, t.config.Revision
 		// A workload that cannot start with these gets the declared ones at its next attempt.
 		if wait.IsClosed(t.program.WasReady) {
-			container.WriteJSON(keptPath(), config, 0o600)
+			logs.WarnOf(container.WriteJSON(keptPath(), config, 0o600), "a restart will apply the edited templates")
 		}
 	}
 	return config, nil
