@@ -37,18 +37,25 @@ func Secrets() []string {
 func Mask(text string, secrets []string, isCut bool) string {
 	text = regexp.MustCompile(`\x1b\[[\d;:]*m(\x1b\[K)?`).ReplaceAllString(text, "")
 	isHidden := make([]bool, len(text))
+	hide := func(start, length int) {
+		for at := start; at < min(start+length, len(text)); at++ {
+			isHidden[at] = true
+		}
+	}
 	// Each line on its own, since loggers prefix and indent lines.
 	for line := range strings.Lines(strings.ReplaceAll(strings.Join(secrets, "\n"), "\r", "\n")) {
 		if line = strings.TrimSpace(line); len(line) < minLength {
 			continue
 		}
 		for _, spelling := range spellingsOf(line) {
-			for start := range len(text) {
-				if strings.HasPrefix(text[start:], spelling) || isCut && start == 0 {
-					for at := start; at < min(start+len(spelling), len(text)); at++ {
-						isHidden[at] = true
-					}
-				}
+			if isCut {
+				hide(0, len(spelling))
+			}
+			for end := len(text); strings.Contains(text[:end], spelling); {
+				start := strings.LastIndex(text[:end], spelling)
+				hide(start, len(spelling))
+				// Occurrences may overlap.
+				end = start + len(spelling) - 1
 			}
 		}
 	}

@@ -8,6 +8,11 @@ import { ClusterBed } from "./bed.ts";
 
 // `event --wait`, and the reasons that `query` gives. The tests run in order.
 
+const handling = {
+  handlerFolder: "test/live/engine/cluster/scripts",
+  handlers: { obey: { on: ["user:obey", "query:obey"], timeout: 20 } },
+};
+
 const bed = new ClusterBed(
   "e2e-results",
   {
@@ -16,13 +21,28 @@ const bed = new ClusterBed(
     rpcPort: 19_312,
     hostAgentPort: 19_313,
     hostAgentIn: "container",
-    handlerFolder: "test/live/engine/cluster/scripts",
-    handlers: { obey: { on: ["user:obey", "query:obey"], timeout: 20 } },
+    ...handling,
   },
   { isUp: false },
 );
 
-async function run(name: string, ...args: string[]) {
+// Advertises the gateway of the other bed's network, which is an address of the host outside its own subnet.
+const advertised = new ClusterBed(
+  "e2e-results-advertised",
+  {
+    subnet: "10.231.233.0/24",
+    advertise: "10.231.231.1",
+    advertisePorts: "28930-28939",
+    rpcPort: 19_317,
+    joiners: 1,
+    ...handling,
+  },
+  { isUp: false },
+);
+
+const run = (name: string, ...args: string[]) => runOn(bed, name, ...args);
+
+async function runOn(bed: ClusterBed, name: string, ...args: string[]) {
   const spies = (["log", "error"] as const).map((kind) =>
     vi.spyOn(console, kind).mockReturnValue(),
   );
@@ -94,4 +114,16 @@ test("a member that is stopped gives no answer", async () => {
   const { code, stdout } = await run("event", "obey", "true", "--wait");
   expect(stdout).toContain("seed succeeded\nweb-1 no answer: its container is not running\n");
   expect(code).toBe(1);
+});
+
+test("advertised members report too, and the host agent's process has no handler", async () => {
+  await advertised.up();
+  const { code, stdout } = await runOn(advertised, "event", "obey", "true", "--wait");
+  expect(
+    stdout
+      .replaceAll(/\.s\w+/g, "")
+      .split("\n")
+      .slice(1, -1),
+  ).toEqual(["host no handler", "joiner-1 succeeded", "seed succeeded"]);
+  expect(code).toBe(0);
 });
