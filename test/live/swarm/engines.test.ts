@@ -111,6 +111,8 @@ describeUnless(whyHostsUnavailable(), "a stack of containers on three engines", 
     expect(outputs["seed"]).toMatchObject({ name: `serf-${stack}-seed` });
     expect(await project.succeed("query", "--stack", stack, "load")).toContain("10 of 10");
     await project.succeed("event", "--stack", stack, "deploy", "v2");
+    const results = await project.exit(1, "event", "--stack", stack, "unhandled", "--wait");
+    expect(results).toContain("Members: 10, no handler: 10.");
   });
 
   test("scaling touches no other member, and members that are scaled down leave", async () => {

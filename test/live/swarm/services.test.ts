@@ -57,6 +57,8 @@ describeUnless(whyHostsUnavailable(), "a stack of services on three engines", ()
     expect(outputs["seed"]).toMatchObject({ name: expect.stringMatching(/-seed\.1\./) as string });
     expect(await project.succeed("query", "--stack", stack, "load")).toContain("10 of 10");
     await project.succeed("event", "--stack", stack, "deploy", "v2");
+    const results = await project.exit(1, "event", "--stack", stack, "unhandled", "--wait");
+    expect(results).toContain("Members: 10, no handler: 10.");
   });
 
   test("what was removed from the Swarm shows as drift, and is created again", async () => {

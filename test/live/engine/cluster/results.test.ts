@@ -116,7 +116,7 @@ test("a member that is stopped gives no answer", async () => {
   expect(code).toBe(1);
 });
 
-test("advertised members report too, and the host agent's process has no handler", async () => {
+test("advertised members report too, although Serf has other addresses for them", async () => {
   await advertised.up();
   const { code, stdout } = await runOn(advertised, "event", "obey", "true", "--wait");
   expect(
@@ -124,6 +124,6 @@ test("advertised members report too, and the host agent's process has no handler
       .replaceAll(/\.s\w+/g, "")
       .split("\n")
       .slice(1, -1),
-  ).toEqual(["host no handler", "joiner-1 succeeded", "seed succeeded"]);
+  ).toEqual(["host succeeded", "joiner-1 succeeded", "seed succeeded"]);
   expect(code).toBe(0);
 });

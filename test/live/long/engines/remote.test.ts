@@ -84,6 +84,8 @@ describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
     await project.succeed("event", "deploy", "1.2.3", "--stack", stack);
     const query = ["load", "--tag", "role=seed|joiner", "--expect", "all"];
     await project.succeed("query", ...query, "--stack", stack);
+    const results = await project.exit(1, "event", "unhandled", "--wait", "--stack", stack);
+    expect(results).toContain(`Members: ${names.length}, no handler: ${names.length}.`);
     await whileUp?.();
     await project.succeed("stop", "--stack", stack);
     expect(await containersOn(engine.tls)).toEqual([]);
