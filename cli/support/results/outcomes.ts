@@ -5,8 +5,7 @@ import type { Recipient } from "./recipients.ts";
 import type { Relay, Reply, Run, Sent } from "./relay.ts";
 
 /** `--json` prints the status as it is. */
-export type Status =
-  "succeeded" | "failed" | "timed out" | "superseded" | "no handler" | "no answer";
+type Status = "succeeded" | "failed" | "timed out" | "superseded" | "no handler" | "no answer";
 
 export interface Outcome {
   readonly member: string;
