@@ -23,7 +23,7 @@ function normalize(line: string): string {
 test("the tutorial's commands work in one shell, and print what it shows", async () => {
   await useLocalBaseImages(project);
   const text = (await withLocalHaproxy(readFileSync("docs/start/tutorial.md", "utf8")))
-    .replaceAll(/(?<=serf-|--create |--yes )tutorial/g, stack)
+    .replaceAll(/(?<=serf-|--create |--yes |--stack )tutorial/g, stack)
     .replaceAll("8080", String(port));
   // An indented block has commands, and a block of text after it has a part of their output.
   const steps = [...text.matchAll(/\n((?: {4}.*\n)+)(?:\n```text\n([^`]+)```)?/g)];
