@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { help } from "../../../../../cli/commandLines/help.ts";
-import { parseCommandLine } from "../../../../../cli/support/stack/arguments.ts";
+import { type Arguments, parseCommandLine } from "../../../../../cli/support/stack/arguments.ts";
 
 const line = {
   name: "ask",
@@ -55,7 +55,7 @@ test.each([
   ["Acme_1/serf/prod", "Acme_1"],
   ["organization/serf/prod", undefined],
 ])("the stack %s is split into its organization and its short name", (name, expected) => {
-  const { stack, organization } = parse("load", "--stack", name);
+  const { stack, organization } = parse("load", "--stack", name) as Arguments;
   expect([stack, organization]).toEqual(["prod", expected]);
 });
 
