@@ -16,7 +16,7 @@ const notInherited = new Set([
   ...["dockerHost", "dockerCertPath", "engines", "groups.*.on", ...Object.keys(swarmSettings)],
   ...["subnet", "gossipPort", "rpcPort", "publishAddress", ...Object.keys(advertiseSettings)],
   ...["gossipKey", "requireGossipKey", "secrets", "guests", "hostAgentIn", "tuneKernel"],
-  ...["protect", "retainData", "owner", "ttl", "importedFrom", "metrics"],
+  ...["protect", "retainData", "owner", "ttl", "deployOn", "importedFrom", "metrics"],
   ...["balancer.address", "balancer.tls", "balancer.stats", "balancer.guestNetworks"],
   ...["groups.*.app.hostFolders", "groups.*.app.containerOptions.devices", "groups.*.app.redirect"],
   ...["groups.*.app.build.ssh", "groups.*.workload.build.ssh"],

@@ -76,6 +76,16 @@ export async function update(project: Project, commit = releasedFirst): Promise<
   updateWithImage(project);
   rmSync(project.path("docker"), { recursive: true });
   await extract(project, commit, "docker");
+  removeHandlerMount(project);
+}
+
+/** For a clone with a released image. That mount belongs to the current one, whose agent fills it. */
+export function removeHandlerMount(project: Project): void {
+  const file = "lib/cluster/containers/description.ts";
+  const source = project.read(file);
+  const mount = /^ +\[handlersPath\]: .*\n/m;
+  if (!mount.test(source)) throw new Error(`${file} has no mount for the handlers.`);
+  project.write(file, source.replace(mount, ""));
 }
 
 /** Like {@link update}, with the current image. */

@@ -7,6 +7,7 @@ import { factsVariable, parseFacts } from "../../../../lib/review/facts.ts";
 import { parsePreview, type Preview } from "../../../../lib/review/preview.ts";
 import { pulumiTools } from "../../../../cli/setup/toolchain.ts";
 import { Project } from "../../support/project.ts";
+import { removeHandlerMount } from "../../support/released.ts";
 import { passphrase, readRecorded } from "./recorded.ts";
 import { writeUserFiles } from "./stacks.ts";
 
@@ -23,6 +24,7 @@ export class Offline {
       const folder = this.project.path("docker");
       rmSync(folder, { recursive: true });
       cpSync(join(import.meta.dirname, "docker"), folder, { recursive: true });
+      removeHandlerMount(this.project);
     }
     writeUserFiles(this.project);
     mkdirSync(this.project.path(stacksFolder), { recursive: true });

@@ -26,6 +26,14 @@ const upgrades: Readonly<Record<string, { maxUnavailable?: number; verdict: stri
     maxUnavailable: 1,
     verdict: "8 members are replaced; at most 1 of 8 is down at a time",
   },
+  "released-metrics": {
+    maxUnavailable: 1,
+    verdict: "5 members are replaced; at most 1 of 5 is down at a time",
+  },
+  "released-site-050": {
+    maxUnavailable: 1,
+    verdict: "8 members are replaced; at most 1 of 8 is down at a time",
+  },
 };
 
 const [before030, since030] = [new Offline(), new Offline("current")];

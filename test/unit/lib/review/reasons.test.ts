@@ -99,6 +99,7 @@ const examples: Readonly<Record<string, readonly [value: unknown, stack?: Config
     secrets: [{ ...containers.secrets, password: "third-marker" }],
     owner: ["anna"],
     ttl: ["8h"],
+    deployOn: ["approval"],
     importedFrom: ["shop"],
     serfVersion: ["0.10.4"],
     builderImage: ["golang:1.26"],
