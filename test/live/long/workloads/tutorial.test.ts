@@ -44,6 +44,6 @@ test("the tutorial's commands work in one shell, and print what it shows", async
     expect(lines, printed).toEqual(expect.arrayContaining(shown.map(normalize)));
   }
   // The page only describes this line, whose wording depends on the shell.
-  expect(output).toMatch(/exited with code 1\n {2}.*\/deployed: Read-only file system\n/);
+  expect(output).toMatch(/exited with code 1(\n {2}.*)+\/deployed: Read-only file system\n/);
   expect(await remainsOf(stack)).toEqual([]);
 });
