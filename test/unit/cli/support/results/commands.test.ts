@@ -12,7 +12,12 @@ import { runAgent } from "../../../support/fakeMembers.ts";
 afterEach(() => vi.restoreAllMocks());
 
 const ran = (State: Run["State"], more: Partial<Run> = {}): Run => ({
-  ...{ Handler: "a", State, ExitCode: 0, Seconds: 5, Size: 0, Output: null },
+  Handler: "a",
+  State,
+  ExitCode: 0,
+  Seconds: 5,
+  Size: 0,
+  Output: null,
   ...more,
 });
 
@@ -54,7 +59,10 @@ function cluster(replies: readonly Reply[], others: Record<string, Member["statu
   const requests: { members: Addressee[] }[] = [];
   const serveRpc = seed.serve!;
   seed.serve = (command, stdio) => {
-    if (command[1] !== "results") return serveRpc(command, stdio);
+    if (command[1] !== "results") {
+      serveRpc(command, stdio);
+      return;
+    }
     if (replies.length === 0) return void stdio.end();
     stdio.write("tunnel: connected\n");
     const lines = createInterface({ input: stdio }).on("error", () => undefined);
