@@ -68,6 +68,9 @@ const rebuilt = (image: string) => [
   `update ${image}-build (stdin)`,
 ];
 
+/** The mount that members without a workload get for their handlers. */
+const tmpfs = 'tmpfs["/etc/serf/handlers"]';
+
 const newWorkloadImage = (group: string) => rebuilt(`${group}-workload`);
 const newScheduler = [...rebuilt("clock-image"), "replace clock (image)"];
 const newProxies = [
@@ -115,7 +118,7 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     ...newImage,
     "create storage-events ()",
     ...["seed", "joiner-1"].map(
-      (member) => `replace ${member} (image, labels[5], labels[6], volumes)`,
+      (member) => `replace ${member} (image, labels[5], labels[6], ${tmpfs}, volumes)`,
     ),
     "replace api-1 (envs[4], image, labels[5], labels[7], networksAdvanced, volumes)",
     "replace web-1 (envs[3], image, labels[5], labels[7], networksAdvanced, volumes)",
@@ -128,7 +131,7 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     ...newProxies,
     ...newScheduler,
     ...["seed", "host", "api-1", "balancer-1", "db-1", "report-1", "web-1"].map(
-      (member) => `replace ${member} (image, labels[4], labels[5])`,
+      (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs})`,
     ),
     "replace balancer-image (build.buildArgs.SERF_IMAGE, name)",
     "replace balancer-image-removal (stdin, triggers[0])",
@@ -138,7 +141,7 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     ...newImage,
     "create storage-events ()",
     ...["seed", "host", "joiner-1"].map(
-      (member) => `replace ${member} (image, labels[5], labels[6], volumes)`,
+      (member) => `replace ${member} (image, labels[5], labels[6], ${tmpfs}, volumes)`,
     ),
     "replace api-1 (image, labels[5], labels[8], volumes)",
     "replace db-1 (image, labels[5], labels[7], volumes)",
@@ -153,13 +156,45 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     ...newProxies,
     ...newScheduler,
     ...["seed", "api-1", "balancer-1", "balancer-2", "db-1", "report-1", "web-1"].map(
-      (member) => `replace ${member} (image, labels[4], labels[5])`,
+      (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs})`,
     ),
     "replace balancer-image (build.buildArgs.SERF_IMAGE, name)",
     "replace balancer-image-removal (stdin, triggers[0])",
     "update host (stdin)",
     "update image-trial (stdin)",
     "update release (stdin)",
+  ],
+  // The scripts of handlerFolder leave the image, so the provider builds it, and no longer the docker client.
+  "released-metrics": [
+    "delete image-build ()",
+    "replace image (build, name, triggers.built)",
+    "replace image-removal (stdin, triggers[0])",
+    ...["host", "image", "seed"].map((component) => `update ${component} ()`),
+    ...["seed", "host", "joiner-1"].map(
+      (member) => `replace ${member} (image, labels[5], labels[6], ${tmpfs})`,
+    ),
+    // The engine has reported these ports in another order.
+    "replace api-1 (image, labels[5], labels[8], ports[0].external, ports[0].ip, ports[1].external, ports[1].ip)",
+    "replace db-1 (image, labels[5], labels[7])",
+    ...["api", "db"].flatMap(newWorkloadImage),
+    ...["api-workload", "db-workload", "image"].map((image) => `update ${image}-handlers (stdin)`),
+    "update api-templates (stdin)",
+    "update api-workload-templates (stdin)",
+    "update db-1-preparation (stdin)",
+    "update image-trial (stdin)",
+  ],
+  "released-site-050": [
+    ...newImage,
+    ...["seed", "api-1", "balancer-1", "balancer-2", "db-1", "report-1", "web-1"].map(
+      (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs})`,
+    ),
+    "replace balancer-image (build.buildArgs.SERF_IMAGE, name)",
+    "replace balancer-image-removal (stdin, triggers[0])",
+    "update host (stdin)",
+    "update image-trial (stdin)",
+    "update joiners (environment.SERF_CONFIGURATIONS)",
+    "update release (stdin)",
+    "update storage (environment.SERF_CONFIGURATIONS)",
   ],
 };
 
@@ -168,7 +203,7 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
  * command, for example, would generate a new key.
  */
 const again = [
-  /^update convergence \(delete, stdin\)$/,
+  /^update convergence \(delete(, stdin)?\)$/,
   /^create ([\w-]+-departure|departure(-[ab])?|packages) \(\)$/,
   // Steps of a destroy, which run nothing now.
   /^create (host-)?cleanup \(\)$/,
@@ -204,6 +239,7 @@ test.concurrent.for(recordedStacks)("%s changes only as listed", async (stack, {
   expect(review).toContain(upgrade.verdict);
   expect(review).toContain("the upgrade replaces every member once");
   if (!stack.includes("site")) return;
-  expect(review).toContain("The proxy of web is replaced");
-  expect(review).toContain("The scheduler is replaced");
+  const hasOldSupport = stack !== "released-site-050";
+  expect(review.includes("The proxy of web is replaced")).toBe(hasOldSupport);
+  expect(review.includes("The scheduler is replaced")).toBe(hasOldSupport);
 });
