@@ -66,14 +66,8 @@ afterEach(() => {
 function select(stack: string): void {
   const hash = createHash("sha1").update(realpathSync("Pulumi.yaml")).digest("hex");
   const file = `home/workspaces/serf-${hash}-workspace.json`;
-  writeFileSync(
-    file,
-    JSON.stringify({
-      stacks: {
-        "file:///a": stack.replace(/^(?:(.*)\/)?/, (_, owner = "organization") => `${owner}/serf/`),
-      },
-    }),
-  );
+  const fullName = (stack.includes("/") ? stack : `organization/${stack}`).replace("/", "/serf/");
+  writeFileSync(file, JSON.stringify({ stacks: { "file:///a": fullName } }));
   utimesSync(file, 0, ++pulumi.selections);
   pulumi.selected = stack;
 }
