@@ -25,6 +25,7 @@ permissions:
 
 env:
   SERF_PULUMI: pinned
+  PULUMI_DEFAULT_ORGANIZATION: ${{ vars.PULUMI_DEFAULT_ORGANIZATION }}
 
 jobs:
   # This plan is made with the engine, so it also repairs members that are down. Whoever approves sees its review in

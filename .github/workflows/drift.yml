@@ -11,6 +11,7 @@ permissions:
 
 env:
   SERF_PULUMI: pinned
+  PULUMI_DEFAULT_ORGANIZATION: ${{ vars.PULUMI_DEFAULT_ORGANIZATION }}
 
 jobs:
   stacks:

@@ -18,6 +18,7 @@ concurrency:
 
 env:
   SERF_PULUMI: pinned
+  PULUMI_DEFAULT_ORGANIZATION: ${{ vars.PULUMI_DEFAULT_ORGANIZATION }}
 
 jobs:
   stacks:

@@ -13,6 +13,7 @@ permissions:
 
 env:
   SERF_PULUMI: pinned
+  PULUMI_DEFAULT_ORGANIZATION: ${{ vars.PULUMI_DEFAULT_ORGANIZATION }}
 
 jobs:
   down:

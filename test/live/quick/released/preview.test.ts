@@ -216,7 +216,7 @@ const again = [
   /^delete ([\w-]+-app-(handover|start-\d+)|balancer-config) \(\)$/,
 ];
 
-/** These commands get their input in another form than up to 0.4.0, and run once more. */
+/** These commands get their input in another form than up to 0.5.0, and run once more. */
 const reformatted = [
   /^update ((agents-)?convergence|events|process-limits(-[ab])?) \(stdin\)$/,
   /^update (storage|joiners|hosts?-config)(-[ab])? \(environment.SERF_CONFIGURATIONS, environment.SERF_GROUPS\)$/,
