@@ -29,7 +29,10 @@ test("the tutorial's commands work in one shell, and print what it shows", async
   const steps = [...text.matchAll(/\n((?: {4}.*\n)+)(?:\n```text\n([^`]+)```)?/g)];
   expect(steps.length).toBeGreaterThan(8);
   const separator = "-- next step --";
-  const script = steps.map(([, commands]) => commands).join(`echo '${separator}'\n`);
+  const listContainers = `echo containers: $(docker ps --quiet --filter label=serf.stack=${stack} | sort)`;
+  const script = steps
+    .map(([, commands]) => commands)
+    .join(`${listContainers}\necho '${separator}'\n`);
   const env = Object.fromEntries(
     Object.entries(process.env).filter(([name]) => !name.startsWith("PULUMI_")),
   );
@@ -43,6 +46,13 @@ test("the tutorial's commands work in one shell, and print what it shows", async
     const shown = (steps[index]![2] ?? "").split("\n").filter(Boolean);
     expect(lines, printed).toEqual(expect.arrayContaining(shown.map(normalize)));
   }
+  // From before the handler exists until it is fixed.
+  const edits = steps.map(([, commands]) => commands!.includes("handlers/deploy"));
+  const lists = output
+    .match(/^containers:.*/gm)!
+    .slice(edits.indexOf(true) - 1, edits.lastIndexOf(true) + 1);
+  expect(lists.length).toBeGreaterThan(3);
+  expect([...new Set(lists)]).toEqual([expect.stringMatching(/( \w{12}){4}/)]);
   // The page only describes this line, whose wording depends on the shell.
   expect(output).toMatch(/exited with code 1(\n {2}.*)+\/deployed: Read-only file system\n/);
   expect(await remainsOf(stack)).toEqual([]);
