@@ -5,7 +5,8 @@ import { scriptLine } from "../../lib/host/advice.ts";
 import { parseJson } from "../../lib/host/json.ts";
 import { ownFolder } from "../../lib/host/ownFolder.ts";
 import { printNote } from "../../lib/host/printable.ts";
-import { stackFileOf, configFiles, yamlText } from "../../lib/host/projectFiles.ts";
+import { decodedText } from "../../lib/host/localFiles.ts";
+import { stackFileOf, configFiles } from "../../lib/host/projectFiles.ts";
 import { SettingsError } from "../../lib/settings/settings.ts";
 import { respellingsIn, stackFileErrors, stackFileWarnings } from "../../lib/settings/stackFile.ts";
 import { passphraseSource } from "./stack/passphrase.ts";
@@ -18,7 +19,7 @@ export async function prepareForPlainPulumi(env: NodeJS.ProcessEnv): Promise<voi
   // A passphrase of the user's may be shared, and then another clone's salt works.
   const isGenerated = passphraseSource(env) === resolve(ownFolder, "passphrase");
   for (const file of configFiles()) {
-    for (const { message } of respellingsIn(yamlText(file) ?? ""))
+    for (const { message } of respellingsIn(decodedText(file) ?? ""))
       printNote(`warning: In ${file}, ${message} before Pulumi rewrites the file.`);
     if (!isGenerated || !hasForeignSalt(file, env)) continue;
     await removeSalt(file);
@@ -52,7 +53,7 @@ export async function refuseMisplaced(
 ): Promise<void> {
   // Asking for the selected stack takes as long as many of Pulumi's commands.
   const hasFindings = (file: string) =>
-    yamlText(file) === undefined ||
+    decodedText(file) === undefined ||
     [...stackFileErrors(file), ...stackFileWarnings(file)].length > 0;
   if (!configFiles().some(hasFindings)) return;
   const file = stackFileOf(await stackOf(args, env));

@@ -1,10 +1,9 @@
 /** Reads files on this machine that settings name. */
 import { constants } from "node:buffer";
-import { readdirSync, statSync } from "node:fs";
+import { readdirSync, readFileSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { UserError } from "./errors.ts";
-import { yamlText } from "./projectFiles.ts";
 
 /** The state stores the path with `~`, so that the path is valid for every user. */
 export function expandHome(path: string): string {
@@ -26,7 +25,20 @@ export function sizeOf(path: string): number | "folder" | undefined {
 export function readText(path: string): string | undefined {
   const size = sizeOf(path);
   const isReadable = typeof size === "number" && size <= constants.MAX_STRING_LENGTH;
-  return isReadable ? yamlText(expandHome(path)) : undefined;
+  return isReadable ? decodedText(expandHome(path)) : undefined;
+}
+
+/** The text of a file in UTF-8, or in UTF-16 with a byte-order mark; undefined when it is in another encoding. */
+export function decodedText(file: string): string | undefined {
+  const bytes = readFileSync(file);
+  const mark = bytes.toString("hex", 0, 2);
+  const encoding = { fffe: "utf-16le", feff: "utf-16be" }[mark] ?? "utf-8";
+  try {
+    // Keeps the byte-order mark, so that a file can be restored as it was.
+    return new TextDecoder(encoding, { fatal: true, ignoreBOM: true }).decode(bytes);
+  } catch {
+    return undefined;
+  }
 }
 
 /**

@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { parse } from "yaml";
 import { UserError } from "./errors.ts";
+import { decodedText } from "./localFiles.ts";
 import { parseStackName } from "./organization.ts";
 
 interface ProjectFile {
@@ -74,7 +75,7 @@ export function configFiles(): string[] {
 
 /** Reads a file as Pulumi does, whose own message about a wrong encoding does not name the file. */
 export function readYaml(file: string): string {
-  const text = yamlText(file);
+  const text = decodedText(file);
   if (text !== undefined) return text;
   const lines = readFileSync(file, "latin1").split("\n");
   const lineNumber = lines.findIndex((line) => !isUtf8(Buffer.from(line, "latin1"))) + 1;
@@ -82,17 +83,4 @@ export function readYaml(file: string): string {
     `${file} is not in UTF-8: line ${lineNumber} has characters in another encoding, such as a code ` +
       "page of Windows; save the file in UTF-8.",
   );
-}
-
-/** The text of a file in UTF-8, or in UTF-16 with a byte-order mark; undefined when it is in another encoding. */
-export function yamlText(file: string): string | undefined {
-  const bytes = readFileSync(file);
-  const mark = bytes.toString("hex", 0, 2);
-  const encoding = { fffe: "utf-16le", feff: "utf-16be" }[mark] ?? "utf-8";
-  try {
-    // Keeps the byte-order mark, so that a file can be restored as it was.
-    return new TextDecoder(encoding, { fatal: true, ignoreBOM: true }).decode(bytes);
-  } catch {
-    return undefined;
-  }
 }

@@ -2,7 +2,8 @@ import { existsSync } from "node:fs";
 import { join, basename } from "node:path";
 import { type Login, loginIn, pulumiHome } from "../../../lib/host/backend.ts";
 import { UserError } from "../../../lib/host/errors.ts";
-import { configFiles, projectLocations, yamlText } from "../../../lib/host/projectFiles.ts";
+import { decodedText } from "../../../lib/host/localFiles.ts";
+import { configFiles, projectLocations } from "../../../lib/host/projectFiles.ts";
 import { run } from "../../../lib/host/run.ts";
 import { cached, pluginFolders, provide, toolFolder } from "../tools/cache.ts";
 import { isOnPath } from "../../../lib/host/searchPath.ts";
@@ -187,7 +188,7 @@ export function namedCloud(env = process.env, args = pulumiArguments(process.arg
     ...["PULUMI_BACKEND_URL", "PULUMI_CLOUD_SECRET_OVERRIDE"].map((name) => env[name]),
     projectLocations().backend,
     ...args,
-    ...configFiles().map((file) => /^secretsprovider:.*/m.exec(yamlText(file) ?? "")?.[0]),
+    ...configFiles().map((file) => /^secretsprovider:.*/m.exec(decodedText(file) ?? "")?.[0]),
   ];
   return cloudUrlScheme.exec(candidates.join("\n"))?.[0];
 }

@@ -17,7 +17,8 @@ import { backendName, hasOrganizations, isSameBackend } from "../../../lib/host/
 import { UserError } from "../../../lib/host/errors.ts";
 import { printNote } from "../../../lib/host/printable.ts";
 import { firstAnswer } from "../../../lib/host/run.ts";
-import { stackFileOf, yamlText } from "../../../lib/host/projectFiles.ts";
+import { decodedText } from "../../../lib/host/localFiles.ts";
+import { stackFileOf } from "../../../lib/host/projectFiles.ts";
 import type { ImageNeeds } from "../../setup/toolchain.ts";
 import type { StackSettings } from "./settings.ts";
 import { ownerOf, readState, type Stack } from "./state.ts";
@@ -74,7 +75,7 @@ const sshParallelism = 8;
 
 /** Whether a stack's files configure a Docker engine or base images. Reads the file directly: Pulumi may not be installed yet. */
 export function namesEngineOrImages(stack: string): boolean {
-  const texts = ["Pulumi.yaml", stackFileOf(stack)].filter(existsSync).map(yamlText);
+  const texts = ["Pulumi.yaml", stackFileOf(stack)].filter(existsSync).map(decodedText);
   return new RegExp(
     `^\\s*["']?(docker:(host|context)|${project}:(dockerHost|engines|builderImage|runtimeImage))\\b`,
     "m",

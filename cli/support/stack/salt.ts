@@ -14,13 +14,8 @@ import { parse, type ScalarTag, type Tags } from "yaml";
 import { commandStackVariable } from "../../../lib/host/organization.ts";
 import { project } from "../../../lib/naming/names.ts";
 import { ownFolder } from "../../../lib/host/ownFolder.ts";
-import {
-  configFiles,
-  readYaml,
-  stackFileOf,
-  stackOfFile,
-  yamlText,
-} from "../../../lib/host/projectFiles.ts";
+import { decodedText } from "../../../lib/host/localFiles.ts";
+import { configFiles, readYaml, stackFileOf, stackOfFile } from "../../../lib/host/projectFiles.ts";
 import { startTimeOf } from "../../../lib/host/startTime.mjs";
 import { localStateText } from "./stateFiles.ts";
 
@@ -88,7 +83,7 @@ function readConfigFiles(): ConfigFiles {
 /** Another run may remove a file that contains only a salt at any time. */
 export function readIfExists(file: string): string | undefined {
   try {
-    return yamlText(file);
+    return decodedText(file);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     throw error;
