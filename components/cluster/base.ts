@@ -1,6 +1,6 @@
 /** Declares what must exist before the first member, and decides what the members wait for. */
 import * as pulumi from "@pulumi/pulumi";
-import { containersOf, specOf } from "../../lib/cluster/plan/agents.ts";
+import { replacedMembers } from "../../lib/cluster/rollout/plan.ts";
 import { checkExtraJoiners, extraGroupSettings } from "../../lib/cluster/plan/extraJoiners.ts";
 import { leaveQueueOf } from "../../lib/cluster/rollout/plan.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
@@ -79,13 +79,11 @@ export function declareBase(plan: StackPlan, images: Images): ClusterBase {
  * which may be between the deletion of a member and the creation of the next. So all images come first.
  */
 async function beforeReplacing(
-  { agents, generations, layerImages, recorded, settings }: StackPlan,
+  plan: StackPlan,
   images: Images,
 ): Promise<readonly pulumi.Resource[]> {
-  const isReplaced = [...containersOf(agents)].some(([name, container]) =>
-    generations.isReplaced(name, specOf(container)),
-  );
-  if (!isReplaced) return [];
+  const { layerImages, recorded, settings } = plan;
+  if (replacedMembers(plan).length === 0) return [];
   await layerImages.promise;
   // Members wait for their own images anyway, but Pulumi deletes them when it replaces the network.
   return recorded.allocation.subnet === settings.subnet.cidr ? [] : images.ready;

@@ -1,6 +1,7 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { requiredEntries } from "../../lib/cluster/neighbourTable/demand.ts";
+import { replacedMembers } from "../../lib/cluster/rollout/plan.ts";
 import { engineProvider } from "../../lib/cluster/state/recorded.ts";
 import type { DissolveInput } from "../../lib/cluster/teardown/teardown.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
@@ -83,7 +84,8 @@ export function declareEngines(
         needed,
         labels: plan.labels,
         volumeGeneration: (volume) => generations.ofVolume(volume),
-        filesGeneration: (known) => generations.ofCluster(agents.expected, known),
+        filesGeneration: (known) =>
+          generations.ofCluster(agents.expected, known, replacedMembers(plan)),
       },
       link,
     );

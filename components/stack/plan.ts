@@ -3,7 +3,7 @@ import { enginesWithData, type StackGroups } from "../../lib/cluster/data/groupV
 import { workloadData } from "../../lib/cluster/data/instanceData.ts";
 import { StackData } from "../../lib/cluster/data/stackData.ts";
 import { volumeConflicts } from "../../lib/cluster/data/volumes.ts";
-import { Generations } from "../../lib/cluster/observe/generations.ts";
+import { Generations, plannedGenerations } from "../../lib/cluster/observe/generations.ts";
 import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import {
   advertisedPorts,
@@ -158,7 +158,11 @@ function completePlan(
   observed: ObservedCluster | undefined,
 ): StackPlan {
   const { settings, nameOf, owner, recorded } = wanted;
-  const generations = new Generations(recorded, observed);
+  const generations = new Generations(
+    recorded,
+    observed,
+    plannedGenerations(savedPlan(), recorded, nameOf),
+  );
   return {
     ...wanted,
     ...choice,

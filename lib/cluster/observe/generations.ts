@@ -3,7 +3,9 @@ import {
   type FoundContainer,
   type FoundLabels,
 } from "../../docker/found.ts";
+import { plannedLabel } from "../../docker/images/savedPlan.ts";
 import { generationLabel, specLabel } from "../../naming/labels.ts";
+import { containerType } from "../../naming/resourceTypes.ts";
 import { sealedGeneration } from "../../serf/keyring.ts";
 import type { ExpectedMember } from "../../serf/members.ts";
 import type { Edit } from "../containers/edits.ts";
@@ -27,11 +29,20 @@ import { hasSecrets, type ObservedCluster } from "./observedCluster.ts";
 export class Generations {
   readonly recorded: RecordedState;
   readonly #found: Partial<ObservedCluster>;
+  readonly #planned: ReadonlyMap<string, string>;
 
-  /** @param found default: the engine was not inspected, and only the state counts. */
-  constructor(recorded: RecordedState, found?: ObservedCluster) {
+  /**
+   * @param found default: the engine was not inspected, and only the state counts.
+   * @param planned the {@link plannedGenerations} of the plan that this run applies. Default: none.
+   */
+  constructor(
+    recorded: RecordedState,
+    found?: ObservedCluster,
+    planned: ReadonlyMap<string, string> = new Map(),
+  ) {
     this.recorded = recorded;
     this.#found = found ?? {};
+    this.#planned = planned;
   }
 
   /** Whether the engine was not inspected. */
@@ -40,6 +51,8 @@ export class Generations {
   }
 
   ofContainer(name: string): string {
+    const planned = this.#planned.get(name);
+    if (planned !== undefined) return planned;
     const isIntact = recreationReasons(this.#found.drifted?.get(name)).length === 0;
     const found = isIntact ? this.#running(name) : undefined;
     return this.next(this.recorded.containers.get(name), labelledGeneration(found));
@@ -82,8 +95,14 @@ export class Generations {
 
   /**
    * The generation of the shared configurations, keys and membership. Members that will be recreated need not be alive.
+   *
+   * @param replaced the names of the running members that are replaced. Default: none.
    */
-  ofCluster(expected: readonly ExpectedMember[], secrets: Secrets): string {
+  ofCluster(
+    expected: readonly ExpectedMember[],
+    secrets: Secrets,
+    replaced: readonly string[] = [],
+  ): string {
     const { cluster, tags } = this.recorded;
     const { host, inventory, members, files } = this.#found;
     if (!members || !files || !hasSecrets(this.#found, secrets))
@@ -94,7 +113,7 @@ export class Generations {
         : labelledGeneration(this.#running(name)) === this.ofContainer(name);
     // If only the desired tags differ, nothing is wrong with the cluster.
     const tagged = expected
-      .filter(isCurrent)
+      .filter((member) => isCurrent(member) && !replaced.includes(member.name))
       .map((member) => ({ ...member, tags: tags.get(member.name) ?? member.tags }));
     const differences = compareMembers(tagged, members).filter(
       ({ problem }) => problem !== "unexpected",
@@ -162,6 +181,24 @@ export class Generations {
     if (this.isOffline || found === recorded) return recorded || firstGeneration;
     return String(Number(recorded) + 1);
   }
+}
+
+/**
+ * The generations of the containers that a saved plan replaces, by name. A workload that crashes every minute may be up
+ * when the plan of its fix is saved, and down when that is applied. The plan replaces it either way, so its generation holds.
+ */
+export function plannedGenerations(
+  plan: unknown,
+  { resources }: RecordedState,
+  nameOf: (resource: string) => string,
+): Map<string, string> {
+  const containers = resources.filter(({ type }) => type === containerType);
+  return new Map(
+    containers.flatMap(({ name, outputs }) => {
+      const generation = String(plannedLabel(plan, nameOf(name), generationLabel));
+      return /^\d+$/.test(generation) ? [[String(outputs["name"]), generation] as const] : [];
+    }),
+  );
 }
 
 /** The differences that only recreating the container can undo. */

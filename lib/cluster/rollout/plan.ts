@@ -6,7 +6,7 @@ import { hasEngineList } from "../../settings/engines.ts";
 import type { Workload } from "../../settings/program/workload.ts";
 import { defaultMinUptime, readyTimeouts } from "../containers/readiness.ts";
 import type { Generations } from "../observe/generations.ts";
-import { type PlannedMember, specOf } from "../plan/agents.ts";
+import { containersOf, type PlannedMember, specOf } from "../plan/agents.ts";
 import type { DesiredStack } from "../desiredStack.ts";
 import {
   type Graph,
@@ -167,6 +167,16 @@ function planMember(
     isExpected: !isUpToDate,
     wasPaused: found?.state === "paused",
   };
+}
+
+/** The names of the running members whose containers are replaced. */
+export function replacedMembers({
+  agents,
+  generations,
+}: Pick<ChangeInput, "agents" | "generations">): string[] {
+  return [...containersOf(agents)].flatMap(([name, container]) =>
+    generations.isReplaced(name, specOf(container)) ? [name] : [],
+  );
 }
 
 /** Whether a member had the wanted spec before the members that are replaced were created. */

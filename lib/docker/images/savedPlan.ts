@@ -1,6 +1,6 @@
 /**
- * What a saved plan says about apps and workloads. Their tags may have moved since it was reviewed, and the settings
- * that other resources provide were not known then.
+ * What a saved plan says about containers and images. Tags may have moved since it was reviewed, and the settings
+ * that other resources provide were not known then. A member that crashes may have been up or down at that moment.
  */
 import { tryReadFile } from "../../host/optionalFiles.ts";
 import { containerType, imageType, unknownString } from "../../naming/resourceTypes.ts";
@@ -48,11 +48,16 @@ export function hasUnknownName(plan: unknown, resource: string): boolean {
 
 /** As {@link hasUnknownName}, for a container whose label is unknown because one of its settings is. */
 export function hasUnknownLabel(plan: unknown, resource: string, label: string): boolean {
+  return plannedLabel(plan, resource, label) === unknownString;
+}
+
+/** A label of a container that the plan replaces with other labels; undefined for any other container. */
+export function plannedLabel(plan: unknown, resource: string, label: string): unknown {
   const labels = inputDiffOf(plan, containerType, resource)?.updates?.["labels"];
-  return (
-    Array.isArray(labels) &&
-    labels.some((item) => isMap(item) && item["label"] === label && item["value"] === unknownString)
-  );
+  return [labels]
+    .flat()
+    .filter(isMap)
+    .find((item) => item["label"] === label)?.["value"];
 }
 
 /** Undefined if the plan does not have the resource. */

@@ -20,6 +20,7 @@ const project = projectWith(
   { isUp: false, timeout: 580_000 },
 );
 const [seed, worker] = [`serf-${stack}-seed`, `serf-${stack}-worker-1`];
+const findApp = async () => (await containersWith(stack, { role: "app" }))[0]!;
 const remove = (containers: readonly string[]) => docker(["rm", "--force", ...containers], 60_000);
 
 /** The program exits after the seconds in a file of its data that names its version. */
@@ -49,7 +50,8 @@ async function crashAfter(seconds: number, container: string): Promise<void> {
 const incidents: Readonly<Record<string, () => Promise<unknown>>> = {
   "a workload crashes at once": () => crashAfter(0, worker),
   "a workload crashes after a while": () => crashAfter(12, worker),
-  "an app crashes": async () => crashAfter(0, (await containersWith(stack, { role: "app" }))[0]!),
+  "an app crashes at once": async () => crashAfter(0, await findApp()),
+  "an app crashes after a while": async () => crashAfter(12, await findApp()),
   "the seed is stopped": () => docker(["stop", seed], 60_000),
   "a workload is gone": () => remove([worker]),
   "the containers and the network are gone": async () => {
@@ -75,6 +77,16 @@ test.each(walk)(`with seed ${randomSeed}, a plan applies when $incident`, async 
   await incidents[step.incident]!();
   writeVersion(step.version);
   await project.succeed("preview", "--stack", stack, "--summary", "--save-plan", "plan.json");
+  await project.succeed("start", "--stack", stack, "--plan", "plan.json");
+  expect(await project.run("drift", "--stack", stack)).toMatchObject({ code: 0 });
+});
+
+test("a plan applies if it replaces a workload that has crashed since", async () => {
+  const version = walk.length + 1;
+  writeVersion(version);
+  // As an offline plan does, this one takes every member for healthy.
+  await project.succeed("preview", "--stack", stack, "--summary", "--save-plan", "plan.json");
+  await crashAfter(0, worker);
   await project.succeed("start", "--stack", stack, "--plan", "plan.json");
   expect(await project.run("drift", "--stack", stack)).toMatchObject({ code: 0 });
 });

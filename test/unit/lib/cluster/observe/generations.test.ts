@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { Generations } from "../../../../../lib/cluster/observe/generations.ts";
+import { Generations, plannedGenerations } from "../../../../../lib/cluster/observe/generations.ts";
 import type { ObservedCluster } from "../../../../../lib/cluster/observe/observedCluster.ts";
 import {
   readRecordedState,
@@ -187,4 +187,39 @@ test("a volume of the stack that has no generation is used as it is, also once t
       new Generations({ ...recorded, volumes }, { inventory }).ofVolume("rows"),
     ).toBeUndefined();
   }
+});
+
+describe("a saved plan that replaces a member", () => {
+  const type = "docker:index/container:Container";
+  const urn = `urn:pulumi:dev::serf::serf:cluster:Joiners$${type}::joiner-1`;
+  const state = {
+    ...recorded,
+    resources: [{ urn, type, name: "joiner-1", outputs: { name: "joiner" } }],
+  };
+
+  function applying(generation: string, isRunning: boolean): Generations {
+    const labels = [{ label: "serf.generation", value: generation }];
+    const plan = { resourcePlans: { [urn]: { goal: { inputDiff: { updates: { labels } } } } } };
+    const containers = [
+      container("seed", "1", { isRunning }),
+      container("joiner", "3", { isRunning }),
+    ];
+    const found = { inventory: { ...whole, containers } };
+    return new Generations(state, found, plannedGenerations(plan, state, String));
+  }
+
+  test.each([
+    ["3", false],
+    ["4", true],
+  ])("gives it generation %s, although it now runs: %s", (generation, isRunning) => {
+    expect(applying(generation, isRunning).ofContainer("joiner")).toBe(generation);
+  });
+
+  test("does not hide that another member is down", () => {
+    expect(applying("3", false).ofContainer("seed")).toBe("2");
+  });
+
+  test("cannot give it any other text", () => {
+    expect(applying("x", true).ofContainer("joiner")).toBe("3");
+  });
 });
