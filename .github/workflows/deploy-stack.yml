@@ -86,7 +86,7 @@ jobs:
       - name: Say how to approve the plan
         if: contains(fromJSON(steps.approval.outputs.waiting || '[]'), inputs.stack)
         run: |
-          advice="Stack $STACK is not deployed yet. To approve its plan, choose Actions → deploy → Run workflow,"
+          advice="The plan of stack $STACK is waiting. To approve it, choose Actions → deploy → Run workflow,"
           advice="$advice with the stack $STACK and the plan $GITHUB_RUN_ID."
           echo "::warning::$advice"
           cat >>"$GITHUB_STEP_SUMMARY" <<END
@@ -152,5 +152,5 @@ jobs:
       - name: Say how to continue
         if: failure()
         run: |
-          echo "::error::The plan of stack $STACK was not applied in full. For a new plan, which also repairs members" \
-            "that are down, choose Actions → deploy → Run workflow, and name only the stack."
+          echo "::error::Stack $STACK was not deployed; the log says why, and whether anything was changed. For a new plan," \
+            "which also repairs members that are down, choose Actions → deploy → Run workflow, and name only the stack."

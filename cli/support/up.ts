@@ -41,9 +41,7 @@ export type UpListener = (addresses: string, members: string) => Promise<void>;
 export async function bringUp(target: Stack, plan?: string, onUp?: UpListener): Promise<number> {
   const { stack, engine } = target;
   await begin(stack);
-  const code = await (plan === undefined
-    ? deployUp(target)
-    : applyPlan(target, plan, await planRefreshOptions(target)));
+  const code = await (plan === undefined ? deployUp(target) : deployPlan(target, plan));
   if (code !== 0) return code;
   await finish(stack);
   const members = await throughAgent(engine, stack, async ({ rpc, all }) => {
@@ -83,6 +81,11 @@ async function finishSite({ stack, env, settings, engines }: Stack): Promise<str
     );
   const { host } = (containers[0]?.engine ?? engines[0]).address;
   return [...lines, `The site is at ${balancerAddress({ balancer }, host)!.url}`];
+}
+
+async function deployPlan(target: Stack, plan: string): Promise<number> {
+  if (await hasMoved(target.engine, target.resources)) await recordCurrentEngine(target);
+  return await applyPlan(target, plan, await planRefreshOptions(target));
 }
 
 /**

@@ -1,9 +1,6 @@
-import { mkdirSync } from "node:fs";
-import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
-import { selfHosted } from "../../../workflows/machine.ts";
 import { containersOf, remainsOf } from "../../support/inspect.ts";
-import { byHand, expectDone, machine, passphrase, runFile, runs } from "./runs.ts";
+import { backend, byHand, expectDone, machine, passphrase, runFile, runs } from "./runs.ts";
 import { type Change, crash, expectPage, siteOn, Team } from "./team.ts";
 
 // A runner on the Docker host that keeps its home folder, and a stack that waits for a person. The tests run in order.
@@ -11,16 +8,13 @@ import { type Change, crash, expectPage, siteOn, Team } from "./team.ts";
 const stack = "e2e-runner";
 const port = 18_625;
 const settings = {
-  variables: { ENGINE_RUNNER: "docker-host", PULUMI_BACKEND_URL: "file://~/serf-state" },
+  variables: { ENGINE_RUNNER: "docker-host", PULUMI_BACKEND_URL: `file://${backend}` },
   secrets: { PULUMI_CONFIG_PASSPHRASE: passphrase },
   environments: {},
 };
 const team = new Team(stack, settings);
 
-beforeAll(async () => {
-  mkdirSync(join(machine.user(selfHosted)["HOME"]!, "serf-state"));
-  await team.begin({ ...siteOn(port), deployOn: "approval" });
-});
+beforeAll(() => team.begin({ ...siteOn(port), deployOn: "approval" }));
 
 /** @returns the summary of the merge's run. */
 async function merge(change: Change): Promise<string> {

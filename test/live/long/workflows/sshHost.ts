@@ -29,6 +29,7 @@ export async function startSshHost() {
     knownHosts: await retry(scan, { isTransient: () => true, interval: 200, timeout: 30_000 }),
     /** Has an `ssh` that logs in with the key. */
     clientFolder: join(folder, "bin"),
+    stop: () => void server.kill(),
   };
 }
 
