@@ -4,7 +4,7 @@ import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../support/docker.ts";
 import { packedPackage, programFor } from "../support/installedProgram.ts";
 
-/** In bytes. A quarter of it is the list of Go modules from which setup can build Pulumi. */
+/** In bytes. If it grows after an update of Pulumi, shorten go.sum as cli/setup/go/README.md says. */
 const largestPackage = 950_000;
 const port = 18_088;
 
