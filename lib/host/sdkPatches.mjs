@@ -107,6 +107,8 @@ export function patchLoadedSdk({ log, Resource }) {
   const isQuiet = replaceFunction(log, "debug", () => () => Promise.resolve());
   // The state would hold a stack trace of each resource's declaration, with local paths. Pulumi writes the state after
   // each resource, so a 10% smaller state also speeds up `up`.
+  replaceFunction(internalModule("runtime/stackTrace"), "getStackTrace", () => () => []);
+  // Where the SDK collects them up to 3.276.
   replaceFunction(Resource, "callsites", () => () => []);
   return isQuiet;
 }
