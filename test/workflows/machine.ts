@@ -168,7 +168,9 @@ export class Machine {
     }
     const depth = Number(inputs["fetch-depth"] ?? 1);
     const ref = inputs["ref"] ?? job.trigger.sha;
-    await git("fetch", "--quiet", ...(depth === 0 ? [] : [`--depth=${depth}`]), "origin", ref);
+    // As the action does in a workspace that an earlier job has left shallow.
+    const whole = existsSync(join(workspace, ".git", "shallow")) ? ["--unshallow"] : [];
+    await git("fetch", "--quiet", ...(depth === 0 ? whole : [`--depth=${depth}`]), "origin", ref);
     if (inputs["clean"] !== "false") await git("clean", "-ffdx", "--quiet");
     await git("checkout", "--quiet", "--force", "--detach", "FETCH_HEAD");
     return { isDone: true };

@@ -76,7 +76,7 @@ test("a state moves to another backend, and no container is replaced", async () 
   await shell("mkdir shared");
   const document = "docs/teams/state.md";
   const moved = await type(document, "npm run pulumi -- stack export", names);
-  expect(moved).toContain("Nothing changes.");
+  expect(moved).toContain("No member is touched.");
   env["PULUMI_BACKEND_URL"] = backend;
   await type(document, "npm start -- --stack prod\n    env -u PULUMI_BACKEND_URL", names);
   expect(await containersOf(stack)).toEqual(before);
