@@ -17,7 +17,7 @@ export interface Surroundings {
 type JobName = Pick<RunningJob, "runId" | "name">;
 
 /** The name of the home and the workspace that the self-hosted runner keeps. */
-export const selfHosted = "self-hosted";
+const selfHosted = "self-hosted";
 
 const network = /^(https?_proxy|no_proxy|NODE_EXTRA_CA_CERTS)$/i;
 
