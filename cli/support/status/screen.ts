@@ -97,7 +97,8 @@ export interface Note {
 
 /** @param isUnderMaintenance whether the balancer answers every request with its maintenance page. */
 export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[] {
-  const { groups, jobs = [], waiting, connections, certificates = [], faults } = status;
+  const { groups, jobs = [], connections, certificates = [] } = status;
+  const { waiting, faults } = withoutStoppedApps(status);
   const { unfinished = [], unreleased = [], rejected = [], unconfigured = [] } = status;
   const notes: Note[] = [];
   const addNote = (text: string, details: Note["details"] = []) => notes.push({ text, details });
@@ -127,7 +128,7 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
   }
   for (const { group, app } of groups) {
     // The group that it succeeds may still answer them.
-    if (app?.up === 0 && !unreleased.includes(group))
+    if (app?.up === 0 && app.running !== 0 && !unreleased.includes(group))
       addNote(`Nothing answers the requests for ${group}.`);
     if (app?.running !== 0) continue;
     addNote(
@@ -200,6 +201,19 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
     addNote(`The next ${upCommand()}${condition} repairs:`, faults.map(describeDrift));
   }
   return notes;
+}
+
+/** An app of which no instance runs has a note of its own, which its servers and containers would only repeat. */
+function withoutStoppedApps(status: Status): Pick<Status, "waiting" | "faults"> {
+  const isStopped = (name: string) =>
+    status.groups.some(({ group, app }) => group === name && app?.running === 0);
+  const containers = status.members
+    .filter(({ group }) => isStopped(group))
+    .map(({ name }) => `container ${name}-app-`);
+  return {
+    waiting: status.waiting.filter(({ backend }) => !isStopped(backend)),
+    faults: status.faults.filter(({ what }) => !containers.some((name) => what.startsWith(name))),
+  };
 }
 
 function namesByAddress(found: readonly Pick<Member, "name" | "address">[] = []) {

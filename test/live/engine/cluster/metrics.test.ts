@@ -51,7 +51,7 @@ describeUnless(await providePrometheus(), "the seed's metrics", () => {
 
   test("the example's configuration and rules pass promtool", () => {
     expect(promtool(["check", "config", "examples/monitoring/prometheus.yml"])).toContain(
-      "5 rules",
+      "9 rules",
     );
     expect(promtool(["test", "rules", "examples/monitoring/alerts.test.yml"])).toContain("SUCCESS");
   });

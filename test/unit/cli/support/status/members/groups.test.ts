@@ -1,6 +1,12 @@
 import { expect, test } from "vitest";
-import { groupsOf } from "../../../../../../cli/support/status/members.ts";
-import { isHealthy, noStatus, formatStatus } from "../../../../../../cli/support/status/screen.ts";
+import { engineRow } from "../../../../../../cli/support/drift/rows.ts";
+import { groupsOf, membersOf } from "../../../../../../cli/support/status/members.ts";
+import {
+  isHealthy,
+  noStatus,
+  formatStatus,
+  statusNotes,
+} from "../../../../../../cli/support/status/screen.ts";
 import type { BalancedServer } from "../../../../../../lib/apps/balancer/control.ts";
 import type { Member } from "../../../../../../lib/serf/members.ts";
 import type { FoundContainer } from "../../../../../../lib/docker/found.ts";
@@ -88,6 +94,21 @@ test.each([
   const servers = [server("web-1", status)];
   const groups = groupsOf({ expected, members: expected, containers, servers });
   expect(isHealthy({ ...noStatus, groups })).toBe(expectedly);
+});
+
+test("a stopped app is reported once, and other failures still are", () => {
+  const servers = [server("web-1", "down"), server("web-2", "down")];
+  const containers = ["web-1", "web-2"].map((name) => instance(name, "nginx:1", false));
+  const observed = { expected, members: expected, containers, servers };
+  const faults = ["web-1-app-e0df116", "web-2-app-0a1b2c3", "web-2"].map((name) =>
+    engineRow(`container ${name}`, "running", "exited"),
+  );
+  const members = membersOf(observed, new Map());
+  const status = { groups: groupsOf(observed), members, waiting: servers, faults };
+  expect(statusNotes(status, false)).toEqual([
+    { text: "web is down: no instance runs. `npm start` brings it back.", details: [] },
+    { text: "The next `npm start` repairs:", details: ["The container web-2 has exited."] },
+  ]);
 });
 
 test("the screen shows overall health first, and repairs last", () => {
