@@ -1,5 +1,6 @@
 /** Converts ports: the site's goes to the balancer, the other published ones to the setting `ports`. */
 import { dockerHostProxy } from "../../settings/apps/balancer.ts";
+import { nonHttpPorts } from "../../settings/apps/ports.ts";
 import { parsePort } from "../../settings/program/publishedPorts.ts";
 import { hasHealthCheck } from "./commands.ts";
 import { best, type Conversion, type Service } from "./conversion.ts";
@@ -10,15 +11,6 @@ import { type ComposePort, countOf, dependenciesOf } from "./model.ts";
 const webPorts = [
   ...[80, 8080, 8000, 3000, 5000, 4000, 4200, 5173, 3001, 8001, 8081, 8888],
   ...[1880, 2283, 2368, 5601, 5678, 8065, 8069, 8096, 8123, 9000, 9090],
-];
-
-/** The ports of other protocols, including HTTP over TLS. */
-const otherPorts = [
-  ...[21, 22, 25, 53, 110, 143, 389, 443, 465, 587, 636, 993, 995, 1025, 1433, 1883, 2181, 2222],
-  ...[
-    3306, 4222, 5432, 5671, 5672, 6379, 8443, 8883, 9092, 9229, 9443, 11_211, 25_565, 27_017,
-    50_051,
-  ],
 ];
 
 /** Tools with a web interface that run beside a site. */
@@ -56,7 +48,7 @@ function httpCandidates({ compose: { ports = [] } }: Service): ComposePort[] {
   const udp = ports.filter(({ protocol }) => protocol === "udp").map(({ target }) => target);
   return ports.filter(
     ({ target, published = "" }) =>
-      /^\d+$/.test(published) && ![...udp, ...otherPorts].includes(target),
+      /^\d+$/.test(published) && ![...udp, ...nonHttpPorts].includes(target),
   );
 }
 
@@ -180,6 +172,6 @@ function isUsualPort(service: Service, value: string | null): boolean {
   const port = Number(value);
   // An env file that all services share also has the ports of the others.
   const isOfOthers =
-    databasePort(service) !== undefined && [...webPorts, ...otherPorts].includes(port);
+    databasePort(service) !== undefined && [...webPorts, ...nonHttpPorts].includes(port);
   return value === null || isOfOthers || (service.image.ports ?? []).includes(`${port}/tcp`);
 }

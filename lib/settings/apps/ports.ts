@@ -44,3 +44,12 @@ export function wantedPorts(
   }
   return wanted;
 }
+
+/** The usual ports of protocols other than plain HTTP. */
+export const nonHttpPorts: readonly number[] = [
+  ...[21, 22, 25, 53, 110, 143, 389, 443, 465, 587, 636, 993, 995, 1025, 1433, 1883, 2181, 2222],
+  ...[
+    3306, 4222, 5432, 5671, 5672, 6379, 8443, 8883, 9092, 9229, 9443, 11_211, 25_565, 27_017,
+    50_051,
+  ],
+];

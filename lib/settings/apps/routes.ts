@@ -2,7 +2,7 @@
 import { assignment } from "../../host/advice.ts";
 import type { BalancedApp } from "./balancedApps.ts";
 import type { Balancer } from "./balancer.ts";
-import { wantedPorts } from "./ports.ts";
+import { nonHttpPorts, wantedPorts } from "./ports.ts";
 
 /** The requests that an app gets for one of its host names. */
 export interface Route {
@@ -83,8 +83,7 @@ export function routeErrors(balancer: Balancer, apps: readonly BalancedApp[]): s
   if (silent.length > 1) {
     errors.push(
       `${silent.map(({ group }) => `groups.${group}.app`).join(" and ")} have only a port, which does not say who gets ` +
-        "the requests from outside; give that one a check, for example " +
-        assignment(`groups.${silent[0]!.group}.app.check`, "/"),
+        `the requests from outside; ${siteAdvice(silent)}`,
     );
   }
   const owners = new Map<string, string>();
@@ -101,6 +100,18 @@ export function routeErrors(balancer: Balancer, apps: readonly BalancedApp[]): s
     claim(`port ${port}`, setting, "choose another port for one of them");
   }
   return errors;
+}
+
+/** A command for the wrong app would make a database the site, so there is one only if the ports leave no doubt. */
+function siteAdvice(apps: readonly BalancedApp[]): string {
+  const [site, another] = apps.filter(({ port = 0 }) => !nonHttpPorts.includes(port));
+  if (site === undefined || another !== undefined)
+    return "set `check: /` in the one that serves the site, or `internal: true` in the others";
+  const others = apps.filter((app) => app !== site);
+  return (
+    `give the web app a check, for example ${assignment(`groups.${site.group}.app.check`, "/")}, or keep the others private ` +
+    `with ${others.map(({ group }) => assignment(`groups.${group}.app.internal`, true)).join(" and ")}`
+  );
 }
 
 function claimedRequests(app: BalancedApp): string[] {

@@ -61,7 +61,7 @@ test.each([
     [{ group: "a" }, { group: "b" }],
     [
       "groups.a.app and groups.b.app have only a port, which does not say who gets the requests from outside; " +
-        "give that one a check, for example `pulumi config set --path groups.a.app.check /`",
+        "set `check: /` in the one that serves the site, or `internal: true` in the others",
     ],
   ],
   [

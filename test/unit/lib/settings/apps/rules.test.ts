@@ -3,6 +3,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { unknownString } from "../../../../../lib/naming/resourceTypes.ts";
+import { balancedApps } from "../../../../../lib/settings/apps/groups.ts";
+import { httpRoutes } from "../../../../../lib/settings/apps/routes.ts";
 import { appNotes, appWarnings, pemError } from "../../../../../lib/settings/apps/rules.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { settingsErrorsOf, place } from "../../../support/settings.ts";
@@ -110,4 +112,25 @@ test("the settings refuse what HAProxy could not read", () => {
       /^secrets\.site is no certificate with its private key, .* --path secrets\.site < FILE`$/,
     ),
   ]);
+});
+
+test.each([0, 1])("advice %i for a web app and a database makes the web app the site", (index) => {
+  const apps: Record<string, object> = {
+    db: { image: "postgres", port: 5432, checkCommand: "pg_isready" },
+    web: { image: "shop", port: 3000, checkCommand: "bin/health" },
+  };
+  const values = () => ({
+    balancer: JSON.stringify({ port: 8080 }),
+    groups: JSON.stringify({
+      db: { count: 1, app: apps["db"] },
+      web: { count: 2, app: apps["web"] },
+    }),
+  });
+  const commands = /`pulumi config set --path groups\.(\w+)\.app\.(\w+) (\S+)`/g;
+  const advice = [...settingsErrorsOf(values()).join().matchAll(commands)];
+  expect(advice).toHaveLength(2);
+  const [, group = "", key = "", value = ""] = advice[index]!;
+  apps[group] = { ...apps[group], [key]: value === "true" || value };
+  const { groups } = parseSettings(values(), place);
+  expect(httpRoutes(balancedApps(groups)).map(({ name }) => name)).toEqual(["web"]);
 });
