@@ -17,6 +17,7 @@ import { appCommands } from "./commandLines/deploy.ts";
 import { attributesImage } from "./support/attributesImage.ts";
 import { stackData } from "./support/data.ts";
 import { interruptible } from "./support/interruptible.ts";
+import { settleKilledRestore } from "./support/killedRestore.ts";
 import { command, resolveUserPath } from "./support/stack/arguments.ts";
 import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
 import { ownerOf, type Stack } from "./support/stack/state.ts";
@@ -33,6 +34,7 @@ await command(appCommands.backup, async ({ positionals: [group = "", typed = ""]
   for (const note of omissionsOf(target, group)) printNote(note);
   // An `up` would start containers that are not paused.
   return await betweenChanges(labels, async () => {
+    await settleKilledRestore(target);
     const { taken: volumes, leftOut } = volumesToBackUp(
       target.stack,
       group,

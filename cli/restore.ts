@@ -15,14 +15,19 @@ import { namesOf, project } from "../lib/naming/names.ts";
 import { appCommands } from "./commandLines/deploy.ts";
 import { attributesImage } from "./support/attributesImage.ts";
 import { interruptible } from "./support/interruptible.ts";
+import { settleKilledRestore } from "./support/killedRestore.ts";
+import { confirmReplacement, previousFileFor, replaceData } from "./support/restoreInPlace.ts";
 import { command, resolveUserPath } from "./support/stack/arguments.ts";
 import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
 import { ownerOf } from "./support/stack/state.ts";
 
 await command(
   appCommands.restore,
-  async ({ positionals: [group = "", typed = ""], ...invocation }) => {
+  async ({ positionals: [group = "", typed = ""], options, ...invocation }) => {
     const { stack, settings } = invocation;
+    const { "in-place": isInPlace = false, yes = false } = options;
+    if (yes && !isInPlace)
+      throw new UserError("--yes needs --in-place, whose question it answers.");
     const file = resolveUserPath(typed);
     if (typeof sizeOf(file) !== "number") {
       throw new UserError(`FILE is "${typed}", but there is no such file; name a backup.`);
@@ -78,12 +83,28 @@ await command(
     if (parts.length === 0)
       throw new UserError(`${typed} has no volume of ${group}, so nothing was restored.`);
     const provideImage = (engine: Engine) => attributesImage(engine, invocation);
-    const restored = await betweenChanges(ownerOf(target).labels, () =>
-      interruptible((signal) =>
-        restoreBackup(file, parts, { prefix, labels, provideImage }, signal),
-      ),
-    );
-    print(`Restored ${restored.join(", ")}. ${upCommand(stack)} starts ${group} with this data.`);
+    const replacement = {
+      group,
+      file,
+      previousFile: previousFileFor(group, file),
+      parts,
+      engines: target.engines,
+      owner: ownerOf(target),
+      prefix,
+      labels,
+      provideImage,
+    };
+    const fillEmptyVolumes = async () => {
+      const restored = await interruptible((signal) =>
+        restoreBackup(file, parts, replacement, signal),
+      );
+      print(`Restored ${restored.join(", ")}. ${upCommand(stack)} starts ${group} with this data.`);
+    };
+    if (isInPlace && !(await confirmReplacement(target, replacement, yes))) return 1;
+    await betweenChanges(ownerOf(target).labels, async () => {
+      await settleKilledRestore(target);
+      await (isInPlace ? replaceData(target, replacement) : fillEmptyVolumes());
+    });
     return 0;
   },
 );

@@ -9,6 +9,7 @@ import { labelFilters, labelsOf } from "../lib/naming/labels.ts";
 import { namesOf } from "../lib/naming/names.ts";
 import { inspectCommands } from "./commandLines/cluster.ts";
 import { clusterEvents } from "./support/events.ts";
+import { noteKilledRestore } from "./support/killedRestore.ts";
 import { command, type CommandStack } from "./support/stack/arguments.ts";
 import { currentProject } from "./support/stack/state.ts";
 import { applyEvent, type PageEvent, PageServer, pageState } from "./support/status/pageServer.ts";
@@ -48,6 +49,7 @@ await command(
       await requireEngine(target.engine);
       throw error;
     });
+    await noteKilledRestore(target);
     if (serve) {
       const page = await PageServer.start();
       print(`The cluster is shown at ${page.url} until you press Ctrl-C.`);

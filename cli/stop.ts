@@ -5,13 +5,17 @@ import { namesOf, project } from "../lib/naming/names.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { claimantOf } from "../lib/cluster/neighbourTable/demand.ts";
 import { releaseEntries } from "../lib/cluster/neighbourTable/limits.ts";
+import { betweenChanges } from "../lib/apps/release/lock.ts";
+import { pinNamedImages } from "../lib/docker/images/pinned.ts";
 import { deployCommands } from "./commandLines/deploy.ts";
 import { confirmDefaultStack } from "./support/stack/question.ts";
 import { command } from "./support/stack/arguments.ts";
-import { ownerOf } from "./support/stack/state.ts";
+import { keptVolumes, ownerOf } from "./support/stack/state.ts";
 import { staleLocks, finish, forget, recover } from "./support/stack/recovery.ts";
 import { hasEmbeddedBackend, archiveState } from "./support/stack/stateFiles.ts";
 import { destroy } from "./support/destroy.ts";
+import { settlePinnedImages } from "./support/keptData.ts";
+import { findKilledRestore, settleKilledRestore } from "./support/killedRestore.ts";
 import { removeLost } from "./support/lostState.ts";
 import { refuseOtherEngine, refuseProtected } from "./support/destroyChecks.ts";
 import { recordCurrentEngine } from "./support/up.ts";
@@ -35,6 +39,11 @@ await command(deployCommands.stop, async ({ options, isNamed, ...selected }) => 
   if (stateError !== undefined && !hasEmbeddedBackend(target.env)) throw new UserError(stateError);
   await recover(target);
   const removed = [owner.labels];
+  // The last `up` may have been that of an earlier version, or of another file.
+  for (const each of target.engines)
+    await pinNamedImages(each, owner.labels, target.settings.groups);
+  if (await findKilledRestore(target))
+    await betweenChanges(owner.labels, () => settleKilledRestore(target));
   if (isUp) {
     const code = await destroy(
       hasMoved ? await recordCurrentEngine(target) : target,
@@ -50,6 +59,7 @@ await command(deployCommands.stop, async ({ options, isNamed, ...selected }) => 
     if (lost === undefined) return 1;
     removed.push(...lost);
   }
+  await settlePinnedImages(owner.labels, target.engines, keptVolumes(target, removesData));
   const { hostAgentDir } = namesOf(project, owner.labels[stackLabel]);
   await rm(hostAgentDir, { recursive: true, force: true });
   // Also neighbour table entries that the state does not record, such as those of a lost state.

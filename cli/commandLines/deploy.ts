@@ -130,9 +130,15 @@ export const appCommands = {
   restore: {
     name: "restore",
     summary: "Fills the volumes of a group from a backup.",
-    details: "Run it before the group starts. A volume that has data is never overwritten.",
+    details: "Without --in-place it refuses a volume that has data or is in use.",
     example: "db db.tar.gz --stack shop",
     positionals: ["GROUP", "FILE"],
+    options: {
+      "in-place": {
+        help: "saves and replaces the present data, and stops only its containers meanwhile",
+      },
+      yes: { help: "with --in-place: does not ask" },
+    },
     state: "usable",
     changesStack: true,
   },

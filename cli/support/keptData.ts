@@ -3,6 +3,8 @@ import { migrateAnonymousVolumes } from "../../lib/apps/dataFolders.ts";
 import type { GroupVolume } from "../../lib/cluster/data/groupVolumes.ts";
 import { type DockerObjects, keptVolumeNotes } from "../../lib/cluster/observe/leftovers.ts";
 import type { Engines } from "../../lib/docker/engine.ts";
+import { findPinnedImages } from "../../lib/docker/images/pinned.ts";
+import { removeIfExists } from "../../lib/docker/requests.ts";
 import { print } from "../../lib/host/printable.ts";
 import type { Labels } from "../../lib/naming/labels.ts";
 import { namesFromLabels } from "../../lib/naming/names.ts";
@@ -26,8 +28,31 @@ export async function keepAppData(
   engines: Engines,
   isKept: (volume: string) => boolean,
 ): Promise<void> {
-  const { prefix } = namesFromLabels(labels);
-  // Either all data volumes are kept or none, so any such name works here.
-  if (isKept(`${prefix}-app-1-data`))
+  if (keepsData(labels, isKept))
     await Promise.all(engines.map((engine) => migrateAnonymousVolumes(engine, labels)));
+}
+
+function keepsData(labels: Labels, isKept: (volume: string) => boolean): boolean {
+  // Either all data volumes are kept or none, so any such name works here.
+  return isKept(`${namesFromLabels(labels).prefix}-app-1-data`);
+}
+
+/** After a destroy: names the pinned images if data is kept, and removes them otherwise. */
+export async function settlePinnedImages(
+  labels: Labels,
+  engines: Engines,
+  isKept: (volume: string) => boolean,
+): Promise<void> {
+  for (const engine of engines) {
+    for (const names of await findPinnedImages(engine, labels)) {
+      if (keepsData(labels, isKept)) {
+        print(
+          `The image ${names.join(", ")} is kept like data, since the stack's file has named it and no registry has it.`,
+        );
+        continue;
+      }
+      for (const name of names) await removeIfExists(engine, `/images/${name}`);
+      print(`Removed the image ${names.join(", ")}.`);
+    }
+  }
 }

@@ -35,7 +35,7 @@ import type { Layer, LayerFactory, LayerInput } from "./layer.ts";
 import { loadSettings } from "./loadSettings.ts";
 import { claimGossipPort, claimPorts } from "./portClaims.ts";
 import { checkEngines, checkReplacements, checkSharedCluster, refuse, warn } from "./preflight.ts";
-import { reconcile, reserveAddresses } from "./reconcile.ts";
+import { reconcile, reserveAddresses, settleKilledRestore } from "./reconcile.ts";
 import { describeChange } from "./review.ts";
 import { isUnitTest, savedPlan } from "./runMode.ts";
 import type { StackPlan } from "./stackPlan.ts";
@@ -139,6 +139,7 @@ async function reconcileAndObserve(
   topology: Topology,
 ): Promise<ObservedCluster> {
   await checkEngines(cluster, wanted, builder, layer);
+  await settleKilledRestore(wanted);
   const removed = removedEngines(wanted.recorded.engineHosts, wanted.engines);
   const found = await topology.readObjects([...wanted.engines, ...removed], wanted.owner);
   const inventory = await reconcile(cluster, wanted, found, layer, topology);

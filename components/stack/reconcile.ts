@@ -8,9 +8,18 @@ import { describeObjects, removeObjects } from "../../lib/cluster/observe/leftov
 import { retryUnstarted, findUnstarted } from "../../lib/cluster/containers/lifecycle.ts";
 import { readUsedAddresses, reserve } from "../../lib/cluster/observe/taken.ts";
 import { findUnrecorded, type StackObjects } from "../../lib/cluster/observe/unrecorded.ts";
+import { provideAttributesImage } from "../../lib/cluster/data/backup/attributes.ts";
+import {
+  readJournal,
+  settledNote,
+  settleRestore,
+  unsettledNote,
+} from "../../lib/cluster/data/backup/journal.ts";
+import { withDataLock } from "../../lib/cluster/rollout/leave.ts";
 import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import type { Inventory } from "../../lib/docker/found.ts";
+import { pinNamedImages } from "../../lib/docker/images/pinned.ts";
 import type { Owner } from "../../lib/naming/labels.ts";
 import { readRunningAgent } from "../../lib/serf/process.ts";
 import { agentIn, stopStackAgent } from "../../lib/serf/stackAgent.ts";
@@ -37,8 +46,30 @@ export async function reconcile(
   });
   const inventory = await withCrashLoopsDown(await topology.repair(cleaned, mayChange));
   if (cluster.mayHaveProcess) await stopUnrecordedAgent(wanted, mayChange);
+  for (const engine of mayChange ? wanted.engines : [])
+    await pinNamedImages(engine, wanted.owner.labels, wanted.settings.groups, true);
   await layer.reconcile(wanted.agents, mayChange);
   return inventory;
+}
+
+/** Comes before the engines are read: a new container must not start on the volumes of a restore that was killed. */
+export async function settleKilledRestore(wanted: DesiredStack): Promise<void> {
+  const {
+    engines,
+    names: { prefix },
+    owner,
+    settings,
+    fallbacks,
+  } = wanted;
+  const journal = await readJournal(engines, prefix);
+  if (journal === undefined) return;
+  if (isReadOnlyRun()) return void pulumi.log.warn(unsettledNote(journal));
+  const builder = Promise.resolve(settings.builderImage ?? fallbacks.builderImage);
+  const provideImage = (engine: Engine) => provideAttributesImage(engine, () => builder);
+  const settled = await withDataLock(owner.labels, () =>
+    settleRestore({ engines, owner, prefix, provideImage }),
+  );
+  if (settled !== undefined) void pulumi.log.warn(settledNote(settled));
 }
 
 /**

@@ -16,7 +16,7 @@ const noticeTime = 10_000;
 /** Waits until everything is healthy, or returns a message for each unhealthy instance or balancer. */
 export async function findUnhealthy(
   instances: readonly CheckedInstance[],
-  balancers: Balancing["balancers"] = [],
+  balancers: readonly Pick<Balancing["balancers"][number], "container" | "engine">[] = [],
 ): Promise<string[]> {
   const failures = await mapParallel(instances, parallelChecks, instanceFailure);
   const healthy = new Set(instances.filter((_, index) => !failures[index]).map(({ id }) => id));

@@ -8,6 +8,7 @@ import {
   isOn,
 } from "../../docker/found.ts";
 import { clientArguments } from "../../docker/host.ts";
+import { isPinned } from "../../docker/images/pinned.ts";
 import { isManagedContainer, listAll, listNetworks, stackImage } from "../../docker/inventory.ts";
 import { removeIfExists } from "../../docker/requests.ts";
 import type { SwarmObject } from "../../docker/swarm.ts";
@@ -49,7 +50,10 @@ export async function readObjects(labels: Labels, engines: Engines): Promise<Doc
     containers: containers.filter(isManagedContainer),
     networks: networks.filter(isOurs),
     volumes: volumes.filter(isOurs),
-    images: images.flatMap((image) => stackImage(image, labels) ?? []),
+    // Pinned images outlive their state, and are no sign that one was lost.
+    images: images.flatMap((image) =>
+      isPinned(image, labels) ? [] : (stackImage(image, labels) ?? []),
+    ),
     swarm,
     engines,
   };

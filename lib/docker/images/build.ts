@@ -21,6 +21,7 @@ import { type ImageSource, contextFiles } from "./buildContext.ts";
 import { expandHome } from "../../host/localFiles.ts";
 import { type Builder, chooseBuilder, dockerfileOf, sshSource } from "./builder.ts";
 import { removeKeptTags } from "./keptTags.ts";
+import { isPinned } from "./pinned.ts";
 
 export interface ImageBuild extends Omit<ImageSource, "args"> {
   readonly image: string;
@@ -165,7 +166,8 @@ export async function removeImage(
   // Members still use the image: the change to another one stopped halfway and was reverted.
   if (dependents !== undefined && dependents.length > 0) return;
   // Only the stack's images: the name may since have moved to somebody else's image.
-  const names = (await listImages(engine, labels)).flatMap(({ names }) => names);
+  const removable = (await listImages(engine, labels)).filter((found) => !isPinned(found, labels));
+  const names = removable.flatMap(({ names }) => names);
   const containers = await listContainers(engine, labels);
   const isStackEmpty = containers.every((container) => container.labels[roleLabel] === undefined);
   // The release keeps the images of recent versions for rollbacks; see `lib/apps/versions.ts`.

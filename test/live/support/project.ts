@@ -17,7 +17,7 @@ import { clientEngine } from "../../../lib/docker/engine.ts";
 import { parseMembers } from "./serfMembers.ts";
 import { terminateAgent } from "../../../lib/serf/process.ts";
 import { runningAgents } from "../../../lib/serf/stackAgent.ts";
-import { labelsOf, stateLabel } from "../../../lib/naming/labels.ts";
+import { copierLabel, labelsOf, stateLabel } from "../../../lib/naming/labels.ts";
 import type { Member } from "../../../lib/serf/members.ts";
 import { namesOf } from "../../../lib/naming/names.ts";
 import { run } from "../../../lib/host/run.ts";
@@ -29,6 +29,9 @@ import {
 import { claimantOf } from "../../../lib/cluster/neighbourTable/demand.ts";
 import { releaseEntries } from "../../../lib/cluster/neighbourTable/limits.ts";
 import { removeKeptTags } from "../../../lib/docker/images/keptTags.ts";
+import { findPinnedImages } from "../../../lib/docker/images/pinned.ts";
+import { findContainers } from "../../../lib/docker/inventory.ts";
+import { removeIfExists } from "../../../lib/docker/requests.ts";
 import type { SimulatedHost } from "./hosts/host.ts";
 
 /** The output and exit code of a command. */
@@ -255,6 +258,13 @@ export async function removeRemainsIn(project: string, stack: string): Promise<v
   const engine = clientEngine();
   const labels = labelsOf(project, stack);
   const objects = await readObjects(labels, [engine]);
+  // What a killed restore leaves.
+  for (const { name } of objects.volumes) {
+    for (const { id } of await findContainers(engine, { label: [copierLabel], volume: [name] }))
+      await removeIfExists(engine, `/containers/${id}?force=1`);
+  }
+  for (const outcome of ["old", "new"])
+    await removeIfExists(engine, `/volumes/${namesOf(project, stack).prefix}.restore-${outcome}`);
   const agents = runningAgents(namesOf(project, stack).host);
   await Promise.all(agents.map((agent) => terminateAgent(agent)));
   await removeObjects(labels, objects);
@@ -263,4 +273,6 @@ export async function removeRemainsIn(project: string, stack: string): Promise<v
     await removeKeptTags(engine, ofState);
     await releaseEntries(engine, claimantOf(ofState));
   }
+  for (const name of (await findPinnedImages(engine, labels)).flat())
+    await removeIfExists(engine, `/images/${name}`);
 }

@@ -195,3 +195,24 @@ test("what a state in another backend has is removed only if that state is named
   expect(await stop({ resources: [] }, "--yes", "--state=theirs")).toBe(0);
   expect(remaining()).toEqual([]);
 });
+
+test.each(["serf-test:web-0123456789ab", "sha256:good"])(
+  "the built image %s that the stack's file names is kept like data",
+  async (image) => {
+    const config = { groups: { web: { count: 1, app: { image } } } };
+    const built = { config: { Labels: labels } };
+    engine.addImage("sha256:good", { names: ["serf-test:web-0123456789ab"], ...built });
+    engine.addImage("sha256:bad", { names: ["serf-test:web-ba9876543210"], ...built });
+    expect(await stop({ config })).toBe(0);
+    expect(engine.images).toMatchObject([{ id: "sha256:good" }]);
+    expect(printed.join()).toMatch(/The image serf-test:web-0123456789ab.* is kept like data/);
+    // It is no sign of a lost state, which would need --yes.
+    expect(await stop({ config, resources: [] })).toBe(0);
+    expect(
+      await stop({ config: { ...config, retainData: true }, resources: [] }, "--volumes"),
+    ).toBe(0);
+    expect(engine.images).toHaveLength(1);
+    expect(await stop({ config, resources: [] }, "--volumes")).toBe(0);
+    expect(engine.images).toEqual([]);
+  },
+);

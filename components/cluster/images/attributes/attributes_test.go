@@ -49,10 +49,10 @@ func rootWith(t *testing.T, files ...string) string {
 
 func inVolumes(root, file string) string { return filepath.Join(root, volumesFolder, file) }
 
-func runIn(t *testing.T, root, action string) (result report) {
+func runIn(t *testing.T, root string, args ...string) (result report) {
 	t.Helper()
 	self, _ := os.Executable()
-	command := exec.Command(self, action)
+	command := exec.Command(self, args...)
 	command.Env = []string{rootVariable + "=" + root, "GORACE=atexit_sleep_ms=0"}
 	command.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags:  syscall.CLONE_NEWUSER,

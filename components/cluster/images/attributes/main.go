@@ -1,7 +1,7 @@
 // Saves and restores what Docker's archives leave out of a volume: ACLs and other extended attributes.
 //
-// It runs in the container through which a backup is copied, with the argument save or restore. The paths and the
-// report are shared with lib/cluster/data/backup.
+// It runs in the container through which a backup is copied, with the argument save or restore. A restore in place
+// has more actions; see aside.go. The paths and the report are shared with lib/cluster/data/backup.
 package main
 
 import (
@@ -57,7 +57,14 @@ type report struct {
 
 func main() {
 	result := report{UIDMap: textOf("/proc/self/uid_map"), GIDMap: textOf("/proc/self/gid_map")}
-	action := map[string]func(*report) error{"save": save, "restore": restore}[os.Args[1]]
+	action := map[string]func(*report) error{
+		"save":      save,
+		"restore":   restore,
+		"set-aside": onEachVolume(volume.setAside),
+		"sync":      onEachVolume(func(volume) error { return nil }),
+		"put-back":  onEachVolume(volume.putBack),
+		"discard":   onEachVolume(volume.discard),
+	}[os.Args[1]]
 	if err := action(&result); err != nil {
 		result.Error = err.Error()
 	}

@@ -101,7 +101,7 @@ function withContainers<T>(
     new Map(volumes.map(({ name }) => [shortName(source, name), name])),
     (container) =>
       withContainers(source, others, (open) => work([{ ...part, container }, ...open])),
-    image instanceof Error ? undefined : { image, action: "save" },
+    image instanceof Error ? undefined : { image, command: ["save"] },
   );
 }
 

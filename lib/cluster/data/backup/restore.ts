@@ -5,6 +5,7 @@ import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { extract } from "tar-stream";
 import type { Engine } from "../../../docker/engine.ts";
+import type { FoundVolume } from "../../../docker/found.ts";
 import { findContainers, listVolumes } from "../../../docker/inventory.ts";
 import { createVolume, removeIfExists } from "../../../docker/requests.ts";
 import { destroyCommand } from "../../../host/advice.ts";
@@ -30,6 +31,8 @@ export interface RestoreTarget {
   /** The labels of new volumes. */
   readonly labels: Labels;
   readonly provideImage: ProvideImage;
+  /** Whether the caller has set the volumes' files aside, and puts them back after an error. Default: no. */
+  readonly isInPlace?: boolean;
 }
 
 /** A part of a backup, and the engine that gets it. */
@@ -46,13 +49,15 @@ export interface RestoredPart {
 export async function restoreBackup(
   file: string,
   parts: readonly RestoredPart[],
-  { prefix, labels, provideImage }: RestoreTarget,
+  { prefix, labels, provideImage, isInPlace = false }: RestoreTarget,
   signal: AbortSignal,
 ): Promise<string[]> {
   const checked = [];
   for (const { engine, manifest } of parts) {
     const volumes = new Map(manifest.volumes.map(({ name }) => [name, `${prefix}-${name}`]));
-    const existing = await emptyVolumesAmong(engine, [...volumes.values()], labels);
+    const found = await existingVolumes(engine, [...volumes.values()], labels);
+    const existing = found.map(({ name }) => name);
+    if (!isInPlace) await refuseUnlessEmpty(engine, existing);
     const image = manifest.hasAttributes
       ? await provideImage(engine).catch(refuseWithoutAttributes)
       : undefined;
@@ -77,13 +82,13 @@ export async function restoreBackup(
         await unpack(engine, file, manifest, container, signal);
         if (image !== undefined) await restoreAttributes(engine, container, signal);
       };
-      const program = image === undefined ? undefined : { image, action: "restore" as const };
+      const program = image === undefined ? undefined : { image, command: ["restore"] };
       await withVolumes(engine, volumes, fill, program);
     }
   } catch (error) {
     for (const { engine, name } of created)
       await removeIfExists(engine, `/volumes/${name}`).catch(() => incomplete.push(name));
-    if (incomplete.length === 0) throw error;
+    if (incomplete.length === 0 || isInPlace) throw error;
     throw new UserError(
       `${(error as Error).message}. These volumes may now have a part of the data; remove them before the group starts: ${incomplete.join(" ")}`,
     );
@@ -158,16 +163,12 @@ async function restoreAttributes(
   );
 }
 
-/**
- * The volumes that exist already.
- *
- * @throws UserError if one is another stack's, is in use or has data.
- */
-async function emptyVolumesAmong(
+/** @throws UserError if one is another stack's. */
+export async function existingVolumes(
   engine: Engine,
   names: readonly string[],
   labels: Labels,
-): Promise<string[]> {
+): Promise<FoundVolume[]> {
   const existing = (await listVolumes(engine)).filter(({ name }) => names.includes(name));
   const stack = ofAnyState(labels);
   // The group would mount a volume without labels, so it counts as the stack's.
@@ -179,9 +180,7 @@ async function emptyVolumesAmong(
       `The volume ${foreign.name} does not belong to this stack, so nothing was restored; rename the group.`,
     );
   }
-  const existingNames = existing.map(({ name }) => name);
-  await refuseUnlessEmpty(engine, existingNames);
-  return existingNames;
+  return existing;
 }
 
 async function refuseUnlessEmpty(engine: Engine, volumes: readonly string[]): Promise<void> {
@@ -198,7 +197,8 @@ async function refuseUnlessEmpty(engine: Engine, volumes: readonly string[]): Pr
   const [reason, steps] =
     used.length > 0 ? ["is in use", `${destroyCommand()} and ${removal}`] : ["has data", removal];
   throw new UserError(
-    `The volume ${first} ${reason}, so nothing was restored; to replace the group's data, run ${steps} first.`,
+    `The volume ${first} ${reason}, so nothing was restored; to replace the group's data, run ${steps} first. ` +
+      "Or add --in-place, which saves the present data, and keeps the rest of the stack running.",
   );
 }
 

@@ -8,6 +8,7 @@ import { createContainer, requestIgnoringGone } from "../../../docker/requests.t
 import { UserError } from "../../../host/errors.ts";
 import { printNote } from "../../../host/printable.ts";
 import { run } from "../../../host/run.ts";
+import { copierLabel } from "../../../naming/labels.ts";
 import { volumesFolder } from "./archive.ts";
 
 /** A tar archive without entries. */
@@ -16,7 +17,7 @@ const emptyArchive = "\0".repeat(1024);
 /** The program that copies attributes, and what it does when the container is started. */
 interface Program {
   readonly image: string;
-  readonly action: "save" | "restore";
+  readonly command: readonly string[];
 }
 
 /**
@@ -40,7 +41,8 @@ export async function withVolumes<T>(
   }));
   const body = {
     Image: image,
-    Cmd: [program?.action ?? "-"],
+    Cmd: program?.command ?? ["-"],
+    Labels: { [copierLabel]: "true" },
     HostConfig: { NetworkMode: "none", Mounts: mounts },
   };
   let container: string | undefined;

@@ -41,7 +41,7 @@ test.each([
     engine.addContainer("stranded", { ...stopped, error: "network not found" });
     const wanted = {
       owner: { labels, recorded: new Set(["stranded"]) },
-      settings: { hostAgent: false, engines: [listed] },
+      settings: { hostAgent: false, engines: [listed], groups: [] },
       engines,
       names: namesOf("serf", "test"),
       recorded: {},

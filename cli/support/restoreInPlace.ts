@@ -1,0 +1,134 @@
+/** What `restore --in-place` asks before it begins, and checks at its end. */
+import { access, constants } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { checkOf } from "../../lib/apps/instances.ts";
+import { findUnhealthy } from "../../lib/apps/siteHealth.ts";
+import { agentContainersOn } from "../../lib/cluster/containers/lifecycle.ts";
+import {
+  awaitWorkloads,
+  hasWorkload,
+  readyTimeouts,
+} from "../../lib/cluster/containers/readiness.ts";
+import {
+  findAffected,
+  type Replacement,
+  restoreInPlace,
+} from "../../lib/cluster/data/backup/inPlace.ts";
+import { rejoinMembers } from "../../lib/cluster/data/backup/rejoin.ts";
+import type { FoundContainer } from "../../lib/docker/found.ts";
+import { ownCommand, upCommand } from "../../lib/host/advice.ts";
+import { UserError } from "../../lib/host/errors.ts";
+import { print } from "../../lib/host/printable.ts";
+import { shellQuote } from "../../lib/host/shellQuote.ts";
+import { groupLabel, memberLabel } from "../../lib/naming/labels.ts";
+import { balancerGroup } from "../../lib/settings/apps/groups.ts";
+import { stackData } from "./data.ts";
+import { interruptible } from "./interruptible.ts";
+import { noteKilledRestore } from "./killedRestore.ts";
+import { confirmAtTerminal } from "./stack/question.ts";
+import type { Stack } from "./stack/state.ts";
+
+/** Beside the backup, where the user already keeps such data. */
+export function previousFileFor(group: string, file: string): string {
+  const time = new Date().toISOString().replaceAll(/[-:.]/g, "");
+  return join(dirname(file), `${group}-before-restore-${time}.tar.gz`);
+}
+
+function inPlaceCommand({ stack }: Stack, group: string, file: string, more = ""): string {
+  const word = /^[\w./-]+$/.test(file) ? file : shellQuote(file);
+  return ownCommand("restore", `--stack ${stack} ${group} ${word} --in-place${more}`);
+}
+
+/** @throws UserError if the present data cannot be saved, or the restore would not reach it. */
+export async function confirmReplacement(
+  target: Stack,
+  replacement: Replacement,
+  isSure: boolean,
+): Promise<boolean> {
+  const { group, file, previousFile } = replacement;
+  await access(dirname(previousFile), constants.W_OK).catch(() => {
+    throw new UserError(
+      `FILE must be in a folder where the present data can be saved beside it, but ${dirname(file)} is read-only.`,
+    );
+  });
+  if (!isSure) await noteKilledRestore(target);
+  const affected = await findAffected(replacement);
+  const names = affected.flatMap(({ replaced, added }) => [...replaced, ...added]);
+  const untouched = (await stackData(target, group)).filter(
+    ({ name, engine, ...use }) =>
+      use.group === group &&
+      use.isMounted &&
+      !affected.some((part) => part.engine === engine.name && part.replaced.includes(name)),
+  );
+  const moved = untouched.find(({ name }) => names.includes(name));
+  if (moved !== undefined) {
+    throw new UserError(
+      `${moved.name} is on the engine ${moved.engine.name!} now, but the backup has it from another one, so nothing was restored.`,
+    );
+  }
+  const stopped = affected.flatMap(({ users }) => users).filter(({ found }) => found.isRunning);
+  const list = (objects: readonly { readonly name: string }[]) =>
+    objects.map(({ name }) => name).join(", ");
+  const summary = [
+    `In stack ${target.stack}, the backup replaces the data in ${names.join(", ")}.`,
+    untouched.length > 0 && `It lacks ${list(untouched)}, where the present data stays.`,
+    stopped.length > 0 && `Stopped meanwhile: ${list(stopped.map(({ found }) => found))}.`,
+    `Any present data is first saved in ${previousFile}.`,
+  ];
+  return await confirmAtTerminal(
+    summary.filter(Boolean).join("\n"),
+    "Restore it?",
+    `Nothing was restored. ${inPlaceCommand(target, group, file, " --yes")} does not ask.`,
+    { isSure, unchanged: "Nothing was restored." },
+  );
+}
+
+/** The caller holds the lock. */
+export async function replaceData(target: Stack, replacement: Replacement): Promise<void> {
+  const { group, file, previousFile, owner } = replacement;
+  const { started, hasSaved } = await interruptible((signal) =>
+    restoreInPlace(replacement, signal),
+  );
+  print(`${group} has the data of ${file}.`);
+  if (hasSaved) {
+    print(
+      `To go back, run ${inPlaceCommand(target, group, previousFile)}. Otherwise delete that file when you no longer need it.`,
+    );
+  }
+  if (started.length === 0) {
+    print(`${upCommand(target.stack)} starts ${group} with this data.`);
+    return;
+  }
+  const { groups } = target.settings;
+  const convergenceTimeout = Number(target.settings.value("convergenceTimeout") ?? 60);
+  await awaitWorkloads(
+    started.filter(hasWorkload),
+    readyTimeouts({ groups, convergenceTimeout }),
+  ).catch((error: unknown) => {
+    throw new UserError((error as Error).message);
+  });
+  await rejoinMembers(target.engines, owner.labels, group);
+  const failures = await findUnhealthyApps(target, replacement, started);
+  if (failures.length > 0) throw new UserError(failures.join("\n"));
+  print(`Running again: ${started.map(({ name }) => name).join(", ")}.`);
+}
+
+async function findUnhealthyApps(
+  { settings, engines }: Stack,
+  { owner, prefix }: Replacement,
+  started: readonly FoundContainer[],
+): Promise<string[]> {
+  const balancers = (await agentContainersOn(engines, owner.labels))
+    .filter(({ labels, isRunning }) => isRunning && labels[groupLabel] === balancerGroup)
+    .map(({ name, engine }) => ({ container: name, engine }));
+  const instances = started.flatMap(({ id: container, engine, labels }) => {
+    const [group, member] = [labels[groupLabel]!, labels[memberLabel]];
+    const app = settings.groups.find(({ name }) => name === group)?.app;
+    if (app === undefined || member === undefined) return [];
+    // Of the members, only the balancers are on an app's own network.
+    const askedBy = (app.network && balancers[0]?.container) ?? member;
+    const id = member.slice(prefix.length + 1);
+    return { ...app, id, group, container, engine, check: checkOf(app), askedBy };
+  });
+  return await findUnhealthy(instances, balancers);
+}

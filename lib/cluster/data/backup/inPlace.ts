@@ -1,0 +1,150 @@
+/** Replaces the data in a group's volumes with that of a backup, while the rest of the stack keeps running. */
+import { randomUUID } from "node:crypto";
+import type { Engine } from "../../../docker/engine.ts";
+import type { FoundContainer, FoundVolume } from "../../../docker/found.ts";
+import { findContainers, inspect, listOwnContainers } from "../../../docker/inventory.ts";
+import { UserError } from "../../../host/errors.ts";
+import { print } from "../../../host/printable.ts";
+import {
+  copierLabel,
+  groupLabel,
+  jobRole,
+  owns,
+  roleLabel,
+  schedulerRole,
+} from "../../../naming/labels.ts";
+import { writeBackup } from "./backup.ts";
+import {
+  changeVolumes,
+  describeOutcome,
+  type Journal,
+  type JournalPart,
+  type RestoreSite,
+  settleRestore,
+  stopUsers,
+  writeJournal,
+} from "./journal.ts";
+import {
+  existingVolumes,
+  restoreBackup,
+  type RestoredPart,
+  type RestoreTarget,
+} from "./restore.ts";
+
+export interface Replacement extends RestoreSite, RestoreTarget, Pick<Journal, "group" | "file"> {
+  readonly previousFile: string;
+  readonly parts: readonly RestoredPart[];
+}
+
+/** What a restore in place changes on one engine. */
+interface Affected extends Omit<JournalPart, "users"> {
+  readonly volumes: readonly FoundVolume[];
+  readonly users: readonly (JournalPart["users"][number] & { readonly found: FoundContainer })[];
+}
+
+/** @throws UserError if a volume is another stack's, or a container that is not this state's could use one. */
+export async function findAffected(replacement: Replacement): Promise<Affected[]> {
+  const { parts, prefix, labels } = replacement;
+  const affected = [...Map.groupBy(parts, ({ engine }) => engine)].map(async ([engine, parts]) => {
+    const names = parts.flatMap(({ manifest }) =>
+      manifest.volumes.map(({ name }) => `${prefix}-${name}`),
+    );
+    const volumes = await existingVolumes(engine, names, labels);
+    const replaced = volumes.map(({ name }) => name);
+    const added = names.filter((name) => !replaced.includes(name));
+    const users = await findUsers(engine, names, replacement);
+    return { engine: engine.name, volumes, replaced, added, users };
+  });
+  return await Promise.all(affected);
+}
+
+async function findUsers(
+  engine: Engine,
+  volumes: readonly string[],
+  { owner, group }: Replacement,
+): Promise<Affected["users"]> {
+  const mounting = await findContainers(engine, { volume: volumes });
+  const hasJob = mounting.some(({ labels }) => labels[roleLabel] === jobRole);
+  const isOfGroup = ({ labels }: FoundContainer) => labels[groupLabel] === group;
+  const inOrder = [
+    ...(await listOwnContainers(engine, owner.labels)).filter(
+      ({ labels }) => hasJob && labels[roleLabel] === schedulerRole,
+    ),
+    ...mounting.filter((found) => !isOfGroup(found) && !(copierLabel in found.labels)),
+    ...mounting.filter(isOfGroup),
+  ];
+  const users = [];
+  for (const found of inOrder) {
+    const { id, name, labels } = found;
+    const { State, HostConfig } = await inspect(engine, id);
+    const restartsAlways = HostConfig.RestartPolicy.Name === "always";
+    if (owns(owner, found) && roleLabel in labels) {
+      // A job runs again at its next time.
+      const wasRunning = State.Running && labels[roleLabel] !== jobRole;
+      users.push({ id, wasRunning, restartsAlways, found });
+    } else if (State.Running || restartsAlways) {
+      throw new UserError(
+        `${name} uses a volume of ${group}, but is not a container of this stack, so nothing was restored; run ` +
+          `\`docker update --restart no ${name}\` and \`docker stop ${name}\` first.`,
+      );
+    }
+  }
+  return users;
+}
+
+/**
+ * The caller holds the lock, and has settled any earlier restore. After an error the group has its previous data.
+ *
+ * @returns the containers that were started again, and whether there was data to save in `previousFile`.
+ */
+export async function restoreInPlace(replacement: Replacement, signal: AbortSignal) {
+  const { group, file, previousFile, parts, provideImage } = replacement;
+  // It may have to be built, which must not add to the downtime.
+  for (const { engine } of parts) await provideImage(engine);
+  const affected = await findAffected(replacement);
+  const volumes = affected.flatMap(({ volumes }) => volumes);
+  const journal: Journal = {
+    id: randomUUID(),
+    group,
+    file,
+    previousFile: volumes.length > 0 ? previousFile : undefined,
+    outcome: "old",
+    parts: affected.map(({ engine, replaced, added, users }) => ({
+      engine,
+      replaced,
+      added,
+      users: users.map(({ id, wasRunning, restartsAlways }) => ({
+        id,
+        wasRunning,
+        restartsAlways,
+      })),
+    })),
+  };
+  signal.throwIfAborted();
+  try {
+    await writeJournal(replacement, journal);
+    await stopUsers(replacement, journal);
+    if (volumes.length > 0) {
+      print(`Saving the present data in ${previousFile}.`);
+      await writeBackup({ ...replacement, volumes }, previousFile, signal);
+    }
+    print(`Restoring ${file}.`);
+    await changeVolumes(replacement, journal, "set-aside");
+    await restoreBackup(file, parts, { ...replacement, isInPlace: true }, signal);
+    await changeVolumes(replacement, journal, "sync");
+    signal.throwIfAborted();
+    await writeJournal(replacement, { ...journal, outcome: "new" });
+  } catch (error) {
+    const reason = signal.aborted ? "Interrupted" : (error as Error).message.replace(/\.$/, "");
+    const settled = await settleRestore(replacement).catch((failure: unknown) => {
+      throw new UserError(`${reason}. ${(failure as Error).message}`);
+    });
+    throw new UserError(`${reason}. ${describeOutcome(settled ?? journal)}`);
+  }
+  await settleRestore(replacement);
+  const users = affected.flatMap(({ users }) => users);
+  return {
+    started: users.filter(({ wasRunning }) => wasRunning).map(({ found }) => found),
+    hasSaved: volumes.length > 0,
+  };
+}

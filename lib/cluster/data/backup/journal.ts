@@ -1,0 +1,181 @@
+/**
+ * The record of a restore in place, from which any process can end that restore with the old data or the new.
+ *
+ * It is a label of an empty volume, whose name says which data counts. The volume lacks the stack's labels, so that it
+ * stays with the data when the stack is destroyed.
+ */
+import { ignoreRemoved } from "../../../docker/api.ts";
+import { setRestartPolicy } from "../../../docker/containerChanges.ts";
+import { type Engine, engineNamed, type Engines, listOnEach } from "../../../docker/engine.ts";
+import {
+  findContainers,
+  isManagedContainer,
+  listContainers,
+  listVolumes,
+} from "../../../docker/inventory.ts";
+import {
+  createVolume,
+  removeIfExists,
+  startContainer,
+  stopContainer,
+} from "../../../docker/requests.ts";
+import { upCommand } from "../../../host/advice.ts";
+import { UserError } from "../../../host/errors.ts";
+import { onOneLine, printNote } from "../../../host/printable.ts";
+import { copierLabel, ofAnyState, type Owner, owns, restoreLabel } from "../../../naming/labels.ts";
+import { type ProvideImage, runAttributes } from "./attributes.ts";
+import { withVolumes } from "./transfer.ts";
+
+export interface Journal {
+  readonly id: string;
+  readonly group: string;
+  /** The backup that is restored, and the one that gets the previous data, if there is any. */
+  readonly file: string;
+  readonly previousFile: string | undefined;
+  /** The data that counts. It becomes `new` once all engines have all of that. */
+  readonly outcome: "old" | "new";
+  readonly parts: readonly JournalPart[];
+}
+
+export interface JournalPart {
+  readonly engine: string | undefined;
+  /** The volumes that existed before, and those that the restore creates. */
+  readonly replaced: readonly string[];
+  readonly added: readonly string[];
+  /** The containers that could use them, as they were before. A job scheduler comes first, and the group's own last. */
+  readonly users: readonly {
+    readonly id: string;
+    readonly wasRunning: boolean;
+    readonly restartsAlways: boolean;
+  }[];
+}
+
+export interface RestoreSite {
+  readonly engines: Engines;
+  readonly owner: Owner;
+  /** The stack's prefix of names. */
+  readonly prefix: string;
+  readonly provideImage: ProvideImage;
+}
+
+const volumeOf = (prefix: string, outcome: Journal["outcome"]) => `${prefix}.restore-${outcome}`;
+
+export function writeJournal({ engines, prefix }: RestoreSite, journal: Journal): Promise<void> {
+  const labels = { [restoreLabel]: JSON.stringify(journal) };
+  return createVolume(engines[0], volumeOf(prefix, journal.outcome), labels);
+}
+
+/** Undefined unless a restore is running or was killed. */
+export async function readJournal(engines: Engines, prefix: string): Promise<Journal | undefined> {
+  const volumes = await listOnEach(engines, (engine) => listVolumes(engine));
+  const read = (outcome: Journal["outcome"]) =>
+    volumes.find(({ name }) => name === volumeOf(prefix, outcome))?.labels[restoreLabel];
+  const text = read("new") ?? read("old");
+  return text === undefined ? undefined : (JSON.parse(text) as Journal);
+}
+
+/** Stops the users so that neither a restart of Docker nor the job scheduler starts one. */
+export async function stopUsers({ engines }: RestoreSite, { parts }: Journal): Promise<void> {
+  for (const part of parts) {
+    const engine = engineNamed(engines, part.engine);
+    const stop = async ({ id, restartsAlways }: JournalPart["users"][number]) => {
+      if (restartsAlways) await setRestartPolicy(engine, id, "no").catch(ignoreRemoved);
+      await stopContainer(engine, id);
+    };
+    await Promise.all(part.users.slice(0, 1).map(stop));
+    await Promise.all(part.users.slice(1).map(stop));
+  }
+}
+
+/** Runs an action of `components/cluster/images/attributes/aside.go` on the volumes that exist. */
+export async function changeVolumes(
+  { engines, provideImage }: RestoreSite,
+  { id, parts }: Journal,
+  action: "set-aside" | "sync" | "put-back" | "discard",
+): Promise<void> {
+  for (const { engine: engineName, replaced, added } of parts) {
+    const engine = engineNamed(engines, engineName);
+    const present = (await listVolumes(engine)).filter(({ name }) =>
+      [...replaced, ...added].includes(name),
+    );
+    if (present.length === 0) continue;
+    await withVolumes(
+      engine,
+      new Map(present.map(({ name }) => [name, name])),
+      (container) => runAttributes(engine, container, new AbortController().signal),
+      { image: await provideImage(engine), command: [action, id] },
+    );
+  }
+}
+
+/**
+ * Ends the restore that the engines have a record of, and starts its containers again. It may itself be killed and
+ * repeated. The caller holds the lock, so that restore no longer runs.
+ */
+export async function settleRestore(site: RestoreSite): Promise<Journal | undefined> {
+  const { engines, owner, prefix } = site;
+  const journal = await readJournal(engines, prefix);
+  if (journal === undefined) return undefined;
+  // While another state has the stack, the restore is that state's. Without containers, the data is the next state's.
+  const containers = await listContainers(engines[0], ofAnyState(owner.labels));
+  if (containers.some((found) => isManagedContainer(found) && !owns(owner, found)))
+    return undefined;
+  await settle(site, journal).catch((error: unknown) => {
+    throw new UserError(
+      `The restore of ${journal.group} could not clean up, so its containers may still be stopped: ${(error as Error).message}. ` +
+        `Fix that, and run ${upCommand()}. Then ${describeOutcome(journal)}`,
+    );
+  });
+  return journal;
+}
+
+async function settle(site: RestoreSite, journal: Journal): Promise<void> {
+  const { engines, prefix } = site;
+  const isUndone = journal.outcome === "old";
+  // Somebody may have started one by hand.
+  if (isUndone) await stopUsers(site, journal);
+  for (const { engine: name, replaced, added } of journal.parts) {
+    const engine = engineNamed(engines, name);
+    // These outlive a killed process, and may still be writing.
+    const filters = { label: [copierLabel], volume: [...replaced, ...added] };
+    for (const { id } of await findContainers(engine, filters))
+      await removeIfExists(engine, `/containers/${id}?force=1`);
+    for (const volume of isUndone ? added : []) await removeIfExists(engine, `/volumes/${volume}`);
+  }
+  await changeVolumes(site, journal, isUndone ? "put-back" : "discard");
+  for (const part of journal.parts) await startUsers(engineNamed(engines, part.engine), part);
+  for (const outcome of ["old", "new"] as const) {
+    for (const engine of engines)
+      await removeIfExists(engine, `/volumes/${volumeOf(prefix, outcome)}`);
+  }
+}
+
+async function startUsers(engine: Engine, { users }: JournalPart): Promise<void> {
+  for (const { id, wasRunning, restartsAlways } of users.toReversed()) {
+    if (restartsAlways) await setRestartPolicy(engine, id, "always").catch(ignoreRemoved);
+    if (!wasRunning) continue;
+    // The data is whole, so one that cannot start must not keep an `up` from replacing it.
+    await startContainer(engine, id)
+      .catch(ignoreRemoved)
+      .catch((error: unknown) => {
+        printNote(`A container does not start: ${(error as Error).message}`);
+      });
+  }
+}
+
+export function describeOutcome({ group, outcome, file, previousFile }: Journal): string {
+  if (outcome === "old") return `${group} has the data that it had before the restore.`;
+  const previous = previousFile === undefined ? "" : ` Its previous data is in ${previousFile}.`;
+  return onOneLine(`${group} has the data of ${file}.${previous}`);
+}
+
+export function settledNote(journal: Journal): string {
+  return `A restore was interrupted. ${describeOutcome(journal)}`;
+}
+
+export function unsettledNote(journal: Journal): string {
+  return (
+    `A restore is running, or was interrupted. If it was interrupted, ${describeOutcome(journal)} ` +
+    `${upCommand()} then cleans up, and starts the containers that the restore has stopped.`
+  );
+}

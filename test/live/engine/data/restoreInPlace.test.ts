@@ -1,0 +1,199 @@
+import { invoke } from "../../../support/invoke.ts";
+import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
+import "../../../../cli/backup.ts";
+import "../../../../cli/restore.ts";
+import { readJournal } from "../../../../lib/cluster/data/backup/journal.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
+import { docker } from "../../../support/docker.ts";
+import { randomNumbers } from "../../../support/random.ts";
+import { attributesImage } from "../../support/backups.ts";
+import { busyboxImage } from "../../support/baseImages.ts";
+import { fieldOf } from "../../support/inspect.ts";
+import { removeRemains } from "../../support/project.ts";
+import { temporaryFolder } from "../../support/stack.ts";
+
+// `restore --in-place`, with an app that logs at each start what its two volumes have. The tests run in order.
+
+const randomSeed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
+const random = randomNumbers(randomSeed);
+const stack = "e2e-in-place";
+const prefix = `serf-${stack}`;
+const folder = temporaryFolder();
+const [db, worker, web] = ["db", "worker", "web"].map((group) => `${prefix}-${group}-1-app`) as [
+  string,
+  string,
+  string,
+];
+const mounts = [`--volume=${prefix}-db-1-a:/a`, `--volume=${prefix}-db-0-b:/b`, "--network=none"];
+const labels = ["--label=serf.project=serf", `--label=serf.stack=${stack}`];
+const groups = {
+  db: { count: 1, app: { image: "db:1", volumes: { a: "/a" }, sharedVolumes: { b: "/b" } } },
+  worker: { count: 1, app: { image: "worker:1", sharedVolumes: { "db/b": "/b" } } },
+};
+const given = { stack, engines: [clientEngine()] as const, config: { groups } };
+
+const digest = `{ find /a /b | sort | xargs stat -c '%n %a %u:%g'; find /a /b -type f | sort | xargs cat; } | md5sum`;
+
+const inVolumes = async (script: string) =>
+  (
+    await docker(["run", "--rm", ...mounts, await busyboxImage(), "sh", "-c", script], 120_000)
+  ).trim();
+
+/** The two versions of the data, which have some names in common. */
+const versions: { readonly file: string; readonly digest: string }[] = [];
+
+const presentVersion = async () => {
+  const found = await inVolumes(digest);
+  return versions.findIndex(({ digest }) => digest === found);
+};
+
+function capturePrinted(): string[] {
+  const printed: string[] = [];
+  for (const stream of ["log", "error"] as const)
+    vi.spyOn(console, stream).mockImplementation((line: string) => printed.push(line));
+  return printed;
+}
+
+beforeAll(async () => {
+  await removeRemains(stack);
+  for (const volume of ["db-1-a", "db-0-b"])
+    await docker(["volume", "create", ...labels, `${prefix}-${volume}`]);
+  for (const version of [0, 1]) {
+    await inVolumes(`for volume in /a /b; do cd $volume; rm -rf ./*; mkdir folder
+      for n in $(seq 300); do echo ${version} > both$n; echo > only${version}-$n; done
+      head -c 4000000 /dev/urandom > folder/large; chown 7${version} .; chmod 7${version}0 .; done`);
+    const file = join(folder, `${version}.tar.gz`);
+    expect(await invoke("backup", ["db", file], given)).toBe(0);
+    versions.push({ file, digest: await inVolumes(digest) });
+  }
+  const image = await busyboxImage();
+  const idle = "sleep 86400 & wait";
+  const start = (name: string, group: string, options: readonly string[], script: string) =>
+    docker(
+      [
+        ...["run", "--detach", "--restart=always", `--name=${name}`, ...labels, ...options],
+        ...["--label=serf.state=state", "--label=serf.role=app", `--label=serf.group=${group}`],
+        ...[image, "sh", "-c", `trap exit TERM; ${script}`],
+      ],
+      120_000,
+    );
+  await start(db, "db", mounts, `${digest}; ${idle}`);
+  await start(worker, "worker", mounts.slice(1), idle);
+  await start(web, "web", mounts.slice(2), idle);
+});
+
+afterEach(() => vi.restoreAllMocks());
+afterAll(() => removeRemains(stack));
+
+/** The state whose identity the containers have. */
+const deployed = {
+  ...given,
+  resources: [
+    {
+      urn: "urn:pulumi:s::serf::pulumi:providers:docker::default-engine",
+      type: "pulumi:providers:docker",
+      id: "state",
+    },
+  ],
+};
+
+async function expectRunningAgain(): Promise<void> {
+  for (const name of [db, worker]) {
+    expect(await fieldOf(name, "State.Status")).toBe("running");
+    expect(await fieldOf(name, "HostConfig.RestartPolicy.Name")).toBe("always");
+  }
+  expect(await readJournal(given.engines, prefix)).toBeUndefined();
+  const users = await docker([
+    "ps",
+    "--all",
+    "--format={{.Names}}",
+    `--filter=volume=${prefix}-db-0-b`,
+  ]);
+  expect(users.trim().split("\n").sort()).toEqual([db, worker]);
+}
+
+test("only the users of the volumes stop, and the printed command goes back", async () => {
+  const printed = capturePrinted();
+  const startedAt = await fieldOf(web, "State.StartedAt");
+  expect(await invoke("restore", ["db", versions[0]!.file, "--in-place", "--yes"], deployed)).toBe(
+    0,
+  );
+  expect(await presentVersion()).toBe(0);
+  await expectRunningAgain();
+  expect(await fieldOf(web, "State.StartedAt")).toBe(startedAt);
+
+  const [, back] = /To go back, run `npm run restore -- (.+?)`/.exec(printed.join("\n"))!;
+  expect(await invoke("restore", [...back!.split(" "), "--yes"], deployed)).toBe(0);
+  expect(await presentVersion()).toBe(1);
+});
+
+/**
+ * @param change the number of the request after which the process is killed, within the next moments. Default: it is not.
+ * @returns how many requests it has sent.
+ */
+async function runProcess(args: readonly string[], change = Infinity): Promise<number> {
+  const script = join(import.meta.dirname, "restoring.ts");
+  const child = spawn(process.execPath, [script, stack, await attributesImage(), ...args], {
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  const closed = once(child, "close");
+  const delay = random() ** 2 * 400;
+  let changes = 0;
+  for await (const line of createInterface({ input: child.stdout })) {
+    if (line.startsWith("change ") && ++changes === change)
+      setTimeout(() => child.kill("SIGKILL"), delay);
+  }
+  const [code, signal] = (await closed) as unknown[];
+  expect(signal === "SIGKILL" || code === 0).toBe(true);
+  return changes;
+}
+
+/** What Docker does when it starts. */
+async function startAsDockerWould(): Promise<void> {
+  for (const name of [db, worker]) {
+    if ((await fieldOf(name, "HostConfig.RestartPolicy.Name")) === "always")
+      await docker(["start", name], 60_000);
+  }
+}
+
+test(`a restore that is killed leaves the old data or the new, and the next command says which (SERF_RANDOM_SEED=${randomSeed})`, async () => {
+  const restore = (version: number, change?: number) =>
+    runProcess([versions[version]!.file, join(folder, `${randomUUID()}.tar.gz`)], change);
+  const changes = await restore(0);
+  const seen = new Set<string>();
+  const rounds = 16;
+  for (let round = 0; round < rounds; round++) {
+    const old = await presentVersion();
+    // Each round has its share of the restore.
+    await restore(1 - old, 1 + Math.floor(((round + random()) / rounds) * changes));
+    await startAsDockerWould();
+    const isMixed = (await presentVersion()) === -1;
+    if (random() < 0.5) {
+      await runProcess([], 1 + Math.floor(random() * 10));
+      await startAsDockerWould();
+    }
+
+    const journal = await readJournal(given.engines, prefix);
+    const printed = capturePrinted();
+    expect(await invoke("backup", ["db", join(folder, `${randomUUID()}.tar.gz`)], deployed)).toBe(
+      0,
+    );
+    vi.restoreAllMocks();
+    const present = await presentVersion();
+    expect([0, 1]).toContain(present);
+    await expectRunningAgain();
+    if (journal === undefined) continue;
+    const data =
+      present === old ? "that it had before the restore" : `of ${versions[present]!.file}`;
+    expect(printed.join("\n")).toContain(`A restore was interrupted. db has the data ${data}.`);
+    seen.add(journal.outcome).add(isMixed ? "mixed" : "whole");
+  }
+  expect([...seen].sort()).toEqual(["mixed", "new", "old", "whole"]);
+  const startedOn = new Set((await docker(["logs", db])).trim().split("\n"));
+  expect(startedOn).toEqual(new Set(versions.map(({ digest }) => digest)));
+}, 900_000);

@@ -1,0 +1,179 @@
+// The decisions of `restore --in-place`. test/live/engine/data/restoreInPlace.test.ts has what happens to the files.
+import { backupFile, CopyingEngine } from "../lib/cluster/data/backup/copying.ts";
+import { invoke } from "../../support/invoke.ts";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { beforeEach, expect, test, vi } from "vitest";
+import "../../../cli/restore.ts";
+import { findUnhealthy } from "../../../lib/apps/siteHealth.ts";
+import type { Engines } from "../../../lib/docker/engine.ts";
+import { labels as stackLabels } from "../support/cluster.ts";
+import { type FakeContainer, refusal } from "../support/fakeEngine.ts";
+import { stateOf, types } from "../support/mocks.ts";
+
+vi.mock(import("../../../lib/apps/release/lock.ts"), () => ({
+  betweenChanges: <T>(_: unknown, work: () => Promise<T>) => work(),
+}));
+vi.mock(import("../../../cli/support/attributesImage.ts"), () => ({
+  attributesImage: () => Promise.resolve("attributes"),
+}));
+vi.mock(import("../../../lib/apps/siteHealth.ts"));
+
+const labels = { ...stackLabels, "serf.state": "own" };
+const resources = [{ ...stateOf([[types.provider, "default-engine", {}]])[0]!, id: "own" }];
+const volume = "serf-test-db-1-data";
+const groups = { db: { count: 1, app: { image: "db:1", port: 5432, volumes: { data: "/data" } } } };
+
+let engine: CopyingEngine;
+let file: string;
+/** The actions of the program that changes the volumes. */
+let actions: string[];
+
+function addUser(name: string, role: string, fields: Partial<FakeContainer> = {}, on = engine) {
+  const own = { "serf.role": role, "serf.group": name, "serf.member": `serf-test-${name}-1` };
+  const volumes = { "/data": volume };
+  return on.addContainer(name, {
+    labels: { ...labels, ...own },
+    restartPolicy: "always",
+    volumes,
+    ...fields,
+  });
+}
+
+beforeEach(async () => {
+  [engine, actions] = [new CopyingEngine(), []];
+  const create = engine.answers["POST /containers/create"]!;
+  engine.answers["POST /containers/create"] = (request) => {
+    actions.push((request.body as { Cmd: string[] }).Cmd[0]!);
+    return create(request);
+  };
+  engine.fill(volume, { rows: "damaged" }, labels);
+  addUser("db", "app");
+  const volumes = [{ name: "db-1-data", group: "db" }];
+  file = await backupFile({ format: 1, group: "db", volumes }, { "db-1-data/rows": "saved" });
+  vi.mocked(findUnhealthy).mockResolvedValue([]);
+});
+
+const restore = (args = ["--in-place", "--yes"], engines: Engines = [engine]) =>
+  invoke("restore", ["db", file, ...args], {
+    engines,
+    resources,
+    config: { groups, protect: true },
+  });
+
+const states = () =>
+  engine.containers.map(({ name, state, restartPolicy }) => `${name} ${state} ${restartPolicy}`);
+
+async function expectRefusal(result: Promise<number>, message: string): Promise<void> {
+  await expect(result).rejects.toThrow(message);
+  expect(engine.changes).toEqual([]);
+}
+
+test("without the option the refusal names it, and without a terminal it needs --yes", async () => {
+  await expectRefusal(restore([]), "Or add --in-place");
+  await expectRefusal(restore(["--yes"]), "--yes needs --in-place");
+  await expectRefusal(restore(["--in-place"]), `db ${file} --in-place --yes\` does not ask.`);
+  expect(engine.printed.join()).toContain("Stopped meanwhile: db.");
+});
+
+test("a damaged backup stops nothing", async () => {
+  writeFileSync(file, readFileSync(file).subarray(0, -5));
+  await expectRefusal(restore(), "is not a complete backup");
+});
+
+test("nothing can start a user of the volume meanwhile, and afterwards all is as it was", async () => {
+  addUser("report", "job", { restartPolicy: "no" });
+  addUser("rejected", "app", { state: "exited", restartPolicy: "no" });
+  addUser("clock", "clock", { volumes: {} });
+  addUser("web", "app", { volumes: {} });
+  let during: string[] = [];
+  engine.duringCopy = () => (during = states());
+  expect(await restore()).toBe(0);
+  expect(during.slice(0, 5)).toEqual([
+    "db exited no",
+    "report exited no",
+    "rejected exited no",
+    "clock exited no",
+    "web running always",
+  ]);
+  expect(engine.changes.find((change) => change.endsWith("/stop"))).toContain("clock");
+  expect(states()).toEqual([
+    "db running always",
+    "report exited no",
+    "rejected exited no",
+    "clock running always",
+    "web running always",
+  ]);
+  expect(actions).toEqual(["save", "set-aside", "-", "sync", "discard"]);
+  expect(engine.data).toEqual({ [volume]: { rows: "saved" } });
+  expect(readdirSync(dirname(file)).join()).toMatch(/^db-before-restore-\w+\.tar\.gz,db\.tar\.gz$/);
+});
+
+test("the job scheduler keeps running unless a job uses the volume", async () => {
+  addUser("clock", "clock", { volumes: {} });
+  await restore();
+  expect(engine.changes.join()).not.toContain("clock");
+});
+
+test.each([
+  ["runs", { restartPolicy: "no" }],
+  ["would start with Docker", { state: "exited" }],
+] as const)("somebody else's container that %s is refused", async (_, fields) => {
+  addUser("guest", "app", { labels: {}, ...fields });
+  await expectRefusal(restore(), "guest uses a volume of db, but is not a container of this stack");
+});
+
+test.each([
+  ["out", ["save", "put-back"]],
+  ["in", ["save", "set-aside", "-", "put-back"]],
+])("if the copy %s fails, the group runs on its previous data", async (failing, expected) => {
+  engine.duringCopy = (direction) => {
+    if (direction === failing) throw new Error("no space left");
+  };
+  await expect(restore()).rejects.toThrow(
+    "no space left. db has the data that it had before the restore.",
+  );
+  expect(actions).toEqual(expected);
+  expect(states()).toEqual(["db running always"]);
+  expect(Object.keys(engine.data)).toEqual([volume]);
+});
+
+test("if the previous data cannot be put back, nothing starts until a later command has done that", async () => {
+  engine.duringCopy = (direction) => {
+    if (direction === "out") return;
+    engine.answers["POST /containers/copier/start"] = refusal(500, "disk is full");
+    throw new Error("no space left");
+  };
+  await expect(restore()).rejects.toThrow(/could not clean up.*disk is full/);
+  expect(states()).toEqual(["db exited no"]);
+  Reflect.deleteProperty(engine.answers, "POST /containers/copier/start");
+  await expect(restore([])).rejects.toThrow("is in use");
+  expect(actions.at(-1)).toBe("put-back");
+  expect(engine.printed.join()).toContain("A restore was interrupted. db has the data that it had");
+});
+
+test("an app that is not healthy on the restored data is an error, after the way back was printed", async () => {
+  vi.mocked(findUnhealthy).mockResolvedValue(["db-1 does not answer."]);
+  await expect(restore()).rejects.toThrow("db-1 does not answer.");
+  expect(vi.mocked(findUnhealthy).mock.lastCall![0]).toMatchObject([
+    { id: "db-1", check: { port: 5432 } },
+  ]);
+  expect(engine.printed.at(-1)).toContain("To go back, run");
+});
+
+test("a volume that the backup lacks is named before the question", async () => {
+  engine.containers[0]!.volumes["/logs"] = engine.addVolume("serf-test-db-1-logs", labels).name;
+  await expectRefusal(restore(["--in-place"]), "Nothing was restored.");
+  expect(engine.printed.join()).toContain(
+    "It lacks serf-test-db-1-logs, where the present data stays.",
+  );
+});
+
+test("a backup from an engine that the member has left is refused", async () => {
+  const [a, b] = [new CopyingEngine("a"), new CopyingEngine("b")];
+  addUser("db", "app", {}, b);
+  const volumes = [{ name: "db-1-data", group: "db" }];
+  file = await backupFile({ format: 1, group: "db", engine: "a", volumes }, {});
+  await expect(restore(undefined, [a, b])).rejects.toThrow(`${volume} is on the engine b now`);
+  expect([...a.changes, ...b.changes]).toEqual([]);
+});
