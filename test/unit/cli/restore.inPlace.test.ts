@@ -177,3 +177,10 @@ test("a backup from an engine that the member has left is refused", async () => 
   await expect(restore(undefined, [a, b])).rejects.toThrow(`${volume} is on the engine b now`);
   expect([...a.changes, ...b.changes]).toEqual([]);
 });
+
+test("a killed restore is left alone while the stack has containers of another state", async () => {
+  const journal = { id: "1", group: "db", outcome: "old", parts: [] };
+  engine.addVolume("serf-test.restore-old", { "serf.restore": JSON.stringify(journal) });
+  engine.addContainer("seed", { labels: { ...stackLabels, "serf.role": "seed" } });
+  await expectRefusal(restore(), "Another state's restore of this stack has not ended");
+});

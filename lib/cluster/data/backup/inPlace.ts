@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import type { Engine } from "../../../docker/engine.ts";
 import type { FoundContainer, FoundVolume } from "../../../docker/found.ts";
 import { findContainers, inspect, listOwnContainers } from "../../../docker/inventory.ts";
+import { upCommand } from "../../../host/advice.ts";
 import { UserError } from "../../../host/errors.ts";
 import { print } from "../../../host/printable.ts";
 import {
@@ -17,10 +18,11 @@ import { writeBackup } from "./backup.ts";
 import {
   changeVolumes,
   describeOutcome,
+  endRestore,
   type Journal,
   type JournalPart,
+  readJournal,
   type RestoreSite,
-  settleRestore,
   stopUsers,
   writeJournal,
 } from "./journal.ts";
@@ -99,6 +101,10 @@ async function findUsers(
  */
 export async function restoreInPlace(replacement: Replacement, signal: AbortSignal) {
   const { group, file, previousFile, parts, provideImage } = replacement;
+  if ((await readJournal(replacement.engines, replacement.prefix)) !== undefined)
+    throw new UserError(
+      "Another state's restore of this stack has not ended, so nothing was restored.",
+    );
   // It may have to be built, which must not add to the downtime.
   for (const { engine } of parts) await provideImage(engine);
   const affected = await findAffected(replacement);
@@ -133,15 +139,20 @@ export async function restoreInPlace(replacement: Replacement, signal: AbortSign
     await restoreBackup(file, parts, { ...replacement, isInPlace: true }, signal);
     await changeVolumes(replacement, journal, "sync");
     signal.throwIfAborted();
-    await writeJournal(replacement, { ...journal, outcome: "new" });
   } catch (error) {
     const reason = signal.aborted ? "Interrupted" : (error as Error).message.replace(/\.$/, "");
-    const settled = await settleRestore(replacement).catch((failure: unknown) => {
+    await endRestore(replacement, journal).catch((failure: unknown) => {
       throw new UserError(`${reason}. ${(failure as Error).message}`);
     });
-    throw new UserError(`${reason}. ${describeOutcome(settled ?? journal)}`);
+    throw new UserError(`${reason}. ${describeOutcome(journal)}`);
   }
-  await settleRestore(replacement);
+  const complete: Journal = { ...journal, outcome: "new" };
+  await writeJournal(replacement, complete).catch((error: unknown) => {
+    throw new UserError(
+      `${(error as Error).message}. Run ${upCommand()}, which starts ${group} and says which data it has.`,
+    );
+  });
+  await endRestore(replacement, complete);
   const users = affected.flatMap(({ users }) => users);
   return {
     started: users.filter(({ wasRunning }) => wasRunning).map(({ found }) => found),

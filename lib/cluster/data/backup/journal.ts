@@ -22,7 +22,13 @@ import {
 import { upCommand } from "../../../host/advice.ts";
 import { UserError } from "../../../host/errors.ts";
 import { onOneLine, printNote } from "../../../host/printable.ts";
-import { copierLabel, ofAnyState, type Owner, owns, restoreLabel } from "../../../naming/labels.ts";
+import {
+  copierLabel,
+  ofAnyState,
+  type Owner,
+  restoreLabel,
+  stateLabel,
+} from "../../../naming/labels.ts";
 import { type ProvideImage, runAttributes } from "./attributes.ts";
 import { withVolumes } from "./transfer.ts";
 
@@ -108,28 +114,30 @@ export async function changeVolumes(
   }
 }
 
-/**
- * Ends the restore that the engines have a record of, and starts its containers again. It may itself be killed and
- * repeated. The caller holds the lock, so that restore no longer runs.
- */
+/** {@link endRestore} for a process that was killed. The caller holds the lock, so that restore no longer runs. */
 export async function settleRestore(site: RestoreSite): Promise<Journal | undefined> {
   const { engines, owner, prefix } = site;
   const journal = await readJournal(engines, prefix);
   if (journal === undefined) return undefined;
   // While another state has the stack, the restore is that state's. Without containers, the data is the next state's.
   const containers = await listContainers(engines[0], ofAnyState(owner.labels));
-  if (containers.some((found) => isManagedContainer(found) && !owns(owner, found)))
-    return undefined;
-  await settle(site, journal).catch((error: unknown) => {
+  const states = containers.filter(isManagedContainer).map(({ labels }) => labels[stateLabel]);
+  if (states.some((state) => state !== owner.labels[stateLabel])) return undefined;
+  await endRestore(site, journal);
+  return journal;
+}
+
+/** Leaves only the data that counts, and starts the containers again. It may itself be killed and repeated. */
+export async function endRestore(site: RestoreSite, journal: Journal): Promise<void> {
+  await cleanUp(site, journal).catch((error: unknown) => {
     throw new UserError(
       `The restore of ${journal.group} could not clean up, so its containers may still be stopped: ${(error as Error).message}. ` +
         `Fix that, and run ${upCommand()}. Then ${describeOutcome(journal)}`,
     );
   });
-  return journal;
 }
 
-async function settle(site: RestoreSite, journal: Journal): Promise<void> {
+async function cleanUp(site: RestoreSite, journal: Journal): Promise<void> {
   const { engines, prefix } = site;
   const isUndone = journal.outcome === "old";
   // Somebody may have started one by hand.

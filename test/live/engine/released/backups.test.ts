@@ -1,5 +1,7 @@
+import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { verifyArchive } from "../../../../lib/cluster/data/backup/archive.ts";
+import { restoreInPlace } from "../../../../lib/cluster/data/backup/inPlace.ts";
 import { restoreBackup } from "../../../../lib/cluster/data/backup/restore.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
@@ -7,6 +9,7 @@ import { docker } from "../../../support/docker.ts";
 import { backupOf } from "../../quick/released/backups.ts";
 import { attributesImage } from "../../support/backups.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
+import { temporaryFolder } from "../../support/stack.ts";
 
 // Backups that released versions have written can be restored. quick/released/backups.ts has their content.
 
@@ -19,6 +22,7 @@ const backups = [
   { stack: "released-metrics", hasAcl: true },
 ];
 
+const folder = temporaryFolder();
 const prefixOf = (stack: string) => `serf-e2e-restored-${stack}`;
 const volumeOf = (stack: string) => `${prefixOf(stack)}-db-1-data`;
 const removeVolumes = async () => {
@@ -28,7 +32,7 @@ const removeVolumes = async () => {
 beforeAll(removeVolumes);
 afterAll(removeVolumes);
 
-test.each(backups)("the backup of $stack is restored", async ({ stack, hasAcl }) => {
+test.each(backups)("the backup of $stack is restored, also in place", async ({ stack, hasAcl }) => {
   const file = backupOf(stack);
   const [manifest] = await verifyArchive(file);
   expect(manifest).toMatchObject({ group: "db", volumes: [{ name: "db-1-data", path: "/data" }] });
@@ -49,9 +53,21 @@ test.each(backups)("the backup of $stack is restored", async ({ stack, hasAcl })
       ["run", ...container, `--user=${user}`, await busyboxImage(), "sh", "-c", script],
       60_000,
     );
-  expect(await runAs("0", "cat current; readlink current; stat -c '%a %u:%g' rows")).toBe(
-    "first\nrows\n660 70:71\n",
-  );
-  // Only the ACL lets this user read the file.
-  expect(await runAs("72:72", "cat rows || echo refused")).toBe(hasAcl ? "first\n" : "refused\n");
+  const expectContent = async () => {
+    expect(await runAs("0", "cat current; readlink current; stat -c '%a %u:%g' rows")).toBe(
+      "first\nrows\n660 70:71\n",
+    );
+    // Only the ACL lets this user read the file.
+    expect(await runAs("72:72", "cat rows || echo refused")).toBe(hasAcl ? "first\n" : "refused\n");
+  };
+  await expectContent();
+
+  const files = await runAs("0", "ls -A; rm rows; echo damaged > rows; touch newer");
+  const engines = [clientEngine()] as const;
+  const site = { ...target, engines, owner: { labels, recorded: new Set<string>() } };
+  const parts = [{ engine: engines[0], manifest }];
+  const previousFile = join(folder, `${stack}.tar.gz`);
+  await restoreInPlace({ ...site, group: "db", file, previousFile, parts }, signal);
+  await expectContent();
+  expect(await runAs("0", "ls -A")).toBe(files);
 });
