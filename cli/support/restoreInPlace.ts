@@ -14,7 +14,7 @@ import {
   type Replacement,
   restoreInPlace,
 } from "../../lib/cluster/data/backup/inPlace.ts";
-import { rejoinMembers } from "../../lib/cluster/data/backup/rejoin.ts";
+import { awaitReturn } from "../../lib/cluster/data/backup/rejoin.ts";
 import type { FoundContainer } from "../../lib/docker/found.ts";
 import { ownCommand, upCommand } from "../../lib/host/advice.ts";
 import { UserError } from "../../lib/host/errors.ts";
@@ -53,7 +53,7 @@ export async function confirmReplacement(
   });
   if (!isSure) await noteKilledRestore(target);
   const affected = await findAffected(replacement);
-  const names = affected.flatMap(({ replaced, added }) => [...replaced, ...added]);
+  const names = affected.flatMap(({ replaced, added }) => [...replaced, ...added]).sort();
   const untouched = (await stackData(target, group)).filter(
     ({ name, engine, ...use }) =>
       use.group === group &&
@@ -68,7 +68,10 @@ export async function confirmReplacement(
   }
   const stopped = affected.flatMap(({ users }) => users).filter(({ found }) => found.isRunning);
   const list = (objects: readonly { readonly name: string }[]) =>
-    objects.map(({ name }) => name).join(", ");
+    objects
+      .map(({ name }) => name)
+      .sort()
+      .join(", ");
   const summary = [
     `In stack ${target.stack}, the backup replaces the data in ${names.join(", ")}.`,
     untouched.length > 0 && `It lacks ${list(untouched)}, where the present data stays.`,
@@ -101,14 +104,19 @@ export async function replaceData(target: Stack, replacement: Replacement): Prom
   }
   const { groups } = target.settings;
   const convergenceTimeout = Number(target.settings.value("convergenceTimeout") ?? 60);
-  await awaitWorkloads(
-    started.filter(hasWorkload),
-    readyTimeouts({ groups, convergenceTimeout }),
-  ).catch((error: unknown) => {
-    throw new UserError((error as Error).message);
-  });
-  await rejoinMembers(target.engines, owner.labels, group);
-  const failures = await findUnhealthyApps(target, replacement, started);
+  const members = started.filter(hasWorkload);
+  await awaitWorkloads(members, readyTimeouts({ groups, convergenceTimeout })).catch(
+    (error: unknown) => {
+      throw new UserError((error as Error).message);
+    },
+  );
+  const absent = await awaitReturn(target.engines, owner.labels, members);
+  const failures = [
+    ...absent.map(
+      (name) => `${name} runs, but has not rejoined the cluster; run ${upCommand(target.stack)}.`,
+    ),
+    ...(await findUnhealthyApps(target, replacement, started)),
+  ];
   if (failures.length > 0) throw new UserError(failures.join("\n"));
   print(`Running again: ${started.map(({ name }) => name).join(", ")}.`);
 }

@@ -8,6 +8,7 @@ import "../../../cli/restore.ts";
 import { findUnhealthy } from "../../../lib/apps/siteHealth.ts";
 import type { Engines } from "../../../lib/docker/engine.ts";
 import { labels as stackLabels } from "../support/cluster.ts";
+import { memberIn, runAgent } from "../support/fakeMembers.ts";
 import { type FakeContainer, refusal } from "../support/fakeEngine.ts";
 import { stateOf, types } from "../support/mocks.ts";
 
@@ -183,4 +184,25 @@ test("a killed restore is left alone while the stack has containers of another s
   engine.addVolume("serf-test.restore-old", { "serf.restore": JSON.stringify(journal) });
   engine.addContainer("seed", { labels: { ...stackLabels, "serf.role": "seed" } });
   await expectRefusal(restore(), "Another state's restore of this stack has not ended");
+});
+
+test("a member with a workload is alive again when the command ends", async () => {
+  const member = (role: string) => ({ ...labels, "serf.role": role, "serf.group": "db" });
+  const db = Object.assign(engine.containers[0]!, {
+    labels: { ...member("joiner"), "serf.workload": "db:1" },
+    addresses: { cluster: "172.30.0.3" },
+    run: () => "",
+  });
+  const seed = engine.addContainer("seed", {
+    labels: member("seed"),
+    addresses: { cluster: "172.30.0.2" },
+  });
+  let status: "leaving" | "alive" = "leaving";
+  runAgent(seed, () => [memberIn(seed), { ...memberIn(db), status }]);
+  runAgent(db, () => []).on["join"] = ({ answer }) => {
+    status = "alive";
+    answer("", { Num: 2 });
+  };
+  expect(await restore()).toBe(0);
+  expect(status).toBe("alive");
 });

@@ -3,7 +3,7 @@
  * a minute to notice that it is back.
  */
 import type { Engines } from "../../../docker/engine.ts";
-import { runningAgentContainers } from "../../../docker/found.ts";
+import { type FoundContainer, runningAgentContainers } from "../../../docker/found.ts";
 import { poll } from "../../../host/poll.ts";
 import { onOneLine, printNote } from "../../../host/printable.ts";
 import { groupLabel, type Labels, workloadLabel } from "../../../naming/labels.ts";
@@ -50,4 +50,36 @@ async function findStillFailed(engines: Engines, labels: Labels, group: string):
     timeout,
   });
   return failedAmong(members).map(({ name }) => name);
+}
+
+/**
+ * Waits for members that have left and were started again. Only a member's own join ends the status `leaving`.
+ *
+ * @returns the names of those that the seed still does not see as alive.
+ */
+export async function awaitReturn(
+  engines: Engines,
+  labels: Labels,
+  restarted: readonly FoundContainer[],
+): Promise<string[]> {
+  if (restarted.length === 0) return [];
+  const running = runningAgentContainers(await agentContainersOn(engines, labels));
+  const seed = containerView(running[0]!);
+  const absentAmong = (members: readonly Member[]) =>
+    restarted.filter(
+      (own) => !members.some(({ name, status }) => name === own.name && status === "alive"),
+    );
+  const members = await poll(
+    async () => ownMembers(await membersSeenBy(seed), running.map(namedAgent)),
+    {
+      until: (members) => absentAmong(members).length === 0,
+      between: async (members) => {
+        const target = members.filter(({ name }) => name === seed.name);
+        for (const member of absentAmong(members))
+          await synchronize(containerView(member), target, timeout);
+      },
+      timeout: 4 * timeout,
+    },
+  ).finally(closeViews);
+  return absentAmong(members).map(({ name }) => name);
 }
