@@ -4,6 +4,7 @@ import type { AppPlan } from "../../lib/apps/plan/app.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { checkStart } from "../cluster/userContainer.ts";
 import { knownValue } from "../stack/outputValues.ts";
+import { warnOfUnheededCheck } from "./healthCheckArgs.ts";
 
 /** The ID of an app's image on an engine, once the app's new containers are known to be able to start in it. */
 export function checkedImage(
@@ -12,6 +13,7 @@ export function checkedImage(
   imageId: pulumi.Output<string>,
 ): pulumi.Output<string> {
   const check = async (id: string | undefined) => {
+    await warnOfUnheededCheck(engine, id ?? image.ref, { group, app });
     const isChanged = instances.some(
       ({ engine: name, hasSameSettings, recorded }) =>
         name === engine.name && !(hasSameSettings && recorded!.image === id),

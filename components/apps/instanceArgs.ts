@@ -1,8 +1,6 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { isDeepStrictEqual } from "node:util";
 import { dataFolders } from "../../lib/apps/dataFolders.ts";
-import { secretsEntrypoint } from "../../lib/apps/entrypoint.ts";
 import { readUploads, withMode } from "../../lib/cluster/files/uploads.ts";
 import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/plan/app.ts";
 import { isUnchangedLegacy } from "../../lib/apps/recorded.ts";
@@ -28,8 +26,6 @@ import {
   stopFirstLabel,
   timeoutLabel,
 } from "../../lib/naming/labels.ts";
-import type { App } from "../../lib/settings/apps/app.ts";
-import { noCheck } from "../../lib/settings/program/commands.ts";
 import { hostFoldersOf } from "../../lib/settings/apps/mounts.ts";
 import { uploadArgs } from "../cluster/userContainer.ts";
 import { refuseLosses } from "../stack/dataChecks.ts";
@@ -38,6 +34,7 @@ import { isUnitTest } from "../stack/runMode.ts";
 import type { MountedVolume } from "./appVolumes.ts";
 import { commandArgs, type ShellCheck } from "./commandArgs.ts";
 import { containerOptionArgs } from "./containerOptions.ts";
+import { healthCheckArgs } from "./healthCheckArgs.ts";
 
 /** What the containers of an app on one engine have in common. */
 export interface ContainerContext {
@@ -116,7 +113,7 @@ export function instanceArgs(
     ...appArgs(context),
     ...uploadsOf(context, instance, isStaged),
     ...commandArgs(context, instance, app.command),
-    ...healthCheckArgs(app),
+    ...healthCheckArgs(context, instance),
     hostname: instance.hostname,
     volumes: mounts.apply((mounts) =>
       mounts.length > 0
@@ -202,15 +199,6 @@ function appArgs({ plan, image }: ContainerContext) {
     networkMode: "bridge",
     ...containerOptionArgs(app.containerOptions),
   };
-}
-
-/** Docker stores the check and repeats it, so that `docker ps` shows the result. A release runs it without waiting for Docker. */
-function healthCheckArgs({ checkCommand, secretEnvironment }: App) {
-  if (checkCommand.length === 0) return {};
-  const secrets = hasAny(secretEnvironment) ? secretsEntrypoint(secretEnvironment) : [];
-  const isOff = isDeepStrictEqual(checkCommand, [noCheck]);
-  const tests = isOff ? ["NONE"] : ["CMD", ...secrets, ...checkCommand];
-  return { healthcheck: { tests, interval: "10s", timeout: "10s", retries: 3 } };
 }
 
 async function foldersOf(

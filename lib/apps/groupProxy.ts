@@ -10,12 +10,15 @@ import { awaitExitCode, startContainer, withContainer } from "../docker/requests
 import { onOneLine } from "../host/printable.ts";
 import { groupLabel, type Labels, proxyRole, roleLabel } from "../naming/labels.ts";
 import type { CheckedInstance } from "./health.ts";
+import { healthAgentPort } from "./healthAgent.ts";
 import { dnsName } from "./instances.ts";
 import type { ProxyContainer } from "./release/input.ts";
 
 export interface RoutedInstance extends Pick<CheckedInstance, "container" | "check"> {
   /** Whether it gets connections only while none of the others is healthy. */
   readonly isStandby: boolean;
+  /** Whether its health agent counts. Default: no. */
+  readonly hasAgent?: boolean;
 }
 
 /** Milliseconds. The proxy checks the instances before it replies. */
@@ -32,9 +35,10 @@ export async function routeTo(
   instances: readonly RoutedInstance[],
 ): Promise<void> {
   const route = JSON.stringify(
-    instances.map(({ container, check, isStandby }) => ({
+    instances.map(({ container, check, isStandby, hasAgent }) => ({
       container: dnsName(container),
       isStandby,
+      ...(hasAgent && { agentPort: healthAgentPort }),
       ...(check && { port: check.port, path: check.path, host: check.host ?? anyHost }),
     })),
   );

@@ -3,16 +3,20 @@ import { EngineError } from "../docker/api.ts";
 import type { Engine } from "../docker/engine.ts";
 import { execute } from "../docker/exec.ts";
 import type { InspectedContainer } from "../docker/found.ts";
+import type { EngineImage } from "../docker/images/pull.ts";
 import { containerMask } from "../docker/secrets.ts";
 import { onOneLine, shortened } from "../host/printable.ts";
 import { checkCommandLabel } from "../naming/labels.ts";
 import { secretsEntrypointIn, shell } from "./entrypoint.ts";
+import { healthAgentPath } from "./healthAgent.ts";
 
 export interface HealthCommand {
   readonly command: readonly string[];
   /** In milliseconds. */
   readonly timeout: number;
   readonly isFromImage: boolean;
+  /** Whether it runs through the health agent. */
+  readonly hasAgent: boolean;
 }
 
 /** Docker's default, in milliseconds. */
@@ -36,17 +40,35 @@ export interface CheckFailure {
 }
 
 /** Undefined if the container has no health check. */
-export function healthCommandOf(config: InspectedContainer["Config"]): HealthCommand | undefined {
-  const [kind, ...words] = config.Healthcheck?.Test ?? [];
+export function healthCommandOf(
+  check: EngineImage["Config"]["Healthcheck"],
+  config: Partial<InspectedContainer["Config"]> = {},
+): HealthCommand | undefined {
+  const [kind, ...words] = check?.Test ?? [];
   if (kind !== "CMD" && kind !== "CMD-SHELL") return undefined;
   const isFromImage = config.Labels?.[checkCommandLabel] === undefined;
-  // An image's check may need the variables of `secretEnvironment`. A `checkCommand` already sets them.
-  const secrets = isFromImage ? secretsEntrypointIn(config.Entrypoint) : [];
+  const hasAgent = words[0] === healthAgentPath;
+  // An image's check may need the variables of `secretEnvironment`. A declared check already sets them.
+  const secrets = isFromImage && !hasAgent ? secretsEntrypointIn(config.Entrypoint ?? null) : [];
   return {
     command: [...secrets, ...(kind === "CMD" ? words : [shell, "-c", ...words])],
-    timeout: Math.ceil((config.Healthcheck?.Timeout ?? 0) / 1e6) || defaultTimeout,
+    timeout: Math.ceil((check?.Timeout ?? 0) / 1e6) || defaultTimeout,
     isFromImage,
+    hasAgent,
   };
+}
+
+/** @param path the app's setting `check`, which takes the place of the image's command. */
+function applies(
+  health: HealthCommand | undefined,
+  path: string | undefined,
+): health is HealthCommand {
+  return health !== undefined && !(health.isFromImage && path !== undefined);
+}
+
+/** Whether the balancers and the proxies are to ask the instance's health agent. */
+export function heedsAgent(health: HealthCommand | undefined, path: string | undefined): boolean {
+  return applies(health, path) && health.hasAgent;
 }
 
 /**
@@ -61,7 +83,7 @@ export async function runHealthCommand(
   health: HealthCommand | undefined,
   path: string | undefined,
 ): Promise<CheckFailure | undefined> {
-  if (health === undefined || (health.isFromImage && path !== undefined)) return undefined;
+  if (!applies(health, path)) return undefined;
   try {
     await execute(engine, container, health.command, health.timeout, keptBytes);
     return undefined;

@@ -83,7 +83,7 @@ export async function instanceState(
     }),
     data: reportedData(Mounts).map(({ name }) => name),
     stopTimeout: Config.StopTimeout ?? defaultStopTimeout,
-    healthCommand: healthCommandOf(Config),
+    healthCommand: healthCommandOf(Config.Healthcheck, Config),
     isReportedUnhealthy: State.Health?.Status === "unhealthy",
   };
 }

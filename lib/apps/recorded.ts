@@ -24,6 +24,7 @@ import {
   type RecordedResource,
   serviceType,
 } from "../naming/resourceTypes.ts";
+import type { DeclaredCheck } from "./healthAgent.ts";
 import type { ReleaseInput } from "./release/input.ts";
 import { readRecord, type ReleaseRecord } from "./release/record.ts";
 import type { ServiceTraffic } from "./serviceTraffic.ts";
@@ -121,6 +122,8 @@ export interface RecordedInstance {
   readonly entry: readonly string[];
   /** The arguments of its entry point. */
   readonly command: readonly string[];
+  /** Also one that is the image's. Default: it has none. */
+  readonly healthcheck?: DeclaredCheck | undefined;
   /** Its names on the cluster's network. */
   readonly aliases: readonly string[];
   /** The values of its secrets, by file path. */
@@ -149,6 +152,7 @@ export function recordedInstance(outputs: Readonly<Record<string, unknown>>): Re
     labels,
     entry: (outputs["entrypoints"] ?? []) as readonly string[],
     command: (outputs["command"] ?? []) as readonly string[],
+    healthcheck: (outputs["healthcheck"] ?? undefined) as DeclaredCheck | undefined,
     aliases: (list("networksAdvanced")[0]?.["aliases"] ?? []) as readonly string[],
     files: recordedUploads(outputs),
     hasProviderModes: list("uploads").some(({ executable }) => executable === true),

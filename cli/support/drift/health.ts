@@ -53,6 +53,8 @@ export interface UnhealthyInstance {
   readonly member: string;
   /** The rest of a sentence that begins with the instance. */
   readonly failure: string;
+  /** Whether its app has a port, but the instance has no health agent. Default: no. */
+  readonly getsRequests?: true;
 }
 
 /** Docker also runs the commands that do not count, and those of images without the app's secrets, so its verdict is confirmed. */
@@ -65,10 +67,11 @@ export async function unhealthyInstances(
       const { isReportedUnhealthy, healthCommand } = await instanceState(engine, id);
       if (!isReportedUnhealthy) return [];
       const { checks } = await latestRecord(readRecord(undefined), containers);
-      const failure = (
-        await runHealthCommand(engine, id, healthCommand, checks?.[labels[groupLabel]!]?.path)
-      )?.what;
-      return failure === undefined ? [] : [{ member: labels[memberLabel]!, failure }];
+      const check = checks?.[labels[groupLabel]!];
+      const failure = (await runHealthCommand(engine, id, healthCommand, check?.path))?.what;
+      if (failure === undefined) return [];
+      const getsRequests = Boolean(check) && !healthCommand!.hasAgent;
+      return [{ member: labels[memberLabel]!, failure, ...(getsRequests && { getsRequests }) }];
     },
   );
   return found.flat();

@@ -46,7 +46,7 @@ interface MemberWorkload {
 interface MemberApp {
   /** Undefined if the user manages the container. */
   readonly image: string | undefined;
-  /** Docker's state if the container is stopped, or else the balancer's status. */
+  /** Docker's state if the container is stopped, `down` if it fails its health command, or else the balancer's status. */
   readonly status: string;
   /** Requests in the last second; undefined if the app is not behind a balancer. */
   readonly rate: number | undefined;
@@ -56,7 +56,7 @@ interface MemberApp {
 
 /** The expected members in order, followed by the unexpected members. */
 export function membersOf(observed: ObservedMembers, reachability: Reachability): MemberStatus[] {
-  const { expected, members = [], containers, servers = [] } = observed;
+  const { expected, members = [], containers, servers = [], unhealthy = [] } = observed;
   const seen = new Map(members.map((member) => [member.name, member]));
   const names = new Set(expected.map(({ name }) => name));
   const others = members.filter(({ name, status }) => !names.has(name) && status !== "left");
@@ -74,9 +74,10 @@ export function membersOf(observed: ObservedMembers, reachability: Reachability)
             (candidate) => candidate.backend === group && isServerOf(candidate, name),
           )
         : undefined;
+    const isUnhealthy = unhealthy.some(({ member }) => member === name);
     const app = {
       image: instance?.labels[appLabel],
-      status: stoppedState(instance) ?? server?.status ?? "running",
+      status: stoppedState(instance) ?? (isUnhealthy ? "down" : (server?.status ?? "running")),
       rate: server?.rate,
       failed: server?.failed,
     };
@@ -137,7 +138,7 @@ interface GroupApp {
   readonly images: readonly string[];
   /** Undefined if the user manages the containers. */
   readonly running: number | undefined;
-  /** How many instances receive requests; undefined if the app is not behind a balancer. */
+  /** How many healthy instances receive requests; undefined if the app is not behind a balancer. */
   readonly up: number | undefined;
   /** Requests in the last second; undefined if the app is not behind a balancer. */
   readonly rate: number | undefined;
@@ -149,11 +150,15 @@ interface ObservedMembers extends Pick<DriftObservation, "expected" | "members" 
   readonly servers: readonly BalancedServer[] | undefined;
   /** The workloads that are not ready. Default: none. */
   readonly unready?: readonly UnhealthyInstance[];
+  /** The instances that fail their health command. Default: none. */
+  readonly unhealthy?: readonly UnhealthyInstance[];
 }
 
 /** The groups in the order of the expected members, and then those that a failed `up` has not removed. */
 export function groupsOf(observed: ObservedMembers): GroupStatus[] {
-  const { expected, members = [], containers, servers } = observed;
+  const { expected, members = [], containers, servers, unhealthy = [] } = observed;
+  const isServing = (server: BalancedServer) =>
+    server.status === "up" && !unhealthy.some(({ member }) => isServerOf(server, member));
   const alive = new Set(members.filter(({ status }) => status === "alive").map(({ name }) => name));
   const serving = containers.filter(
     ({ isRunning, labels }) => isRunning && labels[roleLabel] === appRole,
@@ -183,7 +188,7 @@ export function groupsOf(observed: ObservedMembers): GroupStatus[] {
     const app = {
       images: [...new Set(instances.flatMap(({ labels }) => labels[appLabel] ?? []))],
       running: hasInstances ? instances.filter(({ isRunning }) => isRunning).length : undefined,
-      up: groupServers?.filter(({ status }) => status === "up").length,
+      up: groupServers?.filter(isServing).length,
       rate: groupServers?.reduce((sum, { rate }) => sum + rate, 0),
     };
     return {

@@ -95,7 +95,7 @@ async function statusOf(observed: DriftObservation, topology: DeployedTopology):
     topology.readReleases(containers),
     staleKeyNote(observed),
   ]);
-  const withServers = { ...observed, servers, unready };
+  const withServers = { ...observed, servers, unready, unhealthy };
   return {
     groups: groupsOf(withServers),
     members: membersOf(withServers, reachability),

@@ -155,8 +155,11 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
       `The app of ${member} has just exited, and is at restart number ${restarts}; ${ownCommand("logs", member)} shows why.`,
     );
   }
-  for (const { member, failure } of status.unhealthy ?? []) {
-    addNote(`The app of ${member} is unhealthy: it ${failure}.`);
+  for (const { member, failure, getsRequests } of status.unhealthy ?? []) {
+    const advice = getsRequests
+      ? " That does not keep requests from it, since its container is read-only or from before an upgrade. If it serves HTTP, set `check`."
+      : "";
+    addNote(`The app of ${member} is unhealthy: it ${failure}.${advice}`);
   }
   for (const { member, failure } of status.unready ?? []) {
     addNote(`The workload of ${member} ${failure}; ${ownCommand("logs", member)} shows its log.`);

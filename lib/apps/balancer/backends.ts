@@ -2,6 +2,7 @@
 import { hostsOf, mainHost, withoutSlash } from "../../settings/apps/routes.ts";
 import type { BalancedApp } from "../../settings/apps/balancedApps.ts";
 import type { Balancer } from "../../settings/apps/balancer.ts";
+import { healthAgentPort } from "../healthAgent.ts";
 
 /** The Host header in the health checks of an app without a host. */
 export const anyHost = "localhost";
@@ -12,6 +13,12 @@ export const anyHost = "localhost";
  * quickly, and after three it gets no more requests.
  */
 export const checkOptions = "check inter 500ms fastinter 250ms downinter 250ms rise 1 fall 3";
+
+/**
+ * HAProxy ignores an agent that does not answer. A reload forgets the agent's verdict, so a server that is down has to pass
+ * two checks, which takes longer than asking the agent again.
+ */
+const agentOptions = ` agent-check agent-port ${healthAgentPort} agent-inter 250ms rise 2`;
 
 /**
  * Docker's embedded DNS, for the servers of custom lines. A restarted container gets a new address, and its old address
@@ -31,7 +38,11 @@ resolvers engine
 export function trackedServers(app: BalancedApp) {
   const { port, instances = [], hosts = [], guests = [] } = app;
   const { lines } = ownLines(app);
-  const options = checkOptions + defaultServerOptions(lines);
+  const custom = defaultServerOptions(lines);
+  // A server has only one agent-check.
+  const hasHealthAgent =
+    instances.some(({ hasAgent }) => hasAgent) && !/\s(no-)?agent-/.test(custom);
+  const options = checkOptions + (hasHealthAgent ? agentOptions : "") + custom;
   // Before HAProxy 3.0 a server that is added at runtime gets no cookie, `on-marked-down` cuts the requests of a removed
   // one, and the runtime API reads quotes, escapes and variables differently.
   const needsReload =
@@ -39,6 +50,7 @@ export function trackedServers(app: BalancedApp) {
   return {
     options,
     needsReload,
+    ...(hasHealthAgent && { hasHealthAgent }),
     instances: instances.map(({ id, host }) => ({ id, host, port })),
     hosts,
     guests,

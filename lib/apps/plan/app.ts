@@ -67,6 +67,8 @@ export interface PlannedInstance extends PlannedContainer {
   readonly member: string;
   /** Whether the state has a container with the same settings. */
   readonly hasSameSettings: boolean;
+  /** Whether that container is kept, unless its image has another ID now. */
+  readonly isUnchanged: boolean;
   readonly volumes: readonly PlannedVolume[];
   /** The name prefix of its volumes. */
   readonly volumePrefix: string;
@@ -124,6 +126,7 @@ function planInstance(
     others,
     member,
     hasSameSettings: withSameSettings(context, groupApp, instance) !== undefined,
+    isUnchanged: unchangedContainer(context, groupApp, instance) !== undefined,
     volumes: ownMounts(context.names.prefix, id, groupApp.app).map((mount) =>
       planVolume(context, mount, "app"),
     ),

@@ -4,6 +4,7 @@ import { balancerConfig } from "../balancer/config.ts";
 import { customLineErrors } from "../balancer/customLines.ts";
 import { deliverConfig, type Undo } from "../balancer/deliver.ts";
 import type { Labels } from "../../naming/labels.ts";
+import { heedsAgent } from "../healthCommand.ts";
 import { dnsName, type InstanceContainer, instanceState } from "../instances.ts";
 import type { AppRelease, Balancing } from "./input.ts";
 
@@ -33,7 +34,7 @@ export async function switchTraffic(
   const directed = apps.map(async (app) => {
     const appRelease = released.find(({ group }) => group === app.group);
     const instances = appRelease?.instances.map((instance) =>
-      toBalancedInstance(instance, appRelease),
+      toBalancedInstance(instance, appRelease, app.check),
     );
     return { ...app, instances: instances ? await Promise.all(instances) : app.instances };
   });
@@ -58,13 +59,20 @@ export async function switchTraffic(
 /**
  * How the balancer addresses an instance: by container, so that no other container gets its requests. Containers that
  * cannot run side by side are addressed by their member's name, which stays valid during the handover.
+ *
+ * @param check the app's setting.
  */
 export async function toBalancedInstance(
   { id, member, container, engine }: InstanceContainer,
   { stopFirst, sharedVolumes }: Pick<AppRelease, "stopFirst" | "sharedVolumes">,
+  check: string | undefined,
 ): Promise<BalancedInstance> {
-  const { address, volumes, stopTimeout } = await instanceState(engine, container, sharedVolumes);
+  const { address, volumes, stopTimeout, healthCommand } = await instanceState(
+    engine,
+    container,
+    sharedVolumes,
+  );
   const isExclusive = volumes.length > 0 || stopFirst;
   const host = isExclusive ? `${member}.internal` : dnsName(container);
-  return { id, host, address, stopTimeout };
+  return { id, host, address, stopTimeout, hasAgent: heedsAgent(healthCommand, check) };
 }

@@ -12,6 +12,8 @@ import { CandidateChecks } from "./candidateChecks.ts";
 import { drain } from "./drain.ts";
 import { retiredProxies, routeTo } from "../groupProxy.ts";
 import { type CheckedInstance, checkedInstances } from "../health.ts";
+import { installHealthAgent } from "../healthAgent.ts";
+import { heedsAgent } from "../healthCommand.ts";
 import { dnsName, type InstanceState, instanceState, startAppContainer } from "../instances.ts";
 import { runMigration } from "./migration.ts";
 import { groupsLeftAlone } from "./otherApps.ts";
@@ -125,6 +127,10 @@ export class DockerSite implements Site {
     if (hasVolumes && !isReleased && !this.#passed.has(id)) {
       // One container at a time, since groups may share a volume.
       await this.#serializeByKey(installStagedFiles, () => installStagedFiles(engine, id));
+    }
+    if (!isReleased && details.healthCommand?.hasAgent) {
+      const proxy = this.#proxiesOf(group).find((found) => found.engine.name === engine.name)!;
+      await installHealthAgent(engine, id, proxy.container);
     }
     if (!isReleased) {
       // The balancers know a container by its own name if its app did not stop first when it was released.
@@ -244,7 +250,8 @@ export class DockerSite implements Site {
   route(group: string, ids: readonly string[], standby: readonly string[]): Promise<void> {
     const routed = (id: string) => {
       const { check } = this.#asReleased(id);
-      return { container: id, check, isStandby: standby.includes(id) };
+      const hasAgent = heedsAgent(this.#found.get(id)!.details.healthCommand, check?.path);
+      return { container: id, check, isStandby: standby.includes(id), hasAgent };
     };
     const instances = [...ids, ...standby].map(routed);
     return this.#serializeByKey(group, async () => {

@@ -29,13 +29,17 @@ export async function balancingWithOthers(
     const passed = checks?.[app.group];
     // The instances of a worker take no requests.
     if (passed === null) return app;
-    const instances = await balancedInstances(other, released);
-    return { ...app, ...(passed && { port: passed.port, check: passed.path }), instances };
+    const checked = { ...app, ...(passed && { port: passed.port, check: passed.path }) };
+    return { ...checked, instances: await balancedInstances(other, released, checked.check) };
   });
   return { ...balancing, apps: await Promise.all(apps) };
 }
 
-function balancedInstances(app: OtherApp, released: readonly FoundContainer[]) {
+function balancedInstances(
+  app: OtherApp,
+  released: readonly FoundContainer[],
+  check: string | undefined,
+) {
   const own = released.filter(({ labels }) => labels[groupLabel] === app.group);
   // A killed release can leave a member with two containers. Docker lists the newest first.
   const byMember = Map.groupBy(own, ({ labels }) => labels[memberLabel]!);
@@ -44,5 +48,5 @@ function balancedInstances(app: OtherApp, released: readonly FoundContainer[]) {
     return { id, member, container: newest!.id, engine: newest!.engine };
   });
   const inOrder = instances.toSorted((a, b) => compareNames(a.id, b.id));
-  return Promise.all(inOrder.map((instance) => toBalancedInstance(instance, app)));
+  return Promise.all(inOrder.map((instance) => toBalancedInstance(instance, app, check)));
 }

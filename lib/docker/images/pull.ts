@@ -33,7 +33,13 @@ export interface EngineImage {
     readonly WorkingDir?: string;
     readonly StopSignal?: string;
     readonly Shell?: readonly string[] | null;
-    readonly Healthcheck?: { readonly Test?: readonly string[] | null } | null;
+    /** Durations are in nanoseconds. */
+    readonly Healthcheck?: {
+      readonly Test?: readonly string[] | null;
+      readonly Interval?: number;
+      readonly Timeout?: number;
+      readonly Retries?: number;
+    } | null;
     readonly OnBuild?: readonly string[] | null;
     readonly Env?: readonly string[] | null;
     readonly Volumes?: object | null;

@@ -46,4 +46,6 @@ export interface BalancedInstance {
   readonly address: string;
   /** Seconds that its requests may take when it is stopped. Default: 0. */
   readonly stopTimeout?: number;
+  /** Whether its health agent counts; see `lib/apps/healthAgent.ts`. Default: no. */
+  readonly hasAgent?: boolean;
 }

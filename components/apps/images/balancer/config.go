@@ -52,6 +52,8 @@ type app struct {
 	Instances []instance `json:"instances"`
 	// Whether custom lines need a reload for other instances.
 	NeedsReload bool `json:"needsReload"`
+	// Whether the options have an agent-check for the instances' health commands.
+	HasHealthAgent bool `json:"hasHealthAgent"`
 	// HOST:PORT of the containers that the deployment lists by name.
 	Hosts []string `json:"hosts"`
 	// The names of members that may add servers through their tags. A * matches any characters.

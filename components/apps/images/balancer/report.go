@@ -133,6 +133,8 @@ func reportOf(row row) report {
 // The status of a server whose name HAProxy resolves itself, while the DNS does not know that name.
 const unresolvedStatus = "MAINT (resolution)"
 
+const downByAgent = "DOWN (agent)"
+
 // statusOf omits the progress towards another state, as in "UP 1/3".
 func statusOf(text string) string {
 	switch word, _, _ := strings.Cut(strings.ToLower(text), " "); {
@@ -151,7 +153,9 @@ func reasonOf(row row, address netip.Addr) string {
 	switch {
 	case address == noAddress || row["status"] == unresolvedStatus:
 		return "its container does not run"
-	case row["status"] == "DOWN (agent)":
+	case row["status"] == downByAgent && strings.Contains(row["last_agt"], failsHealthCommand):
+		return failsHealthCommand
+	case row["status"] == downByAgent:
 		return "its agent-check reports it down"
 	// A check that is running has "* " before the previous result.
 	case strings.HasSuffix(row["check_status"], "L7STS"):

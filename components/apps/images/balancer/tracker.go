@@ -153,7 +153,7 @@ func (t *tracker) sync(cfg config) error {
 	if err := t.switchTraffic(next, expected, cfg); err != nil {
 		return err
 	}
-	return errors.Join(append(refusals, t.remove(next.remove), t.releaseHung(present))...)
+	return errors.Join(append(refusals, t.remove(next.remove), t.tendDownServers(cfg, present))...)
 }
 
 func (t *tracker) updateRecords(present map[server]serverState) {
@@ -238,10 +238,8 @@ func (t *tracker) remove(servers []server) error {
 	return err
 }
 
-// releaseHung aborts the requests that wait for a hung server, if another one is up; otherwise they would wait until the
-// response timeout. HAProxy 3.2 closes their connections, whereas 2.6.12 retries those that are safe to retry. A server that
-// refuses connections or reports an error is left alone: it may still be sending its last responses.
-func (t *tracker) releaseHung(present map[server]serverState) error {
+// tendDownServers reads HAProxy's statistics only while a server is down.
+func (t *tracker) tendDownServers(cfg config, present map[server]serverState) error {
 	serving, isAnyDown := map[string]bool{}, false
 	for found, state := range present {
 		serving[found.Backend] = serving[found.Backend] || state.serves()
@@ -251,9 +249,16 @@ func (t *tracker) releaseHung(present map[server]serverState) error {
 		return nil
 	}
 	rows, err := current.table(showServers, ',')
-	if err != nil {
-		return err
+	if err == nil {
+		_, err = runBatch(append(t.releaseHung(rows, serving), forgetVerdicts(cfg, rows)...))
 	}
+	return err
+}
+
+// releaseHung aborts the requests that wait for a hung server, if another one is up; otherwise they would wait until the
+// response timeout. HAProxy 3.2 closes their connections, whereas 2.6.12 retries those that are safe to retry. A server that
+// refuses connections or reports an error is left alone: it may still be sending its last responses.
+func (t *tracker) releaseHung(rows []row, serving map[string]bool) []string {
 	var commands []string
 	for _, row := range rows {
 		found := reportOf(row)
@@ -264,8 +269,7 @@ func (t *tracker) releaseHung(present map[server]serverState) error {
 			commands = append(commands, "shutdown sessions server "+found.server.String())
 		}
 	}
-	_, err = runBatch(commands)
-	return err
+	return commands
 }
 
 // mayBeConnecting reports whether a request may still be connecting to a server that is down. HAProxy does not retry such

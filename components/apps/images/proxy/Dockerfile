@@ -7,10 +7,13 @@ WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY *.go ./
-RUN go build -trimpath -mod=readonly -ldflags "-s -w" -o /out/proxy .
+COPY healthagent healthagent
+RUN go build -trimpath -mod=readonly -ldflags "-s -w" -o /out/proxy . \
+ && go build -trimpath -mod=readonly -ldflags "-s -w" -o /out/health-agent ./healthagent
 
 FROM scratch
-COPY --from=build /out/proxy /usr/local/bin/proxy
+# The health agent does not run here. A release copies it into the instances.
+COPY --from=build /out/proxy /out/health-agent /usr/local/bin/
 # The root file system is read-only, and the last route has to survive a restart.
 VOLUME /state
 ENTRYPOINT ["/usr/local/bin/proxy"]

@@ -15,6 +15,7 @@ import (
 
 const (
 	checkTimeout = 2 * time.Second
+	agentTimeout = 500 * time.Millisecond
 	// A single failed check may only mean that the host was busy.
 	toleratedFailures = 1
 	// In bytes. A status line is far shorter.
@@ -35,6 +36,8 @@ type healthCheck struct {
 	Port uint16
 	// The request. Without a path, the instance only has to accept a connection.
 	Path, Host string
+	// The port of its health agent; 0 if it has none.
+	AgentPort uint16
 }
 
 type instance struct {
@@ -43,6 +46,8 @@ type instance struct {
 	address  netip.Addr
 	isReady  bool
 	failures int
+	// Whether the instance fails its health command.
+	isReportedDown bool
 }
 
 // rulesFor forwards to the instances that are ready. If none is, it forwards to all that run: their clients then get the
@@ -83,10 +88,29 @@ func (i *instance) refresh(group string, lookUp lookup) {
 	if addresses[0] != i.address {
 		*i = instance{endpoint: i.endpoint, address: addresses[0]}
 	}
-	if err := i.run(i.address); err == nil {
+	if i.askAgent(); i.isReportedDown {
+		i.isReady = false
+	} else if err := i.run(i.address); err == nil {
 		i.isReady, i.failures = true, 0
 	} else if i.failures++; i.failures > toleratedFailures || errors.Is(err, unix.ECONNREFUSED) {
 		i.isReady = false
+	}
+}
+
+// askAgent keeps the last verdict if the agent is slow. There is no agent until the health command has failed once.
+func (i *instance) askAgent() {
+	if i.AgentPort == 0 {
+		return
+	}
+	connection, err := net.DialTimeout("tcp", netip.AddrPortFrom(i.address, i.AgentPort).String(), agentTimeout)
+	var verdict string
+	if err == nil {
+		defer connection.Close()
+		_ = connection.SetDeadline(time.Now().Add(agentTimeout))
+		_, err = fmt.Fscan(io.LimitReader(connection, maxStatusLength), &verdict)
+	}
+	if err == nil || errors.Is(err, unix.ECONNREFUSED) {
+		i.isReportedDown = verdict == "down"
 	}
 }
 

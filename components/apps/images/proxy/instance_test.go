@@ -81,6 +81,30 @@ func TestAPortIsCheckedAgainAfterItHasPassed(t *testing.T) {
 	}
 }
 
+func TestTheHealthAgentOverrulesAnOpenPortUntilItIsGone(t *testing.T) {
+	_, port := listen(t)
+	agent, agentPort := listen(t)
+	checked := &instance{endpoint: endpoint{healthCheck: healthCheck{Port: port, AgentPort: agentPort}}}
+	for _, step := range []struct {
+		answer  string
+		isReady bool
+	}{{"down #why\n", false}, {"", false}, {"up\n", true}, {"", true}, {"down\n", false}} {
+		go func() {
+			if client, err := agent.Accept(); err == nil {
+				fmt.Fprint(client, step.answer)
+				client.Close()
+			}
+		}()
+		if checked.refresh("db", allOnLoopback); checked.isReady != step.isReady {
+			t.Fatalf("after %q: ready is %t", step.answer, checked.isReady)
+		}
+	}
+	agent.Close()
+	if checked.refresh("db", allOnLoopback); !checked.isReady {
+		t.Fatal("not ready without an agent")
+	}
+}
+
 func TestTheAppDoesNotSeePortChecks(t *testing.T) {
 	listener, _ := listen(t)
 	for range 3 {

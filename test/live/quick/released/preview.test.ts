@@ -185,6 +185,7 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
   ],
   "released-site-050": [
     ...newImage,
+    ...newProxies,
     ...["seed", "api-1", "balancer-1", "balancer-2", "db-1", "report-1", "web-1"].map(
       (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs})`,
     ),
@@ -239,7 +240,6 @@ test.concurrent.for(recordedStacks)("%s changes only as listed", async (stack, {
   expect(review).toContain(upgrade.verdict);
   expect(review).toContain("the upgrade replaces every member once");
   if (!stack.includes("site")) return;
-  const hasOldSupport = stack !== "released-site-050";
-  expect(review.includes("The proxy of web is replaced")).toBe(hasOldSupport);
-  expect(review.includes("The scheduler is replaced")).toBe(hasOldSupport);
+  expect(review).toContain("The proxy of web is replaced");
+  expect(review.includes("The scheduler is replaced")).toBe(stack !== "released-site-050");
 });

@@ -96,6 +96,17 @@ test.each([
   expect(isHealthy({ ...noStatus, groups })).toBe(expectedly);
 });
 
+test("an instance that fails its health command is not serving, even if the balancer sends it requests", () => {
+  const servers = [server("web-1", "up"), server("web-2", "up")];
+  const containers = ["web-1", "web-2"].map((name) => instance(name, "nginx:1"));
+  const unhealthy = [{ member: "web-2", failure: "fails", getsRequests: true as const }];
+  const observed = { expected, members: expected, containers, servers, unhealthy };
+  expect(groupsOf(observed)[1]!.app).toMatchObject({ running: 2, up: 1 });
+  const statuses = membersOf(observed, new Map()).map(({ app }) => app?.status);
+  expect(statuses).toEqual([undefined, "up", "down"]);
+  expect(formatStatus("dev", { ...noStatus, unhealthy })).toContain("set `check`");
+});
+
 test("a stopped app is reported once, and other failures still are", () => {
   const servers = [server("web-1", "down"), server("web-2", "down")];
   const containers = ["web-1", "web-2"].map((name) => instance(name, "nginx:1", false));
