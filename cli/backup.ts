@@ -33,7 +33,7 @@ await command(appCommands.backup, async ({ positionals: [group = "", typed = ""]
   // First, since they also explain why a group has nothing to back up.
   for (const note of omissionsOf(target, group)) printNote(note);
   // An `up` would start containers that are not paused.
-  return await betweenChanges(labels, async () => {
+  return await betweenChanges({ engine: target.engine, labels, purpose: "backup" }, async () => {
     await settleKilledRestore(target);
     const { taken: volumes, leftOut } = volumesToBackUp(
       target.stack,

@@ -101,7 +101,8 @@ await command(
       print(`Restored ${restored.join(", ")}. ${upCommand(stack)} starts ${group} with this data.`);
     };
     if (isInPlace && !(await confirmReplacement(target, replacement, yes))) return 1;
-    await betweenChanges(ownerOf(target).labels, async () => {
+    const lock = { engine: target.engine, labels: replacement.owner.labels };
+    await betweenChanges({ ...lock, purpose: "restore" }, async () => {
       await settleKilledRestore(target);
       await (isInPlace ? replaceData(target, replacement) : fillEmptyVolumes());
     });

@@ -43,7 +43,9 @@ await command(deployCommands.stop, async ({ options, isNamed, ...selected }) => 
   for (const each of target.engines)
     await pinNamedImages(each, owner.labels, target.settings.groups);
   if (await findKilledRestore(target))
-    await betweenChanges(owner.labels, () => settleKilledRestore(target));
+    await betweenChanges({ engine: target.engine, labels: owner.labels, purpose: "restore" }, () =>
+      settleKilledRestore(target),
+    );
   if (isUp) {
     const code = await destroy(
       hasMoved ? await recordCurrentEngine(target) : target,

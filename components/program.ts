@@ -24,7 +24,8 @@ import { withProviderEngine } from "./stack/providerEngine.ts";
 import { removeUnrecordedObjects } from "./stack/reconcile.ts";
 import type { StackPlan } from "./stack/stackPlan.ts";
 import type { Topology } from "./stack/topology.ts";
-import { watchUserResources } from "./stack/userResources.ts";
+import { UpLock } from "./stack/upLock.ts";
+import { withUserTasks } from "./stack/userResources.ts";
 import { type DeclareOnServices, serviceTopology } from "./swarm/topology.ts";
 
 /** What is built on top of the cluster. */
@@ -57,8 +58,19 @@ export function stackProgram<Plan extends StackPlan>(
       : containerTopology(settings, declareMembers, layer.declareOnContainers);
   const declare: DeclareCluster<Plan> = async (cluster) => {
     const atomic = allOrNothing(cluster);
-    const { plan, topology } = await planStack(atomic.cluster, layer.create, chooseTopology);
-    return { ...atomic.declare(() => topology.declare(plan)), plan };
+    const lock = new UpLock();
+    try {
+      const { plan, topology } = await planStack(
+        atomic.cluster,
+        lock,
+        layer.create,
+        chooseTopology,
+      );
+      return { ...atomic.declare(() => topology.declare(plan)), plan };
+    } catch (error) {
+      await lock.release();
+      throw error;
+    }
   };
   return Object.assign(() => runStack(declare, chooseTopology), { declare });
 }
@@ -74,16 +86,14 @@ async function runStack(
   }
   try {
     // Before the first `await`, or the resources at the top of `index.ts` would be under way unseen.
-    const userResources = watchUserResources(stackCluster());
-    const cluster = await withProviderEngine(userResources.cluster);
+    const cluster = await withProviderEngine(withUserTasks(stackCluster()));
     if (process.env[destroyVariable]) {
       await reconcileForDestroy(cluster, chooseTopology);
       return {};
     }
     const warning = configSizeWarning(pulumi.runtime.allConfig());
     if (warning !== undefined) void pulumi.log.warn(warning);
-    const { outputs, isDone, plan } = await declare(cluster);
-    userResources.keepApart(plan);
+    const { outputs, isDone } = await declare(cluster);
     await isDone;
     return outputs;
   } catch (error) {

@@ -7,7 +7,7 @@ import {
   type StoredConvergenceInput,
   waitForCluster,
 } from "../lib/cluster/membership/convergence.ts";
-import { leaveInOrder } from "../lib/cluster/rollout/leave.ts";
+import { leaveInQueue } from "../lib/cluster/rollout/leaveQueue.ts";
 import type { StoredTeardownInput } from "../lib/cluster/teardown/teardown.ts";
 import { clientEngine, withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
@@ -15,7 +15,7 @@ import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 await runWithStdinInput({
   form: (input: StoredConvergenceInput) =>
     waitForCluster(convergenceInputFrom(input, clientEngine())),
-  leave: withClientEngine(leaveInOrder),
+  leave: withClientEngine(leaveInQueue),
   dissolve: async (input: StoredTeardownInput) => {
     // Loaded here, because every `up` waits for this script.
     const { prepareDestroy } = await import("../lib/apps/teardown.ts");

@@ -1,5 +1,6 @@
 /** Removes a stack's Docker objects by its state. */
 import { awaitRunningRelease } from "../../lib/apps/release/lock.ts";
+import { awaitBackup } from "../../lib/cluster/data/dataLock.ts";
 import { preparedVariable } from "../../lib/apps/teardown.ts";
 import {
   type DockerObjects,
@@ -17,7 +18,7 @@ import type { Engines } from "../../lib/docker/engine.ts";
 import { readInventories } from "../../lib/docker/inventory.ts";
 import { ownCommand } from "../../lib/host/advice.ts";
 import { UserError } from "../../lib/host/errors.ts";
-import { print } from "../../lib/host/printable.ts";
+import { print, printNote } from "../../lib/host/printable.ts";
 import { ofAnyState, type Owner, owns, stateLabel } from "../../lib/naming/labels.ts";
 import { type RecordedResource, volumeType } from "../../lib/naming/resourceTypes.ts";
 import { unlabelledData } from "./data.ts";
@@ -47,6 +48,7 @@ export async function destroy(
 ): Promise<number> {
   const { stack, env, resources, engine, engines } = target;
   const owner = ownerOf(target);
+  await awaitBackup({ engine, labels: owner.labels, onWait: printNote }, true);
   await awaitRunningRelease(owner.labels);
   await checkVolumes(target, owner);
   const found = await ownObjects(owner, engines);

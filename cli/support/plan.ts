@@ -16,7 +16,8 @@ import { stackFileOf } from "../../lib/host/projectFiles.ts";
 import { planVariable } from "../../lib/host/pulumiCommand.ts";
 import { proposedChange } from "../../lib/review/preview.ts";
 import { withUnknownSecrets } from "./planSecrets.ts";
-import { parallelism, pulumi } from "./stack/stack.ts";
+import { interruptibleUp } from "./stack/interruptibleUp.ts";
+import { parallelism } from "./stack/stack.ts";
 import type { Stack } from "./stack/state.ts";
 import { hasEmbeddedBackend } from "./stack/stateFiles.ts";
 
@@ -210,7 +211,10 @@ export async function applyPlan(
   // The program needs the plan as well, and cannot read Pulumi's arguments on every system.
   const variables = { ...env, [planVariable]: file };
   const args = ["up", ...flags, ...options, ...parallelism(env), "--stack", stack];
-  const code = await pulumi(args, variables, { stdio: ["ignore", "pipe", "pipe"], started });
+  const code = await interruptibleUp(args, variables, {
+    stdio: ["ignore", "pipe", "pipe"],
+    started,
+  });
   await Promise.all(forwarding);
   if (output.violation === undefined) return code;
   const note = output.isBuildViolated

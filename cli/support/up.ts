@@ -31,7 +31,8 @@ import { queryContainers } from "./drift/health.ts";
 import { applyPlan } from "./plan.ts";
 import { announceMissedLeaves } from "./removedMembers.ts";
 import { begin, finish } from "./stack/recovery.ts";
-import { deploy } from "./stack/stack.ts";
+import { interruptibleUp } from "./stack/interruptibleUp.ts";
+import { deploy, deployArguments } from "./stack/stack.ts";
 import { editDeployment, noState, readState, type Stack } from "./stack/state.ts";
 
 /** Receives what a successful `up` has printed at its end. */
@@ -97,7 +98,9 @@ async function deployUp(target: Stack): Promise<number> {
   const refreshFlags = await refreshOptions(engine, resources);
   if (refreshFlags.length === 0) {
     if (await hasMoved(engine, resources)) await recordCurrentEngine(target);
-    return await deploy("up", stack, env);
+    // A new stack has no member to lose.
+    if (!readRecordedState(resources).hasResources) return await deploy("up", stack, env);
+    return await interruptibleUp(deployArguments("up", stack, env, []), env);
   }
   const present = await findExistingInSwarm(engine, resources);
   if (isManagerChanged(engine, resources)) {

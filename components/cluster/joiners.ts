@@ -1,9 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { GracefulLeaveInput } from "../../lib/cluster/rollout/leave.ts";
+import type { GracefulLeaveInput } from "../../lib/cluster/rollout/leaveQueue.ts";
 import type { PlannedMember, SizedGroup } from "../../lib/cluster/plan/agents.ts";
 import { assignAddresses } from "../../lib/cluster/plan/members.ts";
-import { hasData } from "../../lib/cluster/rollout/plan.ts";
-import { storedEngines, storedVariables } from "../../lib/docker/storedEngines.ts";
+import { storedVariables } from "../../lib/docker/storedEngines.ts";
 import { setAdvice } from "../../lib/host/advice.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import {
@@ -77,11 +76,7 @@ export class Joiners extends pulumi.ComponentResource implements Members {
       const joiner = memberArgs(base, member);
       const writtenConfig = writtenConfigs.get(joiner.engine)!;
       const needed = [writtenConfig, ...this.#declarePreparation(joiner, writtenConfig)];
-      const gracefulLeave = this.#declareGracefulLeave(
-        joiner,
-        base.leaveQueueOf?.(member, index),
-        base,
-      );
+      const gracefulLeave = this.#declareGracefulLeave(joiner, base.leaveQueueOf?.(member, index));
       return declareMember(joiner, {
         parent: this,
         ...removalOf(joiner, [...needed, sourcesOf(joinAddress)], gracefulLeave),
@@ -100,19 +95,18 @@ export class Joiners extends pulumi.ComponentResource implements Members {
     return [runScript(preparationName(id), run, { parent: this, dependsOn })];
   }
 
-  /** Pulumi deletes all removed joiners at the same moment, so a command makes each one wait in its queue. */
+  /** Pulumi deletes all targeted joiners at the same moment, so a command makes each one wait in its queue. */
   #declareGracefulLeave(
     joiner: MemberArgs,
     leaveQueue: number | undefined,
-    { engines }: MemberBase,
   ): pulumi.Resource | undefined {
-    const { id, container, engine, labels } = joiner;
+    const { id, container, engine, labels, handover } = joiner;
     if (leaveQueue === undefined) return undefined;
     const input: GracefulLeaveInput = {
       name: container.name,
       turn: leaveQueue,
       labels,
-      ...(hasData(container.workload) && { highestFirstOn: storedEngines(engines) }),
+      ...(handover && { handover }),
     };
     const run = { delete: "converge leave", input, environment: storedVariables(engine) };
     return runScript(leaveResourceName(id), run, { parent: this, ...removalOf(joiner, []) });

@@ -9,6 +9,7 @@ import {
 } from "../../lib/cluster/containers/description.ts";
 import { type PortArgs, settledPorts } from "../../lib/cluster/containers/ports.ts";
 import { firstGeneration } from "../../lib/cluster/observe/generations.ts";
+import type { Handover } from "../../lib/cluster/rollout/graph.ts";
 import type { Slot } from "../stack/change.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import type { StackEngine } from "./engines.ts";
@@ -44,6 +45,8 @@ export interface MemberLifecycle {
   readonly isReplacedLast?: boolean;
   /** For a joiner: the input of a command that runs right before its container is created. Default: none runs. */
   readonly preparation?: MemberPreparationInput | undefined;
+  /** For a joiner: what runs in it before it leaves for good. Default: nothing does. */
+  readonly handover?: Handover | undefined;
   /** The volumes of its workload, which that command waits for. Default: none. */
   readonly volumes?: readonly pulumi.Resource[];
 }

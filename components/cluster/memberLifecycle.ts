@@ -10,6 +10,7 @@ import { secretFilesOf } from "../../lib/cluster/containers/userContainer.ts";
 import type { PlannedVolume } from "../../lib/cluster/data/volumes.ts";
 import { digestsOf } from "../../lib/cluster/files/volumeFiles.ts";
 import { type PlannedMember, specOf } from "../../lib/cluster/plan/agents.ts";
+import { handoverOf } from "../../lib/cluster/rollout/leaveOrder.ts";
 import { isSeedLast } from "../../lib/cluster/rollout/plan.ts";
 import { generationLabel, originLabels, pathLabel } from "../../lib/naming/labels.ts";
 import { preparationName } from "../../lib/naming/names.ts";
@@ -39,6 +40,7 @@ export function memberLifecycle(
       container.workload && groupContainers.on({ name: member.engine }, container.workload.after),
     isReplacedLast: member.group === "seed" && isSeedLast(plan, member),
     preparation: preparationOf(plan, member, dataVolumes),
+    handover: handoverOf(container.workload, settings),
     volumes: dataVolumes.map(({ name }) => volumes.get(name)!),
   };
 }

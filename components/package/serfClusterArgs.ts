@@ -334,12 +334,17 @@ export interface SerfWorkloadArgs {
    */
   readonly minUptime?: number;
   /**
-   * Seconds to wait for a new member's workload to become ready: a whole number from 1 to 3600. Default:
-   * convergenceTimeout.
+   * Seconds to wait for a new member's workload to become ready, and for leaveCommand: a whole number from 1 to 3600.
+   * Default: convergenceTimeout.
    */
   readonly startTimeout?: number;
   /** Seconds to wait for the workload to exit after its stop signal: a whole number from 0 to 86400. Default: 10. */
   readonly stopTimeout?: number;
+  /**
+   * A command that runs in a member before a lower count or the removal of its group removes it, for example to hand
+   * over its data: a list of strings, one string for the image's /bin/sh, or none. Default: none.
+   */
+  readonly leaveCommand?: readonly string[];
   /** The groups whose apps or workloads must be ready before this workload starts: a list of names. Default: none. */
   readonly after?: readonly string[];
 }

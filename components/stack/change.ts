@@ -4,20 +4,32 @@ import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
 import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
 import { drive } from "../../lib/cluster/rollout/driver.ts";
 import type { Graph, GraphMember, GraphTask } from "../../lib/cluster/rollout/graph.ts";
-import { withDataLock } from "../../lib/cluster/rollout/leave.ts";
+import { leaveInOrder } from "../../lib/cluster/rollout/leave.ts";
 import type { Outcome } from "../../lib/cluster/rollout/member.ts";
 import { observerOf } from "../../lib/cluster/rollout/observe.ts";
-import { type ChangeInput, hasData, planGraph } from "../../lib/cluster/rollout/plan.ts";
-import { describeFailures, describeProgress } from "../../lib/cluster/rollout/report.ts";
+import { type ChangeInput, planGraph } from "../../lib/cluster/rollout/plan.ts";
+import {
+  describeFailures,
+  describeInterruption,
+  describeLeftDown,
+  describeProgress,
+  waitExplainer,
+} from "../../lib/cluster/rollout/report.ts";
 import { Schedule } from "../../lib/cluster/rollout/schedule.ts";
+import { UserTasks } from "../../lib/cluster/rollout/userTasks.ts";
 import { watchedCluster } from "../../lib/cluster/rollout/watch.ts";
 import { applyTemplates } from "../../lib/cluster/templates/apply.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
+import { isInterruptionRequested, recordUnderWay } from "../../lib/host/interruption.ts";
 import { mayBeTargeted } from "../../lib/host/pulumiCommand.ts";
 import { isReviewed, recordFact } from "../../lib/review/facts.ts";
+import { rolloutCautions } from "../../lib/review/rollout.ts";
 import { messageOfRunError } from "./inputError.ts";
+import { warn } from "./preflight.ts";
+import { afterAllResources, warnIfEndedEarly } from "./programEnd.ts";
 import { pulumiCommand } from "./pulumiInternals.ts";
-import { isReadOnlyRun } from "./runMode.ts";
+import { isReadOnlyRun, isRefreshOrDestroy } from "./runMode.ts";
+import type { UpLock } from "./upLock.ts";
 
 /** The place of a member or a task in the change. */
 export interface Slot {
@@ -51,9 +63,13 @@ export class Change {
   readonly #tasks: GraphTask[] = [];
   readonly #slots = new Map<string, PendingSlot>();
   readonly #errors = new Set<string>();
+  readonly #lock: UpLock;
+  readonly #userTasks: UserTasks;
 
-  constructor(input: ChangeInput & DesiredStack) {
+  constructor(input: ChangeInput & DesiredStack, lock: UpLock, userTasks = new UserTasks()) {
     this.#input = input;
+    this.#lock = lock;
+    this.#userTasks = userTasks;
   }
 
   addMember(member: PlannedMember): Slot {
@@ -78,33 +94,83 @@ export class Change {
    * @param prepared resolves when members need nothing but their permits.
    * @throws pulumi.RunError with all failures, once nothing is under way.
    */
-  async run(prepared: Promise<unknown>): Promise<void> {
-    const members = [...this.#members.values()];
-    const plan = () =>
-      planGraph(this.#input, members, this.#tasks, ({ id }) => !mayBeTargeted(pulumiCommand(), id));
-    if (isReadOnlyRun()) {
-      if (isReviewed()) recordFact({ kind: "rollout", graph: plan() });
-      await Promise.all([...this.#slots.values()].map((slot) => slot.open()));
-      return;
+  run(prepared: Promise<unknown>): Promise<void> {
+    // Not in the promise, so that a refusal keeps all resources from Pulumi.
+    const graph = this.#plan();
+    return isReadOnlyRun() ? this.#preview(graph) : this.#apply(graph, prepared);
+  }
+
+  #plan(): Graph {
+    const command = pulumiCommand();
+    const isSkipped = ({ id }: PlannedMember) => !mayBeTargeted(command, id);
+    const graph = planGraph(this.#input, [...this.#members.values()], this.#tasks, isSkipped);
+    if (!command.isTargeted || isRefreshOrDestroy()) return graph;
+    // Only Pulumi knows which members such a run deletes.
+    const leaving = graph.leaving?.flat().find(({ handover }) => handover);
+    if (leaving === undefined) return { ...graph, leaving: [] };
+    throw new pulumi.RunError(
+      `With --target or --exclude, Pulumi could remove ${leaving.name} without its leaveCommand. Run \`up\` without those ` +
+        `options, or restore the count of ${leaving.group}.`,
+    );
+  }
+
+  async #preview(graph: Graph): Promise<void> {
+    if (isReviewed()) recordFact({ kind: "rollout", graph });
+    else if (pulumi.runtime.isDryRun() && !isRefreshOrDestroy()) warn(rolloutCautions(graph));
+    await Promise.all([...this.#slots.values()].map((slot) => slot.open()));
+  }
+
+  async #apply(graph: Graph, prepared: Promise<unknown>): Promise<void> {
+    try {
+      await this.#deploy(graph, prepared);
+    } catch (error) {
+      await this.#lock.release();
+      throw error;
     }
-    const deploy = () => this.#deploy(plan(), prepared);
-    const needsLock = members.some(({ container }) => hasData(container.workload));
-    await (needsLock ? withDataLock(this.#input.owner.labels, deploy) : deploy());
+    await afterAllResources(async (hasSucceeded) => {
+      try {
+        if (hasSucceeded) await this.#removeLeaving(graph);
+      } finally {
+        await this.#lock.release();
+      }
+    });
   }
 
   async #deploy(graph: Graph, prepared: Promise<unknown>): Promise<void> {
     const schedule = new Schedule(graph);
     const checks = new Map([...this.#members].map(([name, member]) => [name, member.whyNotReady]));
+    const explainWait = waitExplainer(schedule, this.#userTasks);
+    // If `drive` throws, the warning stays for the program's exit.
+    const cancelWarning = warnIfEndedEarly(() => describeLeftDown(schedule));
     const observed = await drive(schedule, {
       prepared,
+      userTasks: this.#userTasks,
       observe: observerOf(watchedCluster(this.#input), checks),
       change: ({ planned }) => this.#changeMember(planned),
       run: ({ name }) => this.#runTask(name),
-      announce: (members) => void pulumi.log.info(describeProgress(schedule, members)),
+      announce: (members) => inform(describeProgress(schedule, members)),
+      track: () => {
+        recordUnderWay(schedule.underWay.map(({ name }) => name));
+        inform(explainWait(Date.now() / 1000));
+      },
+      isInterrupted: isInterruptionRequested,
     });
+    cancelWarning();
     if (schedule.hasSucceeded) return;
+    const interruption = isInterruptionRequested() ? [describeInterruption(schedule)] : [];
     const failures = await describeFailures(schedule, observed, Date.now() / 1000);
-    throw new pulumi.RunError([...this.#errors, ...failures].filter(Boolean).join("\n"));
+    const lines = [...interruption, ...this.#errors, ...failures];
+    throw new pulumi.RunError(lines.filter(Boolean).join("\n"));
+  }
+
+  #removeLeaving(graph: Graph): Promise<void> {
+    return leaveInOrder(graph, {
+      ...watchedCluster(this.#input),
+      containerOf: (name) => this.#input.generations.container(name),
+      track: recordUnderWay,
+      announce: inform,
+      isInterrupted: isInterruptionRequested,
+    });
   }
 
   /** A member that keeps its container gets its group's edited templates, under the same permit. */
@@ -133,4 +199,8 @@ export class Change {
       return false;
     }
   }
+}
+
+function inform(message: string | undefined): void {
+  if (message !== undefined) void pulumi.log.info(message);
 }

@@ -1,5 +1,6 @@
 import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
+import type { UserTasks } from "../../lib/cluster/rollout/userTasks.ts";
 import type { Engines } from "../../lib/docker/engine.ts";
 import type { RecordedResource } from "../../lib/naming/resourceTypes.ts";
 import { adviseForStack, withoutProject } from "../../lib/host/organization.ts";
@@ -53,6 +54,8 @@ export interface Cluster {
   /** Selects the cluster's resources from the Pulumi stack, and strips the prefix from their names. */
   readonly ownResources: (resources: readonly RecordedResource[]) => readonly RecordedResource[];
   readonly engines: Engines;
+  /** The other resources of the program. Default: they do not take turns with the members. */
+  readonly userTasks?: UserTasks;
 }
 
 /** The cluster of the stand-alone program, whose settings are the stack's. */

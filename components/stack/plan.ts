@@ -40,6 +40,7 @@ import { describeChange } from "./review.ts";
 import { isUnitTest, savedPlan } from "./runMode.ts";
 import type { StackPlan } from "./stackPlan.ts";
 import type { Topology } from "./topology.ts";
+import type { UpLock } from "./upLock.ts";
 import { planWorkloadImages } from "./workloadImages.ts";
 
 /**
@@ -50,6 +51,7 @@ import { planWorkloadImages } from "./workloadImages.ts";
  */
 export async function planStack<Plan, Chosen extends Topology>(
   cluster: Cluster,
+  lock: UpLock,
   createLayer: LayerFactory<Plan>,
   chooseTopology: (settings: Settings) => Chosen,
 ): Promise<{ readonly plan: Plan; readonly topology: Chosen }> {
@@ -86,6 +88,7 @@ export async function planStack<Plan, Chosen extends Topology>(
     nameOf: (resource) => `${cluster.resourcePrefix}${resource}`,
     fallbacks: isReachable ? await chooseBaseImages(engines[0], recorded) : recorded.fallbacks,
   };
+  if (isReachable) await lock.take(input);
   const layer = await createLayer(input);
   const volumes = isReachable ? await topology.listPlacedVolumes(engines) : [];
   const members = planMembers(
@@ -98,8 +101,9 @@ export async function planStack<Plan, Chosen extends Topology>(
   const observed = isReachable
     ? await reconcileAndObserve(cluster, wanted, choice, layer, topology)
     : undefined;
+  await lock.releaseIfInline();
 
-  const plan = completePlan(cluster, wanted, choice, observed);
+  const plan = completePlan(cluster, wanted, choice, observed, lock);
   checkData(workloadData(plan, plan.agents.joiners));
   describeChange(plan);
   return { plan: await layer.plan(plan, observed), topology };
@@ -157,6 +161,7 @@ function completePlan(
   wanted: DesiredStack,
   choice: EngineChoice,
   observed: ObservedCluster | undefined,
+  lock: UpLock,
 ): StackPlan {
   const { settings, nameOf, owner, recorded } = wanted;
   const generations = new Generations(
@@ -179,7 +184,7 @@ function completePlan(
       ...(Object.keys(settings.autoPorts).length > 0 && { autoPorts: settings.autoPorts }),
     },
     recordedCommands: new Set([...recorded.commands].map(nameOf)),
-    change: new Change({ ...wanted, generations }),
+    change: new Change({ ...wanted, generations }, lock, cluster.userTasks),
     groupContainers: new GroupContainers(),
     layerImages: Promise.withResolvers(),
   };

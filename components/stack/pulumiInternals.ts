@@ -16,6 +16,7 @@ import {
   planVariable,
   type PulumiCommand,
   replaceVariables,
+  targetVariables,
 } from "../../lib/host/pulumiCommand.ts";
 import type { RecordedResource } from "../../lib/naming/resourceTypes.ts";
 
@@ -159,8 +160,6 @@ export interface Registration {
   readonly type: string;
   readonly name: string;
   readonly isCustom: boolean;
-  /** Its option `deleteBeforeReplace`. */
-  readonly isDeletedFirst: boolean;
 }
 
 /**
@@ -179,7 +178,6 @@ export function interceptRegistrations(
       type: String(read("getType")),
       name: String(read("getName")),
       isCustom: read("getCustom") === true,
-      isDeletedFirst: read("getDeletebeforereplace") === true,
     };
     const register = () =>
       new Promise<void>((done) =>
@@ -260,9 +258,11 @@ export function pulumiCommand(): PulumiCommand {
   }
   const { args = [], folder = "." } = ancestor || {};
   const { planFile = process.env[planVariable], replaced, ...others } = parsePulumiArguments(args);
+  const isTargeted = targetVariables.some((name) => process.env[name]);
   const fromVariables = replaceVariables.flatMap((name) => process.env[name]?.split(",") ?? []);
   return (command = {
     ...others,
+    ...(isTargeted && { isTargeted }),
     planFile: planFile ? resolve(folder, planFile) : undefined,
     replaced: [...replaced, ...fromVariables],
   });

@@ -15,7 +15,6 @@ import {
   settleRestore,
   unsettledNote,
 } from "../../lib/cluster/data/backup/journal.ts";
-import { withDataLock } from "../../lib/cluster/rollout/leave.ts";
 import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import type { Inventory } from "../../lib/docker/found.ts";
@@ -66,9 +65,7 @@ export async function settleKilledRestore(wanted: DesiredStack): Promise<void> {
   if (isReadOnlyRun()) return void pulumi.log.warn(unsettledNote(journal));
   const builder = Promise.resolve(settings.builderImage ?? fallbacks.builderImage);
   const provideImage = (engine: Engine) => provideAttributesImage(engine, () => builder);
-  const settled = await withDataLock(owner.labels, () =>
-    settleRestore({ engines, owner, prefix, provideImage }),
-  );
+  const settled = await settleRestore({ engines, owner, prefix, provideImage });
   if (settled !== undefined) void pulumi.log.warn(settledNote(settled));
 }
 

@@ -1,4 +1,6 @@
+import { awaitBackup } from "../cluster/data/dataLock.ts";
 import { refuseBlockingContainers, type TeardownInput } from "../cluster/teardown/teardown.ts";
+import { printNote } from "../host/printable.ts";
 import { migrateAnonymousVolumes } from "./dataFolders.ts";
 import { awaitRunningRelease } from "./release/lock.ts";
 
@@ -6,7 +8,7 @@ import { awaitRunningRelease } from "./release/lock.ts";
 export const preparedVariable = "SERF_DESTROY_PREPARED";
 
 /**
- * The first step of a destroy: waits for a running release, and saves the data that Docker would delete with the
+ * The first step of a destroy: waits for a running backup or release, and saves the data that Docker would delete with the
  * containers.
  *
  * @throws UserError if a container that Pulumi does not manage would make the destroy fail halfway.
@@ -14,6 +16,7 @@ export const preparedVariable = "SERF_DESTROY_PREPARED";
 export async function prepareDestroy(input: TeardownInput): Promise<void> {
   const { labels, engines } = input;
   if (process.env[preparedVariable]) return;
+  await awaitBackup({ engine: engines[0]!, labels, onWait: printNote }, true);
   await awaitRunningRelease(labels);
   await refuseBlockingContainers(input);
   await Promise.all(engines.map((engine) => migrateAnonymousVolumes(engine, labels)));

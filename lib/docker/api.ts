@@ -32,6 +32,13 @@ export function ignoreRemoved(error: unknown): undefined {
   if (!(error instanceof EngineError && error.status === 404)) throw error;
 }
 
+/** The options of `retry` with which work that is safe to repeat outlasts a brief outage of the engine. */
+export const engineRetries = {
+  isTransient: (error: unknown): boolean => error instanceof EngineError,
+  timeout: 30_000,
+  interval: 1000,
+};
+
 export interface EngineRequest {
   readonly method: "GET" | "HEAD" | "POST" | "PUT" | "DELETE";
   /** With the query, without the API's version, for example `/containers/json?all=1`. */

@@ -15,16 +15,17 @@ const duplicateSignalWindow = 2000;
  * @param {readonly string[]} args
  * @param {import("node:child_process").SpawnOptions & {
  *   started?: (child: import("node:child_process").ChildProcess) => void,
- *   signalled?: () => void,
+ *   signalled?: () => boolean | void,
  *   isApart?: boolean,
  * }} [options] `started` receives the child, to read its piped `stdio`. `signalled` is called when the child is asked to
- *   end. With `isApart` a child without a terminal gets a process group of its own, so that only forwarded signals reach it.
+ *   end, and returns true to keep the signal from it. With `isApart` a child that does not read from a terminal gets a
+ *   process group of its own, so that only forwarded signals reach it.
  * @returns {Promise<number>} its exit code; 128 plus the signal's number if a signal terminated it.
  */
 export function foreground(file, args, { started, signalled, isApart = false, ...options } = {}) {
   return new Promise((resolve, reject) => {
     const hasTerminal = process.stdin.isTTY;
-    const detached = isApart && !hasTerminal;
+    const detached = isApart && (!hasTerminal || options.stdio?.[0] === "ignore");
     const child = spawn(file, args, { stdio: "inherit", detached, ...options });
     started?.(child);
     let lastSignalTime = -Infinity;
@@ -33,9 +34,9 @@ export function foreground(file, args, { started, signalled, isApart = false, ..
       const now = performance.now();
       if (now - lastSignalTime < duplicateSignalWindow) return;
       lastSignalTime = now;
-      signalled?.();
+      if (signalled?.() === true) return;
       // On Ctrl-C a terminal signals the child as well.
-      if (signal !== "SIGINT" || !hasTerminal) child.kill(signal);
+      if (signal !== "SIGINT" || !hasTerminal || detached) child.kill(signal);
     };
     const signals = /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"]);
     for (const signal of signals) process.on(signal, forward);

@@ -17,6 +17,10 @@ export const packageFolder = join(import.meta.dirname, "..", "..", ...(isInstall
 export const isStartedByPulumi = () =>
   /@pulumi[\\/]pulumi[\\/]cmd[\\/]run(-plugin)?\b/.test(process.argv[1] ?? "");
 
+/** Whether Pulumi started this process as the program, and not as a plugin. */
+export const isPulumiProgram = (): boolean =>
+  isStartedByPulumi() && !process.argv[1]!.includes("run-plugin");
+
 /**
  * The path at which Pulumi's plugins find a file of this package. Except in an inline program the path is relative, so
  * that the state has no machine-specific paths.

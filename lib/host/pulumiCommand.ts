@@ -19,6 +19,11 @@ export const planVariable = "PULUMI_OPTION_PLAN";
 /** Pulumi's own variables for `--replace` and `--target-replace`, each a list with commas. */
 export const replaceVariables = ["PULUMI_OPTION_REPLACE", "PULUMI_OPTION_TARGET_REPLACE"];
 
+/** Pulumi's own variables for the options that leave resources out. */
+export const targetVariables = ["TARGET", "TARGET_REPLACE", "EXCLUDE"].map(
+  (option) => `PULUMI_OPTION_${option}`,
+);
+
 const operations: ReadonlyMap<string, PulumiCommand["operation"]> = new Map([
   ["refresh", "refresh"],
   ["destroy", "destroy"],

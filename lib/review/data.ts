@@ -1,7 +1,6 @@
 /** What a preview does to the data of apps and workloads. */
-import { dataMountsOf } from "../cluster/data/groupVolumes.ts";
+import { dataMountsIn } from "../cluster/data/groupVolumes.ts";
 import type { Mount } from "../docker/mounts.ts";
-import { isMap } from "../host/json.ts";
 import {
   appRole,
   engineLabel,
@@ -15,17 +14,7 @@ import { groupOf, inputsOf, isHidden, partsOf, type PreviewStep } from "./previe
 
 /** The volumes with the data of an app's or a workload's container. */
 export function mountsIn(state: PreviewStep["oldState"]): Mount[] {
-  const { volumes, labels } = state?.inputs ?? {};
-  // An app's volumes depend on its image, so a preview does not know them before that is built or pulled.
-  if (!Array.isArray(volumes)) return [];
-  const named = volumes
-    .filter(isMap)
-    .filter(({ volumeName }) => volumeName !== undefined)
-    .map(({ containerPath, volumeName }) => [String(containerPath), String(volumeName)] as const);
-  return dataMountsOf({
-    labels: Object.fromEntries(labelsIn(labels)),
-    volumes: Object.fromEntries(named),
-  });
+  return dataMountsIn(state?.inputs ?? {});
 }
 
 /** Whether a step's container is going to be a member whose workload has volumes. */

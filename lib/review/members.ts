@@ -12,8 +12,6 @@ import {
 } from "../naming/labels.ts";
 import { commandType, containerType, hostAgentType } from "../naming/resourceTypes.ts";
 import { compareNames } from "../serf/members.ts";
-import { balancerGroup } from "../settings/apps/groups.ts";
-import { getsWorkloadVolumes, mountsIn } from "./data.ts";
 import {
   actionOf,
   changedProperties,
@@ -37,8 +35,6 @@ export interface MemberChange {
   /** The settings and the drift that cause the change; empty only if the member stays. */
   readonly reasons: readonly string[];
   readonly group: string;
-  /** Whether it is changed by itself, whatever `maxUnavailable` allows. */
-  readonly isSerial: boolean;
   /** Default: false. */
   readonly hasWorkload?: boolean;
   /** Whether it returns because its agent runs, but does not answer. Default: false. */
@@ -105,10 +101,6 @@ function memberChange(step: PreviewStep, reloaded: ReloadedGroups): FoundChange 
     outcome === "restarts" ? changedInputs(step) : (reloaded.get(group)?.keys ?? []);
   const inputs = lifecycleInputs(step) ?? differing;
   const hasWorkload = labels.has(workloadLabel);
-  const isSerial =
-    outcome === "leaves"
-      ? hasWorkload && mountsIn(step.oldState).length > 0
-      : group === balancerGroup || getsWorkloadVolumes(step);
   const hasEditedTemplates = outcome === "reloads" && reloaded.get(group)!.hasEditedTemplates;
   return (
     outcome && {
@@ -118,7 +110,6 @@ function memberChange(step: PreviewStep, reloaded: ReloadedGroups): FoundChange 
       outcome,
       inputs,
       hasWorkload,
-      isSerial,
       hasEditedTemplates,
     }
   );
@@ -206,7 +197,6 @@ function hostProcessChange(step: PreviewStep, isProcessChanged: boolean): FoundC
       name: dockerNameOf(step),
       role: "host",
       group: "host",
-      isSerial: false,
       outcome,
       inputs,
     }

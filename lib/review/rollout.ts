@@ -1,8 +1,8 @@
 /** Asks the scheduler of `up` in which steps the members change. A preview takes the running members to be up. */
-import { type Graph, leavingSteps } from "../cluster/rollout/graph.ts";
+import type { Graph } from "../cluster/rollout/graph.ts";
 import type { Health } from "../cluster/rollout/member.ts";
 import { simulate } from "../cluster/rollout/simulate.ts";
-import { compareNames } from "../serf/members.ts";
+import { summarizeNames } from "../serf/members.ts";
 import type { MemberChange } from "./members.ts";
 
 const healthBefore: Partial<Record<MemberChange["outcome"], Health>> = {
@@ -18,27 +18,49 @@ const healthBefore: Partial<Record<MemberChange["outcome"], Health>> = {
  */
 export function rolloutSteps(
   changes: readonly MemberChange[],
-  maxUnavailable: number | undefined,
   graph: Graph | undefined,
 ): MemberChange[][] {
-  const paused = graph?.groups.flatMap(({ members }) =>
-    members.filter(({ wasPaused }) => wasPaused),
-  );
+  const paused = membersOf(graph).filter(({ wasPaused }) => wasPaused);
   const changed = new Map<string, Health>();
   for (const { name, outcome, isSilent, hasEditedTemplates } of changes) {
-    const isUnready = isSilent || paused?.some((member) => member.name === name);
+    const isUnready = isSilent || paused.some((member) => member.name === name);
     const health = hasEditedTemplates ? "up" : healthBefore[outcome];
     if (health !== undefined) changed.set(name, isUnready ? "unready" : health);
   }
   const byName = new Map(changes.map((change) => [change.name, change]));
-  const leaving = changes
-    .filter(({ outcome }) => outcome === "leaves")
-    .sort((a, b) => compareNames(b.name, a.name));
-  const steps = graph ? simulate(graph, changed) : [[...changed.keys()]];
-  return [
-    ...steps
-      .filter(({ length }) => length > 0)
-      .map((step) => step.map((name) => byName.get(name)!)),
-    ...leavingSteps(leaving, maxUnavailable),
-  ];
+  const displaced = new Map(membersOf(graph).map(({ name, displaces = [] }) => [name, displaces]));
+  const changeSteps = (graph ? simulate(graph, changed) : [[...changed.keys()]]).map((step) =>
+    step.flatMap((name) => [...(displaced.get(name) ?? []), name]),
+  );
+  const leaveSteps = graph?.leaving?.map((step) => step.map(({ name }) => name)) ?? [];
+  const ordered = new Set([...changeSteps, ...leaveSteps].flat());
+  // Pulumi deletes these by itself, at the very end.
+  const rest = changes.filter(({ name, outcome }) => outcome === "leaves" && !ordered.has(name));
+  return [...changeSteps, ...leaveSteps, rest.map(({ name }) => name)]
+    .map((step) => step.flatMap((name) => byName.get(name) ?? []))
+    .filter(({ length }) => length > 0);
+}
+
+const membersOf = (graph: Graph | undefined) =>
+  graph?.groups.flatMap(({ members }) => members) ?? [];
+
+/** What follows from the order of a change, and what no single step shows. */
+export function rolloutCautions(graph: Graph): string[] {
+  const ports = membersOf(graph).flatMap(({ name, displaces }) =>
+    displaces
+      ? `${displaces.join(", ")} stops before ${name} starts, since they publish the same port. The port is closed ` +
+        `meanwhile, and stays closed if ${name} fails.`
+      : [],
+  );
+  const leaving = graph.leaving?.flat() ?? [];
+  const handovers = [...Map.groupBy(leaving, ({ group }) => group)].flatMap(([group, members]) => {
+    const setting = `groups.${group}.workload.leaveCommand`;
+    const names = summarizeNames(members.map(({ name }) => name));
+    if (members[0]!.handover) return `${setting} runs in each member that leaves: ${names}.`;
+    const hasRest = graph.groups.some(({ name }) => name === group);
+    return hasRest && members.some(({ hasData }) => hasData)
+      ? `The data of ${names} is not handed to the members that stay. ${setting} can do that.`
+      : [];
+  });
+  return [...ports, ...handovers];
 }

@@ -2,7 +2,7 @@
 import { commandType, networkType, volumeType } from "../naming/resourceTypes.ts";
 import { changedSettings, factsOf } from "./facts.ts";
 import { type MemberChange, memberChanges } from "./members.ts";
-import { rolloutSteps } from "./rollout.ts";
+import { rolloutCautions, rolloutSteps } from "./rollout.ts";
 import {
   actionOf,
   changedProperties,
@@ -53,7 +53,8 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
     factsOf(preview, "recreated").map(({ member, reasons }) => [member, reasons]),
   );
   const changes = memberChanges(steps, drift, changedSettings(preview));
-  const scheduled = rolloutSteps(changes, maxUnavailable, factsOf(preview, "rollout")[0]?.graph);
+  const graph = factsOf(preview, "rollout")[0]?.graph;
+  const scheduled = rolloutSteps(changes, graph);
   // Pulumi deletes all members before it replaces their network.
   const rollout = steps.some(replacesNetwork) ? [scheduled.flat()] : scheduled;
   const row = ({ name, outcome, reasons }: MemberChange, when: string) => [
@@ -88,6 +89,7 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
       ...steps.flatMap(dataLossWarnings),
       ...downtimeWarnings(steps, changes, rollout, maxUnavailable),
       ...workloads.warnings,
+      ...(graph ? rolloutCautions(graph) : []),
     ],
     notes: [
       ...upgradeNotes(steps),

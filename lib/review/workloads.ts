@@ -38,7 +38,7 @@ export function workloadSummary(steps: readonly PreviewStep[], maxUnavailable: n
     const loss = `loses its files there${hasVolumes ? ", except those in its volumes" : ""}`;
     if (removed.length > 0)
       notes.push(
-        `The workload of ${group} is removed with ${removed.length} of ${members.length} members, and ${loss}.`,
+        `The workload of ${group} is removed with ${removed.length} of ${members.length} members if all else succeeds, and ${loss}.`,
         ...unusedDataNote(group, removed, steps),
       );
     if (replaced.length === 0) continue;

@@ -10,7 +10,10 @@ import { withoutSalts } from "./salt.ts";
 import { removeEmptyAttributes } from "./stateFiles.ts";
 import { keepingSelection } from "./workspace.ts";
 
-type ProgramOutput = Pick<NonNullable<Parameters<typeof foreground>[2]>, "stdio" | "started">;
+export type ProgramOutput = Pick<
+  NonNullable<Parameters<typeof foreground>[2]>,
+  "stdio" | "started" | "signalled"
+>;
 
 /** Runs Pulumi in the user's terminal, and returns its exit code, which is never 0 for a change that was interrupted. */
 export async function pulumi(
@@ -19,7 +22,11 @@ export async function pulumi(
   output: ProgramOutput = defaultOutput(),
 ): Promise<number> {
   const interruption = new AbortController();
-  const options = { ...output, env, isApart: true, signalled: () => interruption.abort() };
+  const signalled = () => {
+    interruption.abort();
+    return output.signalled?.();
+  };
+  const options = { ...output, env, isApart: true, signalled };
   const code = await withoutSalts(() => foreground("pulumi", forBackend(args, env), options), env);
   // If Pulumi is interrupted while it deletes resources, it skips the remaining ones and reports success.
   const deletes = args[0] === "up" || args[0] === "destroy";
@@ -42,7 +49,7 @@ function forBackend(args: readonly string[], env: NodeJS.ProcessEnv): readonly s
  * Without a terminal, the output passes through this process. The reader, for example `head`, may close the pipe early,
  * which would kill Pulumi in the middle of a change and leave its child processes running.
  */
-function defaultOutput(): ProgramOutput {
+export function defaultOutput(): ProgramOutput {
   if (process.stdout.isTTY) return {};
   return {
     stdio: ["inherit", "pipe", "inherit"],
@@ -72,8 +79,17 @@ export async function deploy(
   env: NodeJS.ProcessEnv,
   ...options: readonly string[]
 ): Promise<number> {
+  return await pulumi(deployArguments(command, stack, env, options), env);
+}
+
+export function deployArguments(
+  command: string,
+  stack: string,
+  env: NodeJS.ProcessEnv,
+  options: readonly string[],
+): string[] {
   const flags = ["--yes", "--skip-preview", "--suppress-outputs", ...options];
-  return await pulumi([command, ...flags, ...parallelism(env), "--stack", stack], env);
+  return [command, ...flags, ...parallelism(env), "--stack", stack];
 }
 
 /**

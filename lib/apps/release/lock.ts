@@ -3,7 +3,9 @@
  * for it.
  */
 import { existsSync } from "node:fs";
-import { withDataLock } from "../../cluster/rollout/leave.ts";
+import { lockData } from "../../cluster/data/dataLock.ts";
+import type { Engine } from "../../docker/engine.ts";
+import { printNote } from "../../host/printable.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { lockPath } from "../../naming/locks.ts";
 import { withLock } from "../../host/lock.mjs";
@@ -13,8 +15,16 @@ export function withReleaseLock<T>(labels: Labels, work: () => Promise<T>): Prom
 }
 
 /** For a backup or a restore. The locks are taken in the order in which an `up` takes them. */
-export function betweenChanges<T>(labels: Labels, work: () => Promise<T>): Promise<T> {
-  return withDataLock(labels, () => withReleaseLock(labels, work));
+export async function betweenChanges<T>(
+  { engine, labels, purpose }: { engine: Engine; labels: Labels; purpose: "backup" | "restore" },
+  work: () => Promise<T>,
+): Promise<T> {
+  const unlock = await lockData({ engine, labels, onWait: printNote }, purpose);
+  try {
+    return await withReleaseLock(labels, work);
+  } finally {
+    await unlock();
+  }
 }
 
 /** Waits until no release of this state runs on this machine. */

@@ -5,6 +5,7 @@ import { engineTime } from "../../docker/engineInfo.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { inspect } from "../../docker/inventory.ts";
 import { isCrashLooping } from "../../docker/restarts.ts";
+import { poll } from "../../host/poll.ts";
 import { mapParallel } from "../../host/run.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { agentContainersOn } from "./lifecycle.ts";
@@ -46,7 +47,12 @@ export async function readWorkloads(
 export async function readWorkload(container: FoundContainer): Promise<WorkloadState> {
   const { id, engine } = container;
   // A group that is getting its first workload still has plain agents.
-  const checked = hasWorkload(container) ? await whyWorkloadIsNotReady(container) : undefined;
+  const check = () => (hasWorkload(container) ? whyWorkloadIsNotReady(container) : undefined);
+  // One failed request must not make a member count as down, which would give it a permit before the others.
+  const checked = await poll(check, {
+    until: (reason) => reason?.kind !== "uncheckable" || !container.isRunning,
+    attempts: 2,
+  });
   const { State, RestartCount: restarts } = await inspect(engine, id);
   const isRunning = container.isRunning && State.Status === "running";
   const isRestarting = State.Status === "restarting";

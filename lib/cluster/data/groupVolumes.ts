@@ -11,18 +11,21 @@ import type { NamedEngine } from "../../docker/host.ts";
 import { listContainers, listVolumes } from "../../docker/inventory.ts";
 import { isAnonymous, isTemporary, type Mount } from "../../docker/mounts.ts";
 import { storedEngine } from "../../docker/storedEngines.ts";
+import { isMap } from "../../host/json.ts";
 import {
   appRole,
   groupLabel,
   hasLabels,
   jobRole,
   type Labels,
+  labelsIn,
   ofAnyState,
   pathLabel,
   roleLabel,
   stackLabel,
   workloadLabel,
 } from "../../naming/labels.ts";
+import type { Outputs } from "../../naming/resourceTypes.ts";
 import { joinerName, namesFromLabels } from "../../naming/names.ts";
 import { configFolder, eventsFolder } from "../../serf/config.ts";
 import type { Program } from "../../settings/program/program.ts";
@@ -229,4 +232,18 @@ function ownersOf(
   if (isOfStack) return [(namedGroup ?? likely[0] ?? readings[0])?.group ?? []].flat();
   // Without containers it is unknown which folders the image declares, so the group may well mount this volume.
   return namedGroup && !deployed.has(namedGroup.group) ? [namedGroup.group] : [];
+}
+
+/** As {@link dataMountsOf}, for the inputs or outputs of a container's resource. */
+export function dataMountsIn({ volumes, labels }: Outputs): Mount[] {
+  // An app's volumes depend on its image, so a preview does not know them before that is built or pulled.
+  if (!Array.isArray(volumes)) return [];
+  const named = volumes
+    .filter(isMap)
+    .filter(({ volumeName }) => volumeName !== undefined)
+    .map(({ containerPath, volumeName }) => [String(containerPath), String(volumeName)] as const);
+  return dataMountsOf({
+    labels: Object.fromEntries(labelsIn(labels)),
+    volumes: Object.fromEntries(named),
+  });
 }

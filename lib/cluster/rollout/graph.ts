@@ -1,4 +1,4 @@
-/** What a change consists of, and what waits for what. This file alone interprets `maxUnavailable` for members. */
+/** What a change consists of, and what waits for what. */
 
 export interface GraphMember {
   readonly name: string;
@@ -10,6 +10,29 @@ export interface GraphMember {
   readonly isSkipped?: boolean;
   /** Whether it was paused before this `up`, which repairs that. Default: false. */
   readonly wasPaused?: boolean;
+  /** Whether its container was not running before this `up`. Default: false. */
+  readonly wasStopped?: boolean;
+  /**
+   * For a member without a container: the running containers that have its host ports, and are stopped before it is
+   * created. It then takes its turn like a member that is replaced. Default: none.
+   */
+  readonly displaces?: readonly string[];
+}
+
+/** A member that is removed for good, by a lower `count` or with its group. */
+export interface LeavingMember {
+  readonly name: string;
+  readonly group: string;
+  readonly hasData: boolean;
+  /** Its workload's `leaveCommand`. Default: it has none. */
+  readonly handover?: Handover | undefined;
+}
+
+export interface Handover {
+  readonly command: readonly string[];
+  /** Seconds for the command, and for the rest of the group to be ready again. */
+  readonly timeout: number;
+  readonly minUptime: number;
 }
 
 export interface GraphGroup {
@@ -44,32 +67,13 @@ export interface Graph {
   readonly maxUnavailable: number | undefined;
   readonly groups: readonly GraphGroup[];
   readonly tasks: readonly GraphTask[];
+  /** The steps in which members leave when all else has succeeded. Default: none leave. */
+  readonly leaving?: readonly (readonly LeavingMember[])[];
 }
 
 /** How many members of a group may be down at once. */
 export function permitsOf(isSerial: boolean, maxUnavailable: number | undefined): number {
   return isSerial ? 1 : (maxUnavailable ?? Infinity);
-}
-
-/**
- * The steps in which members leave, each taking one from every queue; see `leaveQueueOf`.
- *
- * @param members from the highest index down.
- */
-export function leavingSteps<Member extends Pick<GraphGroup, "isSerial">>(
-  members: readonly Member[],
-  maxUnavailable: number | undefined,
-): Member[][] {
-  const steps: Member[][] = [];
-  const hasRoom = (step: readonly Member[], { isSerial }: Member) =>
-    step.length < permitsOf(false, maxUnavailable) &&
-    !(isSerial && step.some((other) => other.isSerial));
-  for (const member of members) {
-    const step = steps.find((step) => hasRoom(step, member));
-    if (step === undefined) steps.push([member]);
-    else step.push(member);
-  }
-  return steps;
 }
 
 interface StagedGroup {

@@ -77,6 +77,17 @@ export class ScheduledMember {
     return !this.planned.isNew && this.health !== "up" && this.health !== "recovering";
   }
 
+  /** Whether it is down anyway, so that Pulumi cannot make it worse by stopping halfway. */
+  get hasNothingToLose(): boolean {
+    const { isNew = false, wasStopped = false } = this.planned;
+    return isNew || (this.isWatched ? this.isDown : wasStopped && !this.isChanged);
+  }
+
+  /** Whether Pulumi may have deleted its container, and not yet created the next one. */
+  get isInPulumisHands(): boolean {
+    return this.phase === "changing" && !this.planned.isNew && !this.planned.isSkipped;
+  }
+
   /** The convergence check deals with members that are missing or do not see each other. */
   get isComplete(): boolean {
     const isReady = !this.group.hasWorkload || ["up", "disputed", "gone"].includes(this.health);
@@ -126,8 +137,11 @@ export class ScheduledMember {
   }
 
   observe({ health, restarts }: MemberState, now: number): void {
-    // A pause that began during this `up` is somebody's work in progress, such as a backup from another machine.
-    this.health = health === "paused" && this.planned.wasPaused ? "unready" : health;
+    const { wasPaused, displaces } = this.planned;
+    // It has no container yet, but stands for the running one that it stops.
+    if (displaces && this.phase === "waiting") return;
+    // A pause that began during this `up` is somebody's work in progress. An older one was left by a backup that was killed.
+    this.health = health === "paused" && wasPaused ? "unready" : health;
     this.restarts = restarts;
     this.#downSince = this.isDown ? (this.#downSince ?? now) : undefined;
     if (this.isDown) this.#stall ??= { since: now, restarts };

@@ -4,9 +4,11 @@ import { runningHostAgent } from "../../serf/process.ts";
 import { startArguments } from "../../serf/start.ts";
 import { hasEngineList } from "../../settings/engines.ts";
 import type { Workload } from "../../settings/program/workload.ts";
+import { type PortArgs, recordedPortsOf } from "../containers/ports.ts";
 import { defaultMinUptime, readyTimeouts } from "../containers/readiness.ts";
 import type { Generations } from "../observe/generations.ts";
 import { containersOf, type PlannedMember, specOf } from "../plan/agents.ts";
+import { handoverOf, leavingMembers, leavingSteps } from "./leaveOrder.ts";
 import type { DesiredStack } from "../desiredStack.ts";
 import {
   type Graph,
@@ -19,7 +21,7 @@ import {
 
 export interface ChangeInput extends Pick<
   DesiredStack,
-  "settings" | "names" | "nameOf" | "agents" | "extension"
+  "settings" | "names" | "nameOf" | "agents" | "extension" | "recorded"
 > {
   readonly generations: Generations;
 }
@@ -34,7 +36,7 @@ export function hasData(workload: Pick<Workload, "volumes"> | undefined): boolea
 }
 
 /**
- * Pulumi deletes members after the program has ended, so each permit becomes a queue in which they wait; see `leave.ts`.
+ * Each permit becomes a queue in which the members wait that Pulumi deletes; see `leaveQueue.ts`.
  *
  * @param index the joiner's position among all joiners.
  * @returns undefined if it leaves at once.
@@ -44,7 +46,9 @@ export function leaveQueueOf(
   { id, container }: PlannedMember,
   index: number,
 ): number | undefined {
-  const permits = permitsOf(hasData(container.workload), settings.maxUnavailable);
+  const { workload } = container;
+  const isSerial = hasData(workload) || handoverOf(workload, settings) !== undefined;
+  const permits = permitsOf(isSerial, settings.maxUnavailable);
   // A joiner keeps the command that waits there: deleting only that command would make the member leave.
   const hasQueue =
     permits !== Infinity || [...generations.recorded.gracefulLeaves].map(nameOf).includes(id);
@@ -113,7 +117,12 @@ export function planGraph(
     ...layerTasks.map((task) => ({ ...task, after: [agentsCheck, ...task.after] })),
   ];
   if (isOrdered) tasks.push({ name: finalCheck, after: namesOf([...groups, ...tasks]) });
-  return { maxUnavailable: settings.maxUnavailable, groups, tasks };
+  const { maxUnavailable } = settings;
+  const staying = groups
+    .flatMap(({ members }) => members)
+    .flatMap(({ name, displaces = [] }) => [name, ...displaces]);
+  const leaving = leavingSteps(leavingMembers(input, new Set(staying)), maxUnavailable);
+  return { maxUnavailable, groups, tasks, leaving };
 }
 
 /** It must have all that Pulumi makes a group wait for, or a permit could go to a member that cannot use it. */
@@ -161,12 +170,28 @@ function planMember(
   const isRecorded = isProcess
     ? generations.recorded.hostProcess !== undefined
     : generations.runs(name);
+  const isNew = generations.isOffline ? !isRecorded : !found && !hostProcess;
+  const displaces = isNew ? portHolders(generations, container.workload?.ports ?? []) : [];
   return {
     name,
-    isNew: generations.isOffline ? !isRecorded : !found && !hostProcess,
+    isNew: isNew && displaces.length === 0,
     isExpected: !isUpToDate,
     wasPaused: found?.state === "paused",
+    wasStopped: found !== undefined && !found.isRunning,
+    ...(displaces.length > 0 && { displaces }),
   };
+}
+
+/** The running containers that the preparation of a member with these ports stops; see `containers/preparation.ts`. */
+function portHolders(generations: Generations, ports: Workload["ports"]): string[] {
+  const isWanted = ({ external, protocol }: PortArgs) =>
+    ports.some((wanted) => wanted.port === external && wanted.protocol === protocol);
+  return [...generations.recorded.containers.keys()].filter(
+    (name) =>
+      ports.length > 0 &&
+      generations.runs(name) &&
+      recordedPortsOf(generations, name).some(isWanted),
+  );
 }
 
 /** The names of the running members whose containers are replaced. */

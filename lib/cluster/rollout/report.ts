@@ -1,10 +1,12 @@
 /** Puts the progress and the failures of a schedule into words. */
 import { howOften } from "../../docker/restarts.ts";
+import { upCommand } from "../../host/advice.ts";
 import { summarizeNames } from "../../serf/members.ts";
 import { adviceOnExits, adviceOnLateWorkload, describeWorkloads } from "../containers/readiness.ts";
 import type { ObservedMembers } from "./health.ts";
 import type { ScheduledMember } from "./member.ts";
 import type { Schedule } from "./schedule.ts";
+import { patience, type UserTasks } from "./userTasks.ts";
 
 type Members = readonly ScheduledMember[];
 
@@ -28,6 +30,63 @@ export function describeProgress(schedule: Schedule, cameUp: Members): string {
   return `${namesOf(cameUp)} came up; ${done} of ${wanted} members have been replaced.`;
 }
 
+/** Seconds after which a wait for the user's tasks is explained. */
+const silentWait = 10;
+
+/** Returns a function that has a sentence when members have waited long for the user's tasks, and when that wait ends. */
+export function waitExplainer(
+  schedule: Schedule,
+  userTasks: UserTasks,
+): (now: number) => string | undefined {
+  let waitingSince: number | undefined;
+  let isExplained = false;
+  return (now) => {
+    const hasChanges = schedule.members.some(
+      ({ phase, planned }) => phase === "waiting" && planned.isExpected,
+    );
+    const isWaiting =
+      userTasks.hasTurn && (isExplained || (hasChanges && schedule.held.length > 0));
+    waitingSince = isWaiting ? (waitingSince ?? now) : undefined;
+    const isLong = now - (waitingSince ?? now) >= silentWait;
+    if (isLong === isExplained) return undefined;
+    isExplained = isLong;
+    const resources = summarizeNames(userTasks.running);
+    if (isLong)
+      return (
+        `The members wait up to ${patience} s for ${resources}, which you have added to index.ts. Give a resource that ` +
+        "needs the members `dependsOn: [seed, joiners]`."
+      );
+    return resources === ""
+      ? "The members no longer wait for your resources."
+      : `The members no longer wait for ${resources}.`;
+  };
+}
+
+/** For an `up` that ends before its schedule does. Undefined if no member is down. */
+export function describeLeftDown(schedule: Schedule): string | undefined {
+  const inHand = schedule.underWay.filter(({ isInPulumisHands }) => isInPulumisHands);
+  const down = schedule.members.filter(
+    (member) => member.phase !== "changing" && member.hasNothingToLose && !member.planned.isNew,
+  );
+  const allNames = (members: Members) =>
+    members.flatMap(({ name, planned }) => [name, ...(planned.displaces ?? [])]).join(", ");
+  if (inHand.length + down.length === 0) return undefined;
+  return [
+    "This `up` has ended early.",
+    ...(inHand.length > 0 ? [`These members may be down: ${allNames(inHand)}.`] : []),
+    ...(down.length > 0 ? [`These members were not up when last seen: ${allNames(down)}.`] : []),
+    `${upCommand()} repairs the cluster.`,
+  ].join(" ");
+}
+
+/** For an `up` that has finished the members under way, as the user has asked. */
+export function describeInterruption(schedule: Schedule): string {
+  const down = schedule.members.filter(({ isDown }) => isDown).map(({ name }) => name);
+  const state =
+    down.length > 0 ? `These members are not up: ${down.join(", ")}.` : "No member was left down.";
+  return `The change was interrupted. ${state} ${upCommand()} continues it.`;
+}
+
 /** A paragraph for each group that has failed or stayed down, and then what has not happened because of that. */
 export async function describeFailures(
   schedule: Schedule,
@@ -41,7 +100,7 @@ export async function describeFailures(
     if (failed.length > 0) paragraphs.push(await describeStop(schedule, failed, observed));
     else if (overdue.length > 0) paragraphs.push(await describeDown(schedule, overdue, observed));
   }
-  return [...paragraphs, ...describeHeldBack(schedule)];
+  return [...paragraphs, ...describeDisplaced(schedule), ...describeHeldBack(schedule)];
 }
 
 async function describeStop(
@@ -59,6 +118,11 @@ async function describeStop(
   const details = await describeMembers([...new Set([...culprits, ...lost])], observed);
   if (permits === Infinity)
     return details && `A workload that this \`up\` has started did not keep running.${details}`;
+  const oldPeers = lost.filter(({ phase, planned }) => phase === "waiting" && planned.isExpected);
+  const hasSplit = lost.length > 0 && oldPeers.length === lost.length && culprits.length === 0;
+  if (hasSplit && group.hasWorkload && failed.every(({ outcome }) => outcome === "replaced"))
+    if (lost.every(({ health }) => health === "unready"))
+      return describeSplit(failed, lost) + details;
   const { wanted, done } = progressOf(schedule);
   const progress = failed.some(({ planned }) => planned.isExpected)
     ? `: ${done} of ${wanted} ${wanted === 1 ? "member was" : "members were"} replaced successfully`
@@ -71,6 +135,28 @@ async function describeStop(
     ...(late ? [await describeLateWorkload(late, observed)] : []),
   ];
   return lines.join("\n") + details;
+}
+
+/** The new version is ready, and the old one no longer is. A changed password between a primary and its replicas does that. */
+function describeSplit(replaced: Members, lost: Members): string {
+  const [was, has] = [
+    replaced.length === 1 ? "was replaced and is" : "were replaced and are",
+    lost.length === 1 ? "has" : "have",
+  ];
+  return (
+    `The change has stopped: ${namesOf(replaced)} ${was} ready, but ${namesOf(lost)}, still with the previous configuration, ` +
+    `${has} not been ready since. If the members cannot work with two configurations, as with a new password, run ` +
+    `${upCommand()} again: it replaces the rest. To go back, restore the previous configuration first.`
+  );
+}
+
+function describeDisplaced({ members }: Schedule): string[] {
+  return members.flatMap(({ name, planned: { displaces }, isChanged, isComplete }) =>
+    displaces && isChanged && !isComplete
+      ? `${displaces.join(", ")} was stopped so that ${name} gets its host port, and stays down. An \`up\` with the ` +
+        "previous configuration starts it again."
+      : [],
+  );
 }
 
 async function describeDown(
@@ -125,6 +211,11 @@ function describeHeldBack(schedule: Schedule): string[] {
   return [
     ...(kept.length > 0
       ? [`${namesOf(kept)} ${kept.length === 1 ? "was" : "were"} not replaced.`]
+      : []),
+    ...(schedule.leaving.length > 0
+      ? [
+          `Members are removed only when all else has succeeded, so these stay: ${summarizeNames(schedule.leaving)}.`,
+        ]
       : []),
     ...(groups.size > 0
       ? [

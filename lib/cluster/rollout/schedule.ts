@@ -5,7 +5,8 @@
  * - **Budget.** A running member goes only with a permit, which returns when the member and its witnesses are up.
  * - **Containment.** A member that fails keeps its permit, so its version reaches no further member.
  * - **A way out.** Members that are down go first, and never hold back what they wait for.
- * - **Nobody is stranded.** Tasks and permits exclude each other, and the schedule ends only when nothing is under way.
+ * - **Nobody is stranded.** Pulumi stops wherever it is when a resource fails. So no running member goes while a task
+ *   runs, be it the cluster's or a user's, and the schedule ends only when nothing is under way.
  */
 import { keepsExiting } from "../../docker/restarts.ts";
 import { type Graph, type GraphGroup, type GraphTask, permitsOf, withUpstream } from "./graph.ts";
@@ -20,6 +21,14 @@ import {
 export interface ScheduledTask extends GraphTask {
   phase: "waiting" | "running" | "done" | "failed";
 }
+
+/**
+ * What keeps running members from going, apart from the schedule's own rules.
+ *
+ * - `preparing`: images, network and volumes are not there yet. A permit could be minutes old when it is used.
+ * - `userTasks`: a user's resources run, or wait for their turn.
+ */
+export type Hold = "preparing" | "userTasks";
 
 interface Group extends Omit<GraphGroup, "members"> {
   readonly members: readonly ScheduledMember[];
@@ -38,6 +47,8 @@ export class Schedule {
   readonly members: readonly ScheduledMember[];
   readonly tasks: readonly ScheduledTask[];
   readonly budget: number;
+  /** The names of the members that leave if the schedule succeeds. */
+  readonly leaving: readonly string[];
   readonly #groups: readonly Group[];
   /** By group, all that it waits for. */
   readonly #upstream: ReadonlyMap<string, ReadonlySet<string>>;
@@ -45,6 +56,7 @@ export class Schedule {
   readonly #complete = new Set<string>();
   /** When the cluster was first observed, or last changed after that. */
   #progressAt: number | undefined;
+  #hold: Hold | undefined;
 
   constructor(graph: Graph) {
     this.budget = permitsOf(false, graph.maxUnavailable);
@@ -55,6 +67,7 @@ export class Schedule {
     });
     this.members = this.#groups.flatMap(({ members }) => members);
     this.tasks = graph.tasks.map((task) => ({ ...task, phase: "waiting" }));
+    this.leaving = graph.leaving?.flat().map(({ name }) => name) ?? [];
     this.#upstream = new Map(
       graph.groups.map(({ name, after }) => [name, withUpstream(graph, after)]),
     );
@@ -69,6 +82,19 @@ export class Schedule {
     return (
       this.members.every(({ isComplete }) => isComplete) &&
       this.tasks.every(({ phase }) => phase === "done")
+    );
+  }
+
+  /** The members that have been taken down, or may have been, and that have neither come up nor failed. */
+  get underWay(): ScheduledMember[] {
+    if (this.#hold === "preparing") return [];
+    return this.members.filter((member) => member.isInPulumisHands || usesPermit(member));
+  }
+
+  /** The members whose group is due, and that wait for the {@link Hold} to end. */
+  get held(): ScheduledMember[] {
+    return this.members.filter(
+      (member) => isWaiting(member) && this.isDue(member.group) && this.#isHeld(member),
     );
   }
 
@@ -100,12 +126,13 @@ export class Schedule {
   }
 
   /** What may begin now. It counts as begun from here on. */
-  next(now: number): { members: ScheduledMember[]; tasks: ScheduledTask[] } {
+  next(now: number, hold?: Hold): { members: ScheduledMember[]; tasks: ScheduledTask[] } {
+    this.#hold = hold;
     for (const { name, members } of this.#groups)
       if (members.every(({ isComplete }) => isComplete)) this.#complete.add(name);
     const due = this.#groups.filter((group) => this.isDue(group));
     const free = due.flatMap(({ members }) =>
-      members.filter((member) => this.#needsNoPermit(member)),
+      members.filter((member) => this.#needsNoPermit(member) && !this.#isHeld(member)),
     );
     for (const member of free) member.phase = "changing";
 
@@ -130,6 +157,7 @@ export class Schedule {
   isOver(now: number): boolean {
     if (this.isBusy || this.members.some(usesPermit) || this.#awaitsRepair(now)) return false;
     if (this.hasSucceeded || this.#hasTask("failed")) return true;
+    if (this.held.length > 0) return false;
     const failed = this.members.filter(hasFailure);
     const isGivenUp = (member: ScheduledMember) =>
       member.isOverdue(now) ||
@@ -148,7 +176,18 @@ export class Schedule {
     for (const member of this.members) member.extendDeadline();
   }
 
-  /** A witness that has broken is the victim of the new version, and does not get it too. */
+  /**
+   * A user's resource may be waiting for a joiner that is down, whose repair waits for the seed. So while there are such
+   * members, the user's tasks hold back only the members that are expected to change.
+   */
+  #isHeld(member: ScheduledMember): boolean {
+    const { isExpected, isSkipped } = member.planned;
+    if (this.#hold === undefined || member.hasNothingToLose || isSkipped) return false;
+    if (this.#hold === "preparing" || isExpected) return true;
+    return !this.members.some((other) => isWaiting(other) && other.hasNothingToLose);
+  }
+
+  /** If db-2 crashes after db-1 was replaced, the new version has probably caused that. So db-2 is not repaired with it. */
   #needsNoPermit(member: ScheduledMember): boolean {
     if (!isWaiting(member)) return false;
     if (!member.isWatched || member.planned.isSkipped || member.health === "gone") return true;
@@ -171,7 +210,9 @@ export class Schedule {
     const repairs = groups.flatMap((group) => repairsOf(group, now));
     if (repairs.length > 0) return repairs.slice(0, this.budget);
     const down = this.budget === Infinity ? [] : this.members.filter(({ isDown }) => isDown);
-    const candidates = groups.flatMap((group) => candidatesOf(group, now));
+    const candidates = groups
+      .flatMap((group) => candidatesOf(group, now))
+      .filter((member) => !this.#isHeld(member));
     const step: ScheduledMember[] = [];
     for (const member of candidates.toSorted(byPriority)) {
       const counted = down.filter((other) => this.#countsAgainst(other, member, now));
@@ -246,7 +287,7 @@ function candidatesOf(group: Group, now: number): ScheduledMember[] {
   return (recovering.length > 0 ? recovering : waiting).sort(byPriority).slice(0, permits);
 }
 
-/** Whether a minority is being reverted whose version is up itself, but has taken all others down. */
+/** Whether the user is reverting a bad version that runs on a minority of the group, and that has made the other members fail. */
 function isToBlame({ members, isReverted = false }: Group, now: number): boolean {
   const others = members.filter((member) => !isWaiting(member));
   return (

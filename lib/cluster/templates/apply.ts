@@ -1,18 +1,16 @@
 /** Gives edited templates to running members, and waits until they have rendered them and reloaded their workloads. */
-import { EngineError } from "../../docker/api.ts";
+import { EngineError, engineRetries } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { execute } from "../../docker/exec.ts";
 import type { NamedEngine } from "../../docker/host.ts";
 import { enginesFrom } from "../../docker/storedEngines.ts";
 import { isMap, parseJson } from "../../host/json.ts";
-import { poll } from "../../host/poll.ts";
+import { poll, retry } from "../../host/poll.ts";
 import { printNote } from "../../host/printable.ts";
-import { mapParallel } from "../../host/run.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
 import type { TemplatesConfig } from "../../serf/config.ts";
 import { agentContainersOn } from "../containers/lifecycle.ts";
-import { maxParallelChecks } from "../containers/readiness.ts";
 import {
   describeTemplateProblems,
   readTemplateReports,
@@ -36,15 +34,16 @@ export interface TemplatesInput extends Pick<TemplatesConfig, "revision" | "star
 /** Milliseconds. A failure may be due to a member of which the gossip has not told yet. */
 const retryTime = 5000;
 
-/** @throws Error with the programs' own words if a template keeps failing, or is not applied within `startTimeout`. */
+/**
+ * Gives no member an edit: that takes a permit.
+ *
+ * @throws Error with the programs' own words if a template keeps failing, or is not applied within `startTimeout`.
+ */
 export async function awaitTemplates(only: Engine, input: TemplatesInput): Promise<void> {
   const { members, labels } = input;
   const engines = enginesFrom(input.engines, only);
   const agents = await agentContainersOn(engines, labels);
   const containers = agents.filter(({ name }) => members.includes(name));
-  await mapParallel(containers, maxParallelChecks, async (container) => {
-    await takeEdits(container, input.startTimeout);
-  });
   for (const sentence of describeTemplateProblems(await awaitRevision(containers, input)))
     printNote(sentence);
 }
@@ -77,15 +76,25 @@ async function takeEdits(
 ): Promise<string | undefined> {
   // The member first finishes the commands of its present templates.
   const timeout = (startTimeout + 30) * 1000;
-  try {
-    const result = parseJson(
-      await execute(engine, name, [memberProgram, "templates", "apply"], timeout, 2 ** 20),
-    );
-    return isMap(result) && result["isNew"] === true ? String(result["revision"]) : undefined;
-  } catch (error) {
-    if (!(error instanceof EngineError)) throw error;
-    return undefined;
-  }
+  let attempts = 0;
+  const take = async () => {
+    attempts++;
+    return await execute(
+      engine,
+      name,
+      [memberProgram, "templates", "apply"],
+      timeout,
+      2 ** 20,
+    ).catch(ignoreNotRunning);
+  };
+  const result = parseJson((await retry(take, engineRetries)) ?? "");
+  if (!isMap(result) || !result["revision"]) return undefined;
+  // An attempt whose answer was lost may have delivered the edits.
+  return result["isNew"] === true || attempts > 1 ? String(result["revision"]) : undefined;
+}
+
+function ignoreNotRunning(error: unknown): undefined {
+  if (!(error instanceof EngineError && [404, 409].includes(error.status ?? 0))) throw error;
 }
 
 const isOutdated = ({ kind }: TemplateProblem): boolean => kind === "failed" || kind === "waiting";

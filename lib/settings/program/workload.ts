@@ -91,13 +91,22 @@ export const workloadSettings = {
   }),
   startTimeout: optionalText({
     ...wholeNumber(1, 3600),
-    description: "Seconds to wait for a new member's workload to become ready",
+    description:
+      "Seconds to wait for a new member's workload to become ready, and for leaveCommand",
     meaning: "convergenceTimeout",
     change: "takes effect with the next change",
   }),
   stopTimeout: reworded(programSettings.stopTimeout, {
     description: "Seconds to wait for the workload to exit after its stop signal",
   }),
+  leaveCommand: reworded(
+    shellCommand({
+      description:
+        "A command that runs in a member before a lower count or the removal of its group removes it, for example to hand over its data",
+      meaning: "none",
+    }),
+    { change: "takes effect with the next change" },
+  ),
   after: reworded(programSettings.after, {
     description: "The groups whose apps or workloads must be ready before this workload starts",
   }),
@@ -132,8 +141,14 @@ export function readWorkload(
   const conflicts = reader.errors.length === 0 ? combinationErrors(workload) : [];
   for (const error of conflicts) group.report(`${group.prefix}workload${error}`);
   // The image's HEALTHCHECK, which `none` turns off, counts for a workload only on request.
-  const hasNoCheck = isDeepStrictEqual(workload.checkCommand, [noCheck]);
-  return hasNoCheck ? { ...workload, checkCommand: [] } : workload;
+  const unlessNone = (command: readonly string[]) =>
+    isDeepStrictEqual(command, [noCheck]) ? [] : command;
+  const { checkCommand, leaveCommand } = workload;
+  return {
+    ...workload,
+    checkCommand: unlessNone(checkCommand),
+    leaveCommand: unlessNone(leaveCommand),
+  };
 }
 
 /** Errors for conflicting settings, without the workload's key. */

@@ -26,6 +26,7 @@ import {
   readObjects,
   statesOfObjects,
 } from "../../../lib/cluster/observe/leftovers.ts";
+import { awaitBackup } from "../../../lib/cluster/data/dataLock.ts";
 import { claimantOf } from "../../../lib/cluster/neighbourTable/demand.ts";
 import { releaseEntries } from "../../../lib/cluster/neighbourTable/limits.ts";
 import { removeKeptTags } from "../../../lib/docker/images/keptTags.ts";
@@ -257,6 +258,7 @@ export async function removeRemains(...stacks: readonly string[]): Promise<void>
 export async function removeRemainsIn(project: string, stack: string): Promise<void> {
   const engine = clientEngine();
   const labels = labelsOf(project, stack);
+  await awaitBackup({ engine, labels, onWait: () => undefined }, true);
   const objects = await readObjects(labels, [engine]);
   // What a killed restore leaves.
   for (const { name } of objects.volumes) {

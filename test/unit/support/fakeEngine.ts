@@ -161,9 +161,12 @@ export class FakeEngine implements Engine {
     this.images.push({ id, names: [], config: {}, ...fields });
   }
 
-  /** Its changes, which are the requests that do not only read. */
+  /** Its changes, which are the requests that do not only read. A claim on a lock counts only while it is there. */
   get changes(): string[] {
-    return this.requests.filter((request) => !/^(GET|HEAD) |\/exec\b/.test(request));
+    return [
+      ...this.requests.filter((request) => !/^(GET|HEAD) |\/exec\b|serf-lock-/.test(request)),
+      ...this.volumes.map(({ name }) => name).filter((name) => name.startsWith("serf-lock-")),
+    ];
   }
 
   /** Like a real engine's, its JSON does not depend on its objects. */

@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { agentContainers } from "../../../../lib/cluster/containers/lifecycle.ts";
-import { awaitTemplates } from "../../../../lib/cluster/templates/apply.ts";
+import { applyTemplates, awaitTemplates } from "../../../../lib/cluster/templates/apply.ts";
 import { checkTemplates, templateCheckOf } from "../../../../lib/cluster/templates/check.ts";
 import { readTemplateReports } from "../../../../lib/cluster/templates/report.ts";
 import { docker } from "../../../support/docker.ts";
@@ -60,6 +60,7 @@ async function apply(template: object): Promise<void> {
   const { agents } = await bed.configure({ groups });
   const { templates } = agents.joinerGroups.find(({ group }) => group === "lb")!;
   const place = { setting: "lb", members: [lb], engines: [], containers: [], labels: bed.labels };
+  await applyTemplates({ name: lb, engine: bed.engine }, { setting: "lb", ...templates! });
   await awaitTemplates(bed.engine, { ...place, ...templates! });
 }
 

@@ -32,8 +32,8 @@ const inEveryRun = {
   aliases: { renamed: [urn(`${part}$${part}`, "previous"), urn(part, "renamed")], plain: [] },
   sources: { constant: [], id: ["source"], inner: ["plain", "source"] },
   registered: [
-    { type: "pulumi:index:Stash", name: "source", isCustom: true, isDeletedFirst: true },
-    { type: part, name: "plain", isCustom: false, isDeletedFirst: false },
+    { type: "pulumi:index:Stash", name: "source", isCustom: true },
+    { type: part, name: "plain", isCustom: false },
   ],
   provider: {
     logins: [{ address: "one.example", username: "team", password: "sesame" }],

@@ -11,7 +11,7 @@ const backend = vi.hoisted((): { text: string } => ({ text: "" }));
 
 vi.mock("../../../../cli/support/stack/stack.ts", async (original) => ({
   ...(await original<object>()),
-  deploy: () => Promise.resolve(255),
+  pulumi: () => Promise.resolve(255),
   runPulumi: (args: readonly string[], _: unknown, { input = "" } = {}) => {
     if (args[1] === "import") backend.text = input;
     return Promise.resolve(backend.text);

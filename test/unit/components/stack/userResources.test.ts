@@ -1,41 +1,46 @@
 import type * as pulumi from "@pulumi/pulumi";
-import { setImmediate } from "node:timers/promises";
-import { expect, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { Cluster } from "../../../../components/stack/cluster.ts";
 import { interceptRegistrations } from "../../../../components/stack/pulumiInternals.ts";
-import type { StackPlan } from "../../../../components/stack/stackPlan.ts";
-import { watchUserResources } from "../../../../components/stack/userResources.ts";
+import { withUserTasks } from "../../../../components/stack/userResources.ts";
 
 vi.mock(import("../../../../components/stack/pulumiInternals.ts"), () => ({
   interceptRegistrations: vi.fn(),
 }));
 vi.mock(import("../../../../components/stack/runMode.ts"), () => ({ isReadOnlyRun: () => false }));
 
-test.each([
-  ["a running member", "seed", { name: "serf-dev-seed" }, true],
-  ["the host agent's process", "host", {}, true],
-  ["a new member", "joiner-4", { name: "serf-dev-joiner-4" }, false],
-  ["another command of the cluster", "cleanup", {}, false],
-])("whether %s waits for a user's resource", async (_, name, props, waits) => {
-  const { cluster, keepApart } = watchUserResources({ options: {} } as Cluster);
-  const [intercept] = vi.mocked(interceptRegistrations).mock.lastCall!;
-  const [mark] = cluster.options.transformations!;
-  mark!({ type: "test", name, props } as pulumi.ResourceTransformationArgs);
-  keepApart({
-    generations: { runs: (container: string) => container === "serf-dev-seed" },
-    recordedCommands: new Set(["host", "cleanup"]),
-  } as unknown as StackPlan);
+beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] }));
+afterEach(() => void vi.useRealTimers());
 
-  const resource = { type: "test", isCustom: true, isDeletedFirst: true };
-  const ofUser: PromiseWithResolvers<void> = Promise.withResolvers();
-  const register = vi.fn(() => Promise.resolve());
-  const both = [
-    intercept({ ...resource, name: "hello" }, () => ofUser.promise),
-    intercept({ ...resource, name }, register),
-  ];
-  await setImmediate();
-  expect(register).toHaveBeenCalledTimes(waits ? 0 : 1);
-  ofUser.resolve();
-  await Promise.all(both);
+/** A program whose cluster has the resource `seed`, while the rollout has handed a member to Pulumi. */
+function duringReplacement() {
+  const { options, userTasks } = withUserTasks({ options: {} } as Cluster);
+  const [intercept] = vi.mocked(interceptRegistrations).mock.lastCall!;
+  options.transformations![0]!({ type: "test", name: "seed" } as pulumi.ResourceTransformationArgs);
+  userTasks!.setBlocked(true);
+  const declare = (name: string, isCustom = true) => {
+    const register = vi.fn(() => new Promise<void>(() => undefined));
+    void intercept({ type: "test", name, isCustom }, register);
+    return register;
+  };
+  return { declare, userTasks: userTasks! };
+}
+
+test("only a user's custom resource waits for the member", async () => {
+  const { declare, userTasks } = duringReplacement();
+  const resources = [declare("seed"), declare("component", false), declare("hello")];
+  const calls = () => resources.map(({ mock }) => mock.calls.length);
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect([calls(), userTasks.hasTurn]).toEqual([[1, 1, 0], true]);
+  userTasks.setBlocked(false);
+  await vi.advanceTimersByTimeAsync(0);
+  expect([calls(), userTasks.running]).toEqual([[1, 1, 1], ["hello"]]);
+});
+
+test("it does not wait for a member that does not reach Pulumi, since that may depend on it", async () => {
+  const register = duringReplacement().declare("hello");
+  await vi.advanceTimersByTimeAsync(2000);
+  expect(register).not.toHaveBeenCalled();
+  await vi.advanceTimersByTimeAsync(1000);
   expect(register).toHaveBeenCalledOnce();
 });

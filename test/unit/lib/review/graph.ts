@@ -1,10 +1,19 @@
 import { type Graph, inStages } from "../../../../lib/cluster/rollout/graph.ts";
+import { leavingSteps } from "../../../../lib/cluster/rollout/leaveOrder.ts";
 import { type MemberChange, memberChanges } from "../../../../lib/review/members.ts";
 import type { Preview } from "../../../../lib/review/preview.ts";
 
 /** Adds the fact that the program records, to a preview that no program has made. */
-export function withGraph(preview: Preview, maxUnavailable?: number): Preview {
-  const graph = graphOf(memberChanges(preview.steps ?? [], new Map(), []), maxUnavailable);
+export function withGraph(
+  preview: Preview,
+  maxUnavailable?: number,
+  serialGroups?: readonly string[],
+): Preview {
+  const graph = graphOf(
+    memberChanges(preview.steps ?? [], new Map(), []),
+    maxUnavailable,
+    serialGroups,
+  );
   return { ...preview, facts: [...(preview.facts ?? []), { kind: "rollout", graph }] };
 }
 
@@ -12,6 +21,7 @@ export function withGraph(preview: Preview, maxUnavailable?: number): Preview {
 export function graphOf(
   changes: readonly MemberChange[],
   maxUnavailable: number | undefined,
+  serialGroups: readonly string[] = ["balancer"],
 ): Graph {
   const declared = changes.filter(({ outcome }) => outcome !== "leaves");
   const seeds = declared.filter(({ role }) => role === "seed").map(({ group }) => group);
@@ -22,9 +32,17 @@ export function graphOf(
       isExpected: !["stays", "reloads"].includes(outcome),
     })),
     hasWorkload: members.some(({ hasWorkload }) => hasWorkload),
-    isSerial: members.some(({ isSerial }) => isSerial),
+    isSerial: serialGroups.includes(name),
     after: name === "seed" || maxUnavailable !== undefined ? [] : seeds,
     timeout: 60,
   }));
-  return { maxUnavailable, groups: inStages(groups, false), tasks: [] };
+  const leaving = changes
+    .filter(({ outcome, role }) => outcome === "leaves" && role === "joiner")
+    .map(({ name, group }) => ({ name, group, hasData: serialGroups.includes(group) }));
+  return {
+    maxUnavailable,
+    groups: inStages(groups, false),
+    tasks: [],
+    leaving: leavingSteps(leaving, maxUnavailable),
+  };
 }

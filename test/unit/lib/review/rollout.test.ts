@@ -10,7 +10,6 @@ const change = (name: string, outcome: MemberChange["outcome"]): MemberChange =>
   outcome,
   reasons: [],
   group: name.split("-")[0]!,
-  isSerial: false,
   role: name.startsWith("joiner") ? "joiner" : (name as "seed" | "host"),
 });
 
@@ -26,7 +25,7 @@ const changes = [
 ];
 
 const namesIn = (maxUnavailable?: number) =>
-  rolloutSteps(changes, maxUnavailable, graphOf(changes, maxUnavailable)).map((members) =>
+  rolloutSteps(changes, graphOf(changes, maxUnavailable)).map((members) =>
     members.map(({ name }) => name),
   );
 
@@ -38,7 +37,7 @@ test("all at once, but leaving members go last", () => {
 });
 
 test("without the program's graph, a review promises no order", () => {
-  expect(rolloutSteps(changes, 1, undefined)[0]).toHaveLength(5);
+  expect(rolloutSteps(changes, undefined)[0]).toHaveLength(5);
 });
 
 test("a few at a time: new members, joiners, the seed, the host agent, and leaving members", () => {
@@ -60,10 +59,9 @@ test("workloads follow the other members, group by group", () => {
     name,
     hasWorkload: true,
     group: name.split("-")[0]!,
-    isSerial: name.startsWith("db"),
   }));
   const all = [change("seed", "restarts"), ...workloads];
-  const steps = rolloutSteps(all, 2, graphOf(all, 2));
+  const steps = rolloutSteps(all, graphOf(all, 2, ["db"]));
   expect(steps.map((members) => members.map(({ name }) => name).join())).toEqual([
     "seed",
     "db-1",
@@ -84,3 +82,54 @@ test("a review has the program's order, not that of the names", async () => {
       .join(" "),
   ).toBe("joiner-1 db-1 web-1 balancer-1 balancer-2 seed host");
 });
+
+/** The first three columns of the review's table, and its cautions. */
+async function reviewOf(before: object, after: object, maxUnavailable?: number) {
+  const budget = maxUnavailable === undefined ? {} : { maxUnavailable };
+  const config = (groups: object) => ({ joiners: 0, hostAgent: false, groups, ...budget });
+  const preview = await previewOf(await deployed(config(before)), config(after));
+  const { table, warnings } = memberSummary(preview, maxUnavailable);
+  const rows = table.slice(1).map((row) => row.slice(0, 3).join(" "));
+  return [...rows, ...warnings].map((text) => text.replaceAll("serf-test-", ""));
+}
+
+test("a renamed group with a host port stops first, which is a caution", async () => {
+  const group = { count: 1, workload: { image: "nginx", ports: ["8080:80"] } };
+  expect(await reviewOf({ old: group }, { young: group })).toEqual([
+    "old-1 leaves at once",
+    "young-1 joins at once",
+    "old-1 stops before young-1 starts, since they publish the same port. The port is closed meanwhile, and stays closed if young-1 fails.",
+  ]);
+});
+
+const db = (count: number, more = {}) => ({
+  db: { count, workload: { image: "nats", volumes: { data: "/store" }, ...more } },
+});
+const steps = ["db-3 leaves step 1", "db-2 leaves step 2"];
+
+test("members with data leave one at a time, and a caution says whether they hand it over", async () => {
+  expect(await reviewOf(db(3), db(1))).toEqual([
+    ...steps,
+    "The data of db-2, db-3 is not handed to the members that stay. groups.db.workload.leaveCommand can do that.",
+  ]);
+  expect(await reviewOf(db(3), db(1, { leaveCommand: "drain" }))).toEqual([
+    ...steps,
+    "groups.db.workload.leaveCommand runs in each member that leaves: db-2, db-3.",
+  ]);
+});
+
+test("a removed group has the leaveCommand of the last `up`, and any other that of its settings", async () => {
+  const before = db(2, { leaveCommand: "drain" });
+  expect((await reviewOf(before, {})).at(-1)).toMatch(/leaveCommand runs in each .*: db-1, db-2/);
+  expect((await reviewOf(before, db(1, { leaveCommand: "none" }))).at(-1)).toMatch(/not handed/);
+});
+
+test.each([undefined, 2])(
+  "with maxUnavailable %s, only the members of a group with volumes leave one at a time",
+  async (maxUnavailable) => {
+    const web = { count: 1, workload: { image: "nginx" } };
+    expect((await reviewOf({ ...db(4), web }, db(1), maxUnavailable)).slice(0, 4)).toEqual([
+      ...["web-1 leaves step 1", "db-4 leaves step 1", "db-3 leaves step 2", "db-2 leaves step 3"],
+    ]);
+  },
+);

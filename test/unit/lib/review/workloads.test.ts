@@ -68,7 +68,7 @@ test("a review says which data of a workload is kept, and which is left behind",
   expect(
     workloadSummary([replacedBy("data", "logs"), withVolumes("delete", "old")], 1).notes,
   ).toEqual([
-    "The workload of db is removed with 1 of 2 members, and loses its files there, except those in its volumes.",
+    "The workload of db is removed with 1 of 2 members if all else succeeds, and loses its files there, except those in its volumes.",
     "The data of db stays on the engine, in old.",
     "The workload of db restarts in 1 of 2 members, and loses its files there, except those in its volumes.",
   ]);
@@ -77,7 +77,10 @@ test("a review says which data of a workload is kept, and which is left behind",
     ...replacedBy("data"),
     urn: `${replacedBy().urn}-${index}`,
   }));
-  const { warnings, table } = memberSummary(withGraph({ steps: both }), undefined);
+  const { warnings, table } = memberSummary(
+    withGraph({ steps: both }, undefined, ["db"]),
+    undefined,
+  );
   expect(warnings).toEqual([]);
   expect(table.map(([, , when]) => when)).toEqual(["when", "step 1", "step 2"]);
   expect(abandonedDataWarnings(replacedBy("data", "logs"))).toEqual([]);
@@ -104,22 +107,3 @@ test("the upgrade is announced only when an image of an earlier version is repla
   expect(notes({ ref: "a", layout: imageLayout }, "replace")).toEqual([]);
   expect(notes({ ref: "a" }, "same")).toEqual([]);
 });
-
-test.each([undefined, 2])(
-  "with maxUnavailable %s, the members of a group with volumes leave one at a time",
-  (maxUnavailable) => {
-    const volumes = [{ containerPath: "/data", volumeName: "data" }];
-    const steps = [
-      member("same", "db", { name: "db-1", volumes }),
-      ...["db-2", "db-3", "db-4"].map((name) => member("delete", "db", { name, volumes })),
-      member("delete", "web", { name: "web-1" }),
-    ];
-    const { table } = memberSummary({ steps }, maxUnavailable);
-    expect(Object.fromEntries(table.slice(1).map(([name, , when]) => [name, when]))).toEqual({
-      "web-1": "step 1",
-      "db-4": "step 1",
-      "db-3": "step 2",
-      "db-2": "step 3",
-    });
-  },
-);

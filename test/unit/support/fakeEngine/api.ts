@@ -166,7 +166,11 @@ function routesOf(
           CreatedAt: createdAt,
         })),
     }),
-    "POST /volumes/create": () => void engine.addVolume(body.Name, body.Labels),
+    "POST /volumes/create": () => {
+      if (body.Name.startsWith("serf-lock-"))
+        engine.requests.push(`${engine.requests.pop()!} ${body.Name}`);
+      engine.addVolume(body.Name, body.Labels);
+    },
     "DELETE /volumes/ID": (name) => {
       if (engine.containers.some(mounts(name))) refuse(409, "the volume is in use");
       remove(engine.volumes, find(engine.volumes, name));

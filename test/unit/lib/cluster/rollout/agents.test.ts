@@ -116,9 +116,16 @@ test("takes one of several balancers, whatever else may be down, and none while 
 
 test("an engine that stops answering fails the change only when Pulumi has finished its members", async () => {
   await up(first);
-  model().onTake = () => (model().isUnreachable = true);
+  model().onTake = () => (model().failingRequests = Infinity);
   model().replaceTime = (name) => (name === "a-2" ? 30 : 2);
-  expect(await up(second, 2)).toBe("no engine");
+  expect(await up(second, 2)).toBe("GET: no engine");
   await vi.advanceTimersByTimeAsync(60_000);
   expect([steps(), model().containers.size]).toEqual(["a-1,a-2", 5]);
+});
+
+test("a few failed requests delay the change, and do not abort it", async () => {
+  await up(first);
+  model().onTake = () => (model().failingRequests = 3);
+  expect(await up(second)).toBeUndefined();
+  expect(steps()).toBe("a-1 a-2 a-3 a-4 a-5");
 });

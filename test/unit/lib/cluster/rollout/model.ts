@@ -4,17 +4,32 @@ import { readWorkloads } from "../../../../../lib/cluster/containers/workloadSta
 import { drive } from "../../../../../lib/cluster/rollout/driver.ts";
 import { type Graph, inStages } from "../../../../../lib/cluster/rollout/graph.ts";
 import type { RolloutView } from "../../../../../lib/cluster/rollout/health.ts";
+import { leaveInOrder } from "../../../../../lib/cluster/rollout/leave.ts";
+import { leavingSteps } from "../../../../../lib/cluster/rollout/leaveOrder.ts";
 import type { ScheduledMember } from "../../../../../lib/cluster/rollout/member.ts";
 import { observerOf } from "../../../../../lib/cluster/rollout/observe.ts";
-import { describeFailures, describeProgress } from "../../../../../lib/cluster/rollout/report.ts";
+import {
+  describeFailures,
+  describeInterruption,
+  describeLeftDown,
+  describeProgress,
+  waitExplainer,
+} from "../../../../../lib/cluster/rollout/report.ts";
 import { Schedule } from "../../../../../lib/cluster/rollout/schedule.ts";
+import { UserTasks } from "../../../../../lib/cluster/rollout/userTasks.ts";
 import { watch } from "../../../../../lib/cluster/rollout/watch.ts";
+import { EngineError } from "../../../../../lib/docker/api.ts";
+import { listContainers } from "../../../../../lib/docker/inventory.ts";
 import { workloadLabel } from "../../../../../lib/naming/labels.ts";
 import { labels } from "../../../support/cluster.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 
 vi.mock(import("../../../../../lib/cluster/rollout/watch.ts"));
 vi.mock(import("../../../../../lib/cluster/containers/workloadStates.ts"));
+vi.mock("../../../../../lib/host/run.ts", async (original) => ({
+  ...(await original<object>()),
+  pause: (milliseconds: number) => new Promise<void>((done) => setTimeout(done, milliseconds)),
+}));
 
 /** Gives each test of a file a new model. */
 export function useModel(): () => Model {
@@ -48,6 +63,16 @@ export interface Group {
   readonly hasQuorum?: boolean;
   /** Whether it has no workload. */
   readonly isPlain?: boolean;
+  readonly hasLeaveCommand?: boolean;
+}
+
+/** A resource in `index.ts`. Times are in seconds. */
+export interface UserResource {
+  /** When its inputs have resolved, from the start of the `up`. */
+  readonly at: number;
+  /** It ends after this time, or once this is true. */
+  readonly until: number | (() => boolean);
+  readonly fails?: boolean;
 }
 
 export interface Config {
@@ -58,10 +83,17 @@ export interface Config {
   /** Whether a transform makes the change. */
   readonly isUnexpected?: boolean;
   readonly targets?: readonly string[];
+  readonly userResources?: readonly UserResource[];
+  /** Seconds until the first Ctrl-C under `npm start`, and until one that reaches Pulumi. */
+  readonly interruptAt?: number | undefined;
+  readonly cancelAt?: number | undefined;
 }
 
 interface Run {
+  /** Pulumi then finishes no further step. */
   readonly hasFailed: boolean;
+  /** Ends the `up` with this message. */
+  readonly stop: (message: string) => void;
 }
 
 interface Container {
@@ -95,18 +127,28 @@ class Model {
   /** Seconds for which Pulumi builds images, and for which it replaces a member. */
   buildTime = 0;
   replaceTime: (name: string) => number = () => 2;
-  isUnreachable = false;
+  /** How many of the next observations fail. */
+  failingRequests = 0;
+  /** The `leaveCommand`, which throws if it fails. */
+  onLeaveCommand: (name: string) => unknown = () => undefined;
+  /** The members that the last `up` has removed for good, in that order. */
+  left: string[] = [];
+  runningUserResources = 0;
+  /** Called when a user's resource begins. */
+  onUserResource: () => unknown = () => undefined;
   observations = 0;
   announced: string[] = [];
   readonly #engine = new FakeEngine();
   #groups: Config["groups"] = {};
+  /** Also those that are gone. */
+  readonly #lastGroups: Record<string, Group> = {};
   #seed = { version: -1, isRunning: false };
 
   constructor() {
     vi.mocked(watch).mockReturnValue((asked) => {
       this.observations++;
-      return this.isUnreachable
-        ? Promise.reject(new Error("no engine"))
+      return this.failingRequests-- > 0
+        ? Promise.reject(new EngineError("GET", "no engine"))
         : Promise.resolve(this.#view(asked));
     });
     vi.mocked(readWorkloads).mockImplementation((_, names) => {
@@ -135,13 +177,16 @@ class Model {
   /** @returns the error; undefined if the `up` has succeeded. */
   async up(config: Config): Promise<string | undefined> {
     let outcome: { readonly error?: string } | undefined;
-    const run = { hasFailed: false };
-    this.#deploy(config, run).then(
-      () => (outcome = {}),
-      (error: unknown) => {
+    const run = {
+      hasFailed: false,
+      stop: (error: string) => {
         run.hasFailed = true;
-        outcome = { error: (error as Error).message };
+        outcome ??= { error };
       },
+    };
+    this.#deploy(config, run).then(
+      () => (outcome ??= {}),
+      (error: unknown) => run.stop((error as Error).message),
     );
     for (let time = 0; outcome === undefined; time++) {
       if (time > 2000) throw new Error("the `up` does not end");
@@ -158,6 +203,7 @@ class Model {
       isExpected: differs && !isUnexpected,
       isSkipped: targets !== undefined && !targets.includes(name),
       wasPaused: this.containers.get(name)?.isPaused ?? false,
+      wasStopped: this.containers.get(name)?.isKilled ?? false,
     });
     const seed = member("seed", !this.#seed.isRunning, seedVersion !== this.#seed.version);
     const after = seed.isExpected && !seed.isNew && maxUnavailable !== Infinity ? [] : ["seed"];
@@ -194,7 +240,19 @@ class Model {
       isSerial: false,
       timeout,
     };
-    return { maxUnavailable, groups: inStages([seeds, ...planned], false), tasks: [] };
+    const leaving = [...this.containers.values()]
+      .filter(({ name, group }) => !this.membersOf(group).includes(name))
+      .map(({ name, group }) => {
+        const { hasQuorum = false, hasLeaveCommand } = this.#lastGroups[group]!;
+        const handover = hasLeaveCommand ? { command: ["leave"], timeout, minUptime } : undefined;
+        return { name, group, hasData: hasQuorum, handover };
+      });
+    return {
+      maxUnavailable,
+      groups: inStages([seeds, ...planned], false),
+      tasks: [],
+      leaving: leavingSteps(leaving, maxUnavailable),
+    };
   }
 
   #isKept(name: string, version: Version): boolean {
@@ -204,9 +262,26 @@ class Model {
 
   async #deploy(config: Config, run: Run): Promise<void> {
     const { groups, seedVersion = 0 } = config;
-    Object.assign(this, { taken: new Map(), announced: [] });
+    Object.assign(this, { taken: new Map(), announced: [], left: [] });
     this.#groups = groups;
-    const schedule = new Schedule(this.#graphOf(config));
+    Object.assign(this.#lastGroups, groups);
+    const graph = this.#graphOf(config);
+    const schedule = new Schedule(graph);
+    const stopPulumi = () => run.stop(`Pulumi has stopped. ${describeLeftDown(schedule) ?? ""}`);
+    const userTasks = new UserTasks();
+    const userResources = (config.userResources ?? []).map(async (resource) => {
+      await pause(resource.at);
+      await userTasks.run("mine", () => this.#runUserResource(resource, run));
+      if (resource.fails) stopPulumi();
+    });
+    let [underWay, isInterrupted] = [0, false];
+    if (config.cancelAt !== undefined) void pause(config.cancelAt).then(stopPulumi);
+    if (config.interruptAt !== undefined)
+      void pause(config.interruptAt).then(() => {
+        isInterrupted = true;
+        if (underWay === 0) stopPulumi();
+      });
+    const explainWait = waitExplainer(schedule, userTasks);
     const changed = schedule.members.filter(
       ({ name, group, planned }) =>
         !planned.isSkipped &&
@@ -216,7 +291,7 @@ class Model {
     );
     const change = async (member: ScheduledMember) => {
       const { name, group } = member;
-      if (!changed.includes(member)) return "unchanged";
+      if (!changed.includes(member) || run.hasFailed) return "unchanged";
       const found = this.containers.get(name);
       if (found ? this.#isRunning(found) : member.hasPermit) {
         this.taken.set(name, seconds());
@@ -235,11 +310,46 @@ class Model {
       change,
       run: () => Promise.resolve(true),
       announce: (members) => this.announced.push(describeProgress(schedule, members)),
+      userTasks,
+      track: () => {
+        underWay = schedule.underWay.length;
+        if (!run.hasFailed) this.announced.push(...[explainWait(seconds()) ?? []].flat());
+      },
+      isInterrupted: () => isInterrupted || run.hasFailed,
     });
-    if (!schedule.hasSucceeded)
-      throw new Error((await describeFailures(schedule, observed, seconds())).join("\n"));
-    const declared = schedule.members.map(({ name }) => name);
-    for (const name of this.containers.keys()) if (!declared.includes(name)) this.remove(name);
+    if (!schedule.hasSucceeded) {
+      const failures = await describeFailures(schedule, observed, seconds());
+      throw new Error(
+        [...(isInterrupted ? [describeInterruption(schedule)] : []), ...failures].join("\n"),
+      );
+    }
+    await Promise.all(userResources);
+    if (run.hasFailed) return;
+    const found = await listContainers(this.#engine, labels);
+    await leaveInOrder(graph, {
+      engines: [this.#engine],
+      labels,
+      containerOf: (wanted) => found.find(({ name }) => name === wanted),
+      track: (names) => (underWay = names.length),
+      announce: (message) => this.announced.push(message),
+      isInterrupted: () => isInterrupted || run.hasFailed,
+    });
+    // Pulumi deletes the rest.
+    for (const { name } of graph.leaving!.flat()) if (!run.hasFailed) this.#leave(name);
+  }
+
+  async #runUserResource({ until }: UserResource, run: Run): Promise<void> {
+    if (run.hasFailed) return;
+    this.onUserResource();
+    this.runningUserResources++;
+    if (typeof until === "number") await pause(until);
+    else while (!until()) await pause(1);
+    this.runningUserResources--;
+  }
+
+  #leave(name: string): void {
+    if (this.containers.has(name)) this.left.push(name);
+    this.remove(name);
   }
 
   remove(name: string): void {
@@ -258,7 +368,13 @@ class Model {
     this.#engine.addContainer(name, {
       labels: { ...labels, "serf.role": "joiner", "serf.group": group, [workloadLabel]: "image" },
       log: `log of ${name}`,
+      run: () => {
+        if (!this.#isRunning(container)) throw new Error("the container is not running");
+        this.onLeaveCommand(name);
+        return "";
+      },
     });
+    this.#engine.answers[`DELETE /containers/${name}`] = () => this.#leave(name);
   }
 
   #isRunning({ isKilled, startedAt }: Container): boolean {

@@ -1,7 +1,7 @@
 import { setTimeout } from "node:timers/promises";
-import { beforeEach, describe, expect, test, vi } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
 import { prepareDestroy } from "../../../../../lib/apps/teardown.ts";
-import { leaveInOrder } from "../../../../../lib/cluster/rollout/leave.ts";
+import { leaveInQueue } from "../../../../../lib/cluster/rollout/leaveQueue.ts";
 import {
   removeAllAgents,
   removeAgentsUsingVolume,
@@ -34,37 +34,10 @@ const remaining = () => engine.containers.map(({ name }) => name);
 
 test("a member leaves alone in its rollout slot, and with all others when the cluster is destroyed", async () => {
   engine.addContainer("joiner-3", { labels: { ...labels, "serf.role": "joiner" } });
-  await leaveInOrder(engine, { name: "joiner-2", turn: 0, labels });
+  await leaveInQueue(engine, { name: "joiner-2", turn: 0, labels });
   expect(remaining()).toEqual(["joiner-1", "joiner-3"]);
   await removeAllAgents({ labels, engines: [engine] }, prepareDestroy);
   expect(remaining()).toEqual([]);
-});
-
-describe("members that leave from the highest index down", () => {
-  const leave = (name: string) =>
-    leaveInOrder(engine, { name, turn: 0, labels, highestFirstOn: [] });
-
-  beforeEach(() => {
-    for (const name of ["db-9", "db-10", "db-11"])
-      engine.addContainer(name, {
-        labels: { ...labels, "serf.role": "joiner", "serf.group": "db" },
-      });
-  });
-
-  test("do so in whichever order their scripts start", async () => {
-    await Promise.all(
-      ["db-9", "db-10", "db-11"].map((name, index) =>
-        setTimeout(20 * index).then(() => leave(name)),
-      ),
-    );
-    const stops = engine.requests.flatMap((request) => /(db-\d+)\/stop/.exec(request)?.[1] ?? []);
-    expect(stops).toEqual(["db-11", "db-10", "db-9"]);
-  });
-
-  test("do not wait for ever for a member that stays", async () => {
-    await leave("db-10");
-    expect(remaining()).toEqual(["joiner-1", "joiner-2", "db-9", "db-11"]);
-  });
 });
 
 test("given a volume, only the members that read it leave", async () => {

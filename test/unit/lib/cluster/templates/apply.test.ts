@@ -5,7 +5,7 @@ import { agentContainers } from "../../../../../lib/cluster/containers/lifecycle
 import { applyTemplates, awaitTemplates } from "../../../../../lib/cluster/templates/apply.ts";
 import { findTemplateProblems } from "../../../../../lib/cluster/templates/report.ts";
 import { groupLabel, labelsOf, roleLabel } from "../../../../../lib/naming/labels.ts";
-import { FakeEngine } from "../../../support/fakeEngine.ts";
+import { FakeEngine, refusal } from "../../../support/fakeEngine.ts";
 
 // Time passes only in the pauses between two polls.
 vi.mock("../../../../../lib/host/run.ts", async (original) => ({
@@ -141,4 +141,25 @@ test("an overwritten edit is reported, but is neither a failure nor drift", asyn
   expect(formatStatus("test", { ...noStatus, templateProblems })).toMatch(
     new RegExp(`is healthy[^]*${sentence}`),
   );
+});
+
+test("a failed request is not taken for a member without edits", async () => {
+  // The member has taken the edits before the answer was lost, so they are not new to the second attempt.
+  const engine = engineWith(() => JSON.stringify({ revision: "new", isNew: false, problems: [] }));
+  const request = "POST /containers/lb-1/exec";
+  engine.answers[request] = (sent) => {
+    Reflect.deleteProperty(engine.answers, request);
+    refusal(500, "busy")(sent);
+  };
+  expect(await applyTemplates({ name: "lb-1", engine }, input)).toBe(true);
+  engine.answers[request] = refusal(500, "broken");
+  await expect(applyTemplates({ name: "lb-1", engine }, input)).rejects.toThrow("broken");
+});
+
+test("the wait at the end of an `up` gives no member an edit, since it has no permits", async () => {
+  const engine = engineWith(applied, applied);
+  const run = vi.fn<(command: readonly string[]) => string>(applied);
+  engine.containers[1]!.run = run;
+  await wait(engine);
+  expect(run.mock.calls.flat(2)).not.toContain("apply");
 });
