@@ -25,7 +25,6 @@ import { mayBeTargeted } from "../../lib/host/pulumiCommand.ts";
 import { isReviewed, recordFact } from "../../lib/review/facts.ts";
 import { rolloutCautions } from "../../lib/review/rollout.ts";
 import { messageOfRunError } from "./inputError.ts";
-import { warn } from "./preflight.ts";
 import { afterAllResources, warnIfEndedEarly } from "./programEnd.ts";
 import { pulumiCommand } from "./pulumiInternals.ts";
 import { isReadOnlyRun, isRefreshOrDestroy } from "./runMode.ts";
@@ -116,7 +115,8 @@ export class Change {
 
   async #preview(graph: Graph): Promise<void> {
     if (isReviewed()) recordFact({ kind: "rollout", graph });
-    else if (pulumi.runtime.isDryRun() && !isRefreshOrDestroy()) warn(rolloutCautions(graph));
+    else if (pulumi.runtime.isDryRun() && !isRefreshOrDestroy())
+      for (const caution of rolloutCautions(graph)) void pulumi.log.warn(caution);
     await Promise.all([...this.#slots.values()].map((slot) => slot.open()));
   }
 

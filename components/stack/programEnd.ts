@@ -13,7 +13,10 @@ import { runError } from "./inputError.ts";
 export async function afterAllResources(
   work: (hasSucceeded: boolean) => Promise<void>,
 ): Promise<void> {
-  if (!isPulumiProgram()) return await work(true);
+  if (!isPulumiProgram()) {
+    await work(true);
+    return;
+  }
   // The SDK waits for what such a listener starts, and reports a rejection as the program's failure.
   process.once("beforeExit", (code) => {
     void work(code === 0 && !pulumi.log.hasErrors()).catch((error: unknown) => {
@@ -45,17 +48,15 @@ function stopListening(): void {
 }
 
 function sayLastWords(): void {
-  stopListening();
   for (const warning of [...lastWords].map((describe) => describe()))
     if (warning !== undefined) writeSync(process.stderr.fd, `warning: ${warning}\n`);
   lastWords.clear();
+  // Not before: a second signal may be on its way.
+  stopListening();
 }
 
 function onSignal(): void {
-  try {
-    sayLastWords();
-  } finally {
-    // A listener turns off the signal's default, which is to end the process.
-    if (process.listenerCount("SIGINT") === 0) process.kill(process.pid, "SIGINT");
-  }
+  sayLastWords();
+  // A listener turns off the signal's default, which is to end the process.
+  if (process.listenerCount("SIGINT") === 0) process.kill(process.pid, "SIGINT");
 }

@@ -16,7 +16,7 @@ export const preparedVariable = "SERF_DESTROY_PREPARED";
 export async function prepareDestroy(input: TeardownInput): Promise<void> {
   const { labels, engines } = input;
   if (process.env[preparedVariable]) return;
-  await awaitBackup({ engine: engines[0]!, labels, onWait: printNote }, true);
+  await awaitBackup({ engine: engines[0], labels, onWait: printNote }, true);
   await awaitRunningRelease(labels);
   await refuseBlockingContainers(input);
   await Promise.all(engines.map((engine) => migrateAnonymousVolumes(engine, labels)));

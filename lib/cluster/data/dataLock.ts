@@ -80,7 +80,7 @@ async function awaitNone({ onWait }: DataLock, read: () => Promise<FoundVolume[]
   await poll(read, {
     until: (claims) => claims.length === 0,
     between: ([claim]) => {
-      const { [purposeLabel]: purpose, [hostLabel]: host } = claim!.labels;
+      const { [purposeLabel]: purpose = "", [hostLabel]: host = "" } = claim!.labels;
       if (!isExplained)
         onWait(onOneLine(`Waiting for the ${purpose} of this stack that runs on ${host}.`));
       isExplained = true;

@@ -31,7 +31,7 @@ export const agentsCheck = "agents check";
 /** The convergence check at the end of a stack with a start order. Any other stack has only the first. */
 export const finalCheck = "final check";
 
-export function hasData(workload: Pick<Workload, "volumes"> | undefined): boolean {
+function hasData(workload: Pick<Workload, "volumes"> | undefined): boolean {
   return Object.keys(workload?.volumes ?? {}).length > 0;
 }
 

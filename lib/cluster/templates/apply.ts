@@ -88,9 +88,10 @@ async function takeEdits(
     ).catch(ignoreNotRunning);
   };
   const result = parseJson((await retry(take, engineRetries)) ?? "");
-  if (!isMap(result) || !result["revision"]) return undefined;
+  const { revision, isNew } = isMap(result) ? result : {};
+  if (typeof revision !== "string" || revision === "") return undefined;
   // An attempt whose answer was lost may have delivered the edits.
-  return result["isNew"] === true || attempts > 1 ? String(result["revision"]) : undefined;
+  return isNew === true || attempts > 1 ? revision : undefined;
 }
 
 function ignoreNotRunning(error: unknown): undefined {

@@ -55,7 +55,7 @@ describe("a user's resource", () => {
 
   test("that waits for a replaced member holds it back for two minutes", async () => {
     await up({ a: plain(first) });
-    const [start, until] = [now(), () => container("a-3")?.version === second];
+    const [start, until] = [now(), () => model().containers.get("a-3")?.version === second];
     expect(await up({ a: plain(second) }, { userResources: [{ at: 0, until }] })).toBeUndefined();
     expect(model().taken.get("a-1")! - start).toBeCloseTo(120, -1);
     expect(explanations()[1]).toBe("The members no longer wait for mine.");
@@ -64,7 +64,7 @@ describe("a user's resource", () => {
   test.each([1, Infinity])("does not delay a repair, with a budget of %d", async (most) => {
     await up({ a: plain(first) });
     container("a-2").isKilled = true;
-    const [start, until] = [now(), () => container("a-2")?.isKilled === false];
+    const [start, until] = [now(), () => model().containers.get("a-2")?.isKilled === false];
     const config = { maxUnavailable: most, userResources: [{ at: 0, until }] };
     expect(await up({ a: plain(first) }, config)).toBeUndefined();
     expect(container("a-2").createdAt - start).toBeLessThan(5);
@@ -264,7 +264,10 @@ test.each(seeds)("the invariants hold in the random walk %d", async (seed) => {
 
     for (const name of deleted()) {
       check("cancelAt" in end, `${name} was left deleted, although Pulumi was not interrupted`);
-      check(error?.includes(name) ?? false, `honesty: ${name} is down, and not named in ${error}`);
+      check(
+        error?.includes(name) ?? false,
+        `honesty: ${name} is down, and not named in ${error ?? ""}`,
+      );
     }
     const left = model().left.filter((name) => name.startsWith("db"));
     check(

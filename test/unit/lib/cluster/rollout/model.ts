@@ -324,16 +324,16 @@ class Model {
       );
     }
     await Promise.all(userResources);
-    if (run.hasFailed) return;
-    const found = await listContainers(this.#engine, labels);
-    await leaveInOrder(graph, {
-      engines: [this.#engine],
-      labels,
-      containerOf: (wanted) => found.find(({ name }) => name === wanted),
-      track: (names) => (underWay = names.length),
-      announce: (message) => this.announced.push(message),
-      isInterrupted: () => isInterrupted || run.hasFailed,
-    });
+    const found = run.hasFailed ? [] : await listContainers(this.#engine, labels);
+    if (found.length > 0)
+      await leaveInOrder(graph, {
+        engines: [this.#engine],
+        labels,
+        containerOf: (wanted) => found.find(({ name }) => name === wanted),
+        track: (names) => (underWay = names.length),
+        announce: (message) => this.announced.push(message),
+        isInterrupted: () => isInterrupted || run.hasFailed,
+      });
     // Pulumi deletes the rest.
     for (const { name } of graph.leaving!.flat()) if (!run.hasFailed) this.#leave(name);
   }

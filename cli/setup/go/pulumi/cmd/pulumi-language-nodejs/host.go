@@ -23,6 +23,21 @@ type host struct {
 
 	// The address at which the SDK finds Pulumi, for its log.
 	engine string
+
+	// Ends when Pulumi is interrupted.
+	running context.Context
+	cancel  context.CancelFunc
+}
+
+func newHost(engine string) *host {
+	running, cancel := context.WithCancel(context.Background())
+	return &host{engine: engine, running: running, cancel: cancel}
+}
+
+// Cancel interrupts the program.
+func (h *host) Cancel(context.Context, *emptypb.Empty) (*emptypb.Empty, error) {
+	h.cancel()
+	return &emptypb.Empty{}, nil
 }
 
 func (*host) GetPluginInfo(context.Context, *emptypb.Empty) (*pulumirpc.PluginInfo, error) {

@@ -49,7 +49,7 @@ func serve(engine string) error {
 	server, err := rpcutil.ServeWithOptions(rpcutil.ServeOptions{
 		Cancel: ended,
 		Init: func(server *grpc.Server) error {
-			pulumirpc.RegisterLanguageRuntimeServer(server, &host{engine: engine})
+			pulumirpc.RegisterLanguageRuntimeServer(server, newHost(engine))
 			return nil
 		},
 	})

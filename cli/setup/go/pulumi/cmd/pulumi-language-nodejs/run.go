@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"strconv"
+	"time"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/common/util/rpcutil"
 	pulumirpc "github.com/pulumi/pulumi/sdk/v3/proto/go"
@@ -17,7 +18,8 @@ import (
 // Source: `nodeJSProcessExitedAfterLoggingUserActionableMessage` in @pulumi/pulumi/cmd/run.
 const alreadyReported = 32
 
-// Run runs a program. It ends with it, and the program ends when Pulumi cancels the call.
+// Run runs a program, and ends with it. As with the official language host, the program gets SIGINT when Pulumi is interrupted
+// or cancels the call, and is killed five seconds later.
 func (h *host) Run(ctx context.Context, req *pulumirpc.RunRequest) (*pulumirpc.RunResponse, error) {
 	args, err := h.programArguments(req)
 	if err != nil {
@@ -31,7 +33,12 @@ func (h *host) Run(ctx context.Context, req *pulumirpc.RunRequest) (*pulumirpc.R
 	if err != nil {
 		return nil, err
 	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(h.running, cancel)()
 	node := exec.CommandContext(ctx, "node", args...)
+	node.Cancel = func() error { return node.Process.Signal(os.Interrupt) }
+	node.WaitDelay = 5 * time.Second
 	node.Stdout, node.Stderr = os.Stdout, os.Stderr
 	node.Env = append(os.Environ(), "PULUMI_CONFIG="+config, "PULUMI_CONFIG_SECRET_KEYS="+secretKeys)
 
@@ -40,6 +47,8 @@ func (h *host) Run(ctx context.Context, req *pulumirpc.RunRequest) (*pulumirpc.R
 	switch {
 	case err == nil:
 		return &pulumirpc.RunResponse{}, nil
+	case ctx.Err() != nil:
+		return &pulumirpc.RunResponse{Bail: true}, nil
 	case !errors.As(err, &exit):
 		return &pulumirpc.RunResponse{Error: fmt.Sprintf("cannot run Node.js: %v", err)}, nil
 	case exit.ExitCode() == alreadyReported:
