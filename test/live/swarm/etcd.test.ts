@@ -64,6 +64,12 @@ describeUnless(whyHostsUnavailable(), "etcd on three engines", () => {
     await expectIntactInPlace();
   });
 
+  test("a restore in place returns each member's data to its engine", async () => {
+    await steps["a backup that is restored in place"](etcd);
+    await expectIntactInPlace();
+    await project.expectNoChange(etcd.name);
+  });
+
   test("a backup has the data of all engines, and a restore returns it to them", async () => {
     await steps["a backup that is restored into an empty stack"](etcd);
     await expectIntactInPlace();

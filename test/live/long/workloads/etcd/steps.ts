@@ -84,6 +84,15 @@ export const steps = {
     etcd.writer.acknowledged = saved;
     await etcd.run("start");
   },
+
+  async "a backup that is restored in place"(etcd) {
+    const file = etcd.project.path(`${randomUUID()}.tar.gz`);
+    const saved = [...etcd.writer.acknowledged];
+    await etcd.run("backup", "etcd", file);
+    await etcd.expectIntact();
+    await etcd.run("restore", "etcd", file, "--in-place", "--yes");
+    etcd.writer.acknowledged = saved;
+  },
 } satisfies Record<string, (etcd: EtcdStack) => Promise<void>>;
 
 export type Step = keyof typeof steps;
