@@ -7,7 +7,13 @@ import { withOwnOutputs } from "../stack/outputs.ts";
 
 const { default: program, ...exported } = index as Readonly<Record<string, unknown>>;
 
+// Before Pulumi calls `runIndex`: by then it has begun the resources at the top of `index.ts`, and the program must see those.
+const outputs = Promise.resolve(
+  typeof program === "function" ? (program as () => unknown)() : program,
+);
+// `runIndex` passes a failure on.
+outputs.catch(() => undefined);
+
 export default async function runIndex(): Promise<object> {
-  const outputs = await (typeof program === "function" ? (program as () => unknown)() : program);
-  return withOwnOutputs(outputs ?? {}, exported);
+  return withOwnOutputs((await outputs) ?? {}, exported);
 }
