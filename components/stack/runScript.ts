@@ -12,8 +12,8 @@ export interface ProgramArgs {
   /** Passed to the script as JSON on standard input. */
   readonly input?: pulumi.Input<unknown>;
   /**
-   * Whether a diff hides the previous input, which only repeats what other resources show. Pulumi would print all of it,
-   * as if removed when it has a new container's ID; `hideDiffs` does not prevent that. Default: false.
+   * Whether a diff hides the input, which only repeats what other resources show. `hideDiffs` hides a new input that is
+   * known. Beside an unknown one Pulumi prints the previous input as removed, unless that is a secret. Default: false.
    */
   readonly foldsInput?: boolean;
   /** Additional environment variables for the script. */
@@ -64,6 +64,7 @@ export function runScript(
       // unknown secret into an empty string, which a saved plan would then expect.
       ...(foldsInput && {
         additionalSecretOutputs: [...(opts.additionalSecretOutputs ?? []), "stdin"],
+        hideDiffs: ["stdin"],
       }),
     },
   );
