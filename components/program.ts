@@ -16,6 +16,7 @@ import { type Cluster, stackCluster } from "./stack/cluster.ts";
 import { explicitAddress, linkEngine } from "./stack/engineLink.ts";
 import { resolveOwner, readClusterState } from "./stack/identity.ts";
 import { runError } from "./stack/inputError.ts";
+import { keepOutputs } from "./stack/keptOutputs.ts";
 import type { LayerFactory } from "./stack/layer.ts";
 import { loadSettings } from "./stack/loadSettings.ts";
 import type { DeclaredCluster, StackOutputs } from "./stack/outputs.ts";
@@ -93,7 +94,8 @@ async function runStack(
     }
     const warning = configSizeWarning(pulumi.runtime.allConfig());
     if (warning !== undefined) void pulumi.log.warn(warning);
-    const { outputs, isDone } = await declare(cluster);
+    const { outputs, isDone, plan } = await declare(cluster);
+    keepOutputs(plan.recorded);
     await isDone;
     return outputs;
   } catch (error) {
