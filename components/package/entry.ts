@@ -7,7 +7,8 @@ import { withOwnOutputs } from "../stack/outputs.ts";
 
 const { default: program, ...exported } = index as Readonly<Record<string, unknown>>;
 
-// Before Pulumi calls `runIndex`: by then it has begun the resources at the top of `index.ts`, and the program must see those.
+// The program starts at once. By the time that Pulumi calls `runIndex`, the resources at the top of `index.ts` would be under
+// way, and could not take turns with the members.
 const outputs = Promise.resolve(
   typeof program === "function" ? (program as () => unknown)() : program,
 );

@@ -1,4 +1,4 @@
-/** Connects the declared resources to the scheduler in `lib/cluster/rollout`. Pulumi decides what changes, and that decides when. */
+/** Connects the declared resources to `lib/cluster/rollout`. Pulumi decides what changes, and the rollout decides when. */
 import * as pulumi from "@pulumi/pulumi";
 import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
 import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";

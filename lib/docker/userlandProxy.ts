@@ -11,7 +11,12 @@ import { runBySsh, type SshAddress } from "./ssh.ts";
 /** Reads a file of the engine's host. Returns undefined if there is none, and fails if that is unknown. */
 type HostFiles = (path: string) => Promise<{ text: string; changedAt: number } | undefined>;
 
-/** Undefined if it is unknown, as for any engine but the main one of this host or of one that SSH reaches. */
+/**
+ * Docker's API does not report that option, so it is read from the files of the engine's host. That works only for the engine
+ * at the default socket, on this machine or through SSH.
+ *
+ * @returns undefined for any other engine.
+ */
 export async function hasUserlandProxy(engine: Engine): Promise<boolean | undefined> {
   const address = parseEngineHost(engine.address.host);
   const isMain = (socket = defaultSocket) => /^(\/var)?\/run\/docker\.sock$/.test(socket);

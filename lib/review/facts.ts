@@ -18,7 +18,7 @@ interface Facts {
     /** The ID of its container in the last successful release. Default: it had none. */
     readonly released?: string | undefined;
   };
-  /** What the scheduler of an `up` would get. */
+  /** What the rollout of an `up` would get. */
   readonly rollout: { readonly graph: Graph };
   /** A setting that reads a file or folder outside the project. */
   readonly outsideSource: { readonly note: string };

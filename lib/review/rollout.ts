@@ -1,4 +1,4 @@
-/** Asks the scheduler of `up` in which steps the members change. A preview takes the running members to be up. */
+/** Asks the rollout of `up` in which steps the members change. A preview takes the running members to be up. */
 import type { Graph } from "../cluster/rollout/graph.ts";
 import type { Health } from "../cluster/rollout/member.ts";
 import { simulate } from "../cluster/rollout/simulate.ts";

@@ -25,8 +25,11 @@ export interface ExpectedContainer extends ContainerInputs {
 const fixedAtCreation = ["image", "command", "environment", "privileges", "ports", "volumes"];
 
 /**
- * Adds what a transform may have changed, for the program, which sees only the outputs in its state. A refresh also records
- * an edit by hand there. Pulumi then undoes that itself, but only if a value is declared, so a planned limit that is unset stays so.
+ * What a container should look like, including a user's transforms. The program does not see those, so it takes their
+ * effects from the outputs in the state: a transform that raises `memory` must not count as drift.
+ *
+ * After a refresh, the outputs also have edits that were made by hand. Pulumi undoes those itself, but only for inputs that
+ * are declared. So a limit that the plan does not set is not taken from the state, and still counts as drift.
  */
 export function asRecorded(
   planned: ContainerInputs,

@@ -51,7 +51,8 @@ export interface FileChanges {
 }
 
 /**
- * A file is obsolete if the group has written it, no group has it any more, and the program has not changed it.
+ * Decides which files to remove from a volume after they were taken out of the setting `files`. Such a file stays if
+ * another group that shares the volume still declares it, or if the user's program has changed it.
  *
  * @throws Error if a declared file would take the place of a folder with the program's data.
  */

@@ -225,7 +225,10 @@ export class Schedule {
     return step;
   }
 
-  /** Whether a member that is down takes from the budget that another one needs. A broken workload does only for a while. */
+  /**
+   * Whether `down` uses up a permit that `member` needs. A joiner that waits for the seed does not, or neither could go.
+   * A broken workload of another group does only until its timeout, so that one bad group does not block all changes.
+   */
   #countsAgainst(down: ScheduledMember, member: ScheduledMember, now: number): boolean {
     if (isWaiting(down) && this.#upstream.get(down.group.name)!.has(member.group.name))
       return false;
@@ -282,7 +285,8 @@ function candidatesOf(group: Group, now: number): ScheduledMember[] {
   if (permits === Infinity) return waiting;
   const isWhole = !members.some(({ isDown }) => isDown);
   if ((hasWorkload || isSerial) && !isWhole && !isToBlame(group, now)) return [];
-  // One that keeps its version counts as down afterwards, so it goes before that version can spread.
+  // A member that has just restarted goes first. If Pulumi leaves it as it is, it already has the wanted version, which
+  // may be what crashes it. It then counts as down, and that version reaches no further member.
   const recovering = waiting.filter(({ health }) => health === "recovering");
   return (recovering.length > 0 ? recovering : waiting).sort(byPriority).slice(0, permits);
 }

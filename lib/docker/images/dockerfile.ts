@@ -22,7 +22,7 @@ export function taggedBases(dockerfile: string, args: Readonly<Record<string, st
   return basesOf(dockerfile, args).filter((image) => !image.includes("@"));
 }
 
-/** The images in `FROM`, with the values of the build arguments. Stages are no images. */
+/** The images in `FROM`, with the values of the build arguments. `FROM build` may name an earlier stage, which is left out. */
 export function basesOf(dockerfile: string, args: Readonly<Record<string, string>>): string[] {
   const values = new Map<string, string>();
   const expand = (text: string) =>

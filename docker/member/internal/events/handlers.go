@@ -43,7 +43,9 @@ func BeginHandler() (end func()) {
 // EndHandlers waits for a running handler, and lets no other begin. The function keeps its result, and with it the lock.
 var EndHandlers = sync.OnceValue(func() *os.File { return lockHandlers(syscall.LOCK_EX) })
 
-// Settle takes the clock that the running agent had SettleTime ago. It returns false while handlers are busy.
+// Settle records that all events before clock have been handled, so that a restart does not run them again. The caller passes
+// the clock from SettleTime ago, since Serf may still hold later events back. While handlers are busy it records nothing, and
+// returns false.
 func Settle(clock int) bool {
 	lock := lockHandlers(syscall.LOCK_EX | syscall.LOCK_NB)
 	defer lock.Close()
