@@ -57,7 +57,6 @@ chmod +x /www/cgi-bin/page; httpd -p 8000 -h /www; ${idle}`;
     project.write(file, example.replace(":9746", `:${metrics}`).replace(":8404", `:${stats}`));
     const command = /prometheus --config.*/.exec(example)![0].replace(":9091", `:${web}`);
     prometheus = spawn("sh", ["-c", `exec ${command}`], { cwd: project.dir, stdio: "ignore" });
-    await expect.poll(() => alerts("up == 1"), soon).toHaveLength(2);
     loads = ["/", "/cgi-bin/page"].map(
       (path) => new Load(`http://127.0.0.1:${port}${path}`, 1, 200),
     );
@@ -69,6 +68,7 @@ chmod +x /www/cgi-bin/page; httpd -p 8000 -h /www; ${idle}`;
   });
 
   test("no alert fires during a rolling change and a release", async () => {
+    await expect.poll(() => alerts("up == 1"), soon).toHaveLength(2);
     await deploy("2", 96);
     await expect.poll(() => alerts("ALERTS"), soon).toEqual([]);
     expect(await alerts(`count_over_time(${firing}[1h])`)).toEqual([]);
