@@ -6,7 +6,7 @@ import { appLabel, workloadLabel } from "../../lib/naming/labels.ts";
 import { labelIn } from "../../lib/naming/resourceTypes.ts";
 import { isReadOnlyRun } from "./runMode.ts";
 
-/** An `up`'s hold on the lock that keeps it apart from backups, from before it inspects the engines until its last change. */
+/** An `up`'s hold on the lock that keeps it apart from backups, from before it inspects the engines. It usually lasts until the last change. */
 export class UpLock {
   #unlock: (() => Promise<void>) | undefined;
 

@@ -1,7 +1,6 @@
 /**
  * Lets the first Ctrl-C of a command finish the members that Pulumi is replacing. Pulumi itself would stop between deleting
  * and creating them. The command and the program share a folder: one asks to stop, and the other lists what is under way.
- * Each writes before it reads, so at least one of them notices the other.
  */
 import { existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -37,8 +37,7 @@ export async function lockData(lock: DataLock, purpose: Purpose): Promise<() => 
   const { engine } = lock;
   const own = new Set<string>();
   const withdraw = async (names: readonly string[]) => {
-    await Promise.all(names.map((name) => removeClaim(engine, name)));
-    for (const name of names) own.delete(name);
+    for (const name of names) if (await removeClaim(engine, name)) own.delete(name);
   };
   const renew = async () => {
     const [name, previous] = [`serf-lock-${randomUUID()}`, [...own]];
@@ -128,7 +127,8 @@ async function liveClaims(lock: DataLock, mayChange: boolean): Promise<FoundVolu
   return claims.filter(isAlive);
 }
 
-/** A claim that cannot be removed expires. */
-function removeClaim(engine: Engine, name: string): Promise<void> {
-  return removeIfExists(engine, `/volumes/${name}`).catch(ignoreEngineError);
+/** @returns false if the request fails. The claim then counts until its process ends, or it is too old. */
+async function removeClaim(engine: Engine, name: string): Promise<boolean> {
+  const removal = removeIfExists(engine, `/volumes/${name}`).then(() => true);
+  return (await removal.catch(ignoreEngineError)) ?? false;
 }

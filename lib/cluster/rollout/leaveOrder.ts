@@ -27,31 +27,41 @@ export function handoverOf(
 /**
  * The joiners in the state that are no longer declared. A group's `leaveCommand` is the one in its settings, so that a
  * mistake in it can be corrected. For a group that is gone, it is the one that the last `up` has recorded.
- *
- * @param staying the names of the containers that do not leave at the end.
  */
 export function leavingMembers(
   { settings, recorded }: Pick<DesiredStack, "settings" | "recorded">,
-  staying: ReadonlySet<string>,
+  declared: ReadonlySet<string>,
 ): LeavingMember[] {
-  const stored = commandInputs(recorded.resources, /:Command::.+-departure$/);
-  return recorded.resources.flatMap(({ type, outputs }) => {
-    const name = String(outputs["name"]);
-    const isJoiner = type === containerType && labelIn(outputs, roleLabel) === "joiner";
-    if (!isJoiner || staying.has(name)) return [];
-    const group = labelIn(outputs, groupLabel) ?? "";
+  const stored = commandInputs(
+    recorded.resources,
+    /:Command::.+-departure$/,
+  ) as GracefulLeaveInput[];
+  const joiners = recorded.resources
+    .filter(
+      ({ type, outputs }) => type === containerType && labelIn(outputs, roleLabel) === "joiner",
+    )
+    .map(({ outputs }) => ({
+      name: String(outputs["name"]),
+      group: labelIn(outputs, groupLabel) ?? "",
+      hasData: labelIn(outputs, workloadLabel) !== undefined && dataMountsIn(outputs).length > 0,
+    }))
+    .sort((a, b) => compareNames(a.name, b.name));
+  const handoverIn = (group: string) => {
     const { workload } = settings.groups.find(({ name }) => name === group) ?? {};
-    const last = (stored as GracefulLeaveInput[]).find((input) => input.name === name);
-    const handover = workload ? handoverOf(workload, settings) : last?.handover;
-    const hasData =
-      labelIn(outputs, workloadLabel) !== undefined && dataMountsIn(outputs).length > 0;
-    return { name, group, hasData, handover };
-  });
+    // Members that an earlier `up` has failed to remove have an older record than the first one.
+    const first = joiners.find((joiner) => joiner.group === group)!;
+    return workload
+      ? handoverOf(workload, settings)
+      : stored.find(({ name }) => name === first.name)?.handover;
+  };
+  return joiners
+    .filter(({ name }) => !declared.has(name))
+    .map((joiner) => ({ ...joiner, handover: handoverIn(joiner.group) }));
 }
 
 /**
  * Members leave from the highest index down, as many at once as there are permits. Of those with data or a `leaveCommand`
- * only one leaves at a time. The commands come first, so that one that fails keeps all members.
+ * only one leaves at a time. Those with a command come first, since it may need the other groups.
  */
 export function leavingSteps(
   members: readonly LeavingMember[],

@@ -28,7 +28,7 @@ export function settleTimeOf({ minUptime = 0 }: GraphGroup): number {
 export class ScheduledMember {
   readonly planned: GraphMember;
   readonly group: GraphGroup;
-  /** How many its group has. */
+  /** How many permits its group has. */
   readonly permits: number;
   phase: "waiting" | "changing" | "done" = "waiting";
   outcome: Outcome = "unchanged";
@@ -41,7 +41,7 @@ export class ScheduledMember {
   hasComeUp = false;
   /** The members that were up when it got its permit, and must be up for the permit to return. */
   witnesses: readonly ScheduledMember[] = [];
-  /** A member that has failed keeps its permit. */
+  /** After a failure, no further member of its group gets a permit. */
   failure: "late" | "exited" | "rejected" | undefined;
   #changedAt = 0;
   #downSince: number | undefined;
@@ -70,7 +70,10 @@ export class ScheduledMember {
     return this.outcome !== "unchanged";
   }
 
-  /** A version that is ready between its restarts can be replaced, but must not spread. */
+  /**
+   * Always false if it is not watched. A member that has just restarted counts as up before its turn, so that it can be
+   * replaced. Afterwards it counts as down, so that a version which crashes now and then does not spread.
+   */
   get isDown(): boolean {
     if (!this.isWatched || this.phase === "changing") return this.isWatched;
     if (this.phase === "done") return this.health !== "up";
@@ -88,7 +91,7 @@ export class ScheduledMember {
     return this.phase === "changing" && !this.planned.isNew && !this.planned.isSkipped;
   }
 
-  /** The convergence check deals with members that are missing or do not see each other. */
+  /** Whether the schedule is done with it. If it is missing, or others do not see it, the convergence check reports that. */
   get isComplete(): boolean {
     const isReady = !this.group.hasWorkload || ["up", "disputed", "gone"].includes(this.health);
     return this.phase === "done" && !this.hasPermit && this.failure === undefined && isReady;
@@ -107,7 +110,10 @@ export class ScheduledMember {
     return now - (this.#downSince ?? now);
   }
 
-  /** Whether more waiting is useless. A recovery ends by itself: within a minute, or with another exit. */
+  /**
+   * Whether more waiting is useless: its timeout has passed, or it keeps exiting. A member that is ready after a restart
+   * needs both, since it counts as up within a minute unless it exits again.
+   */
   isOverdue(now: number): boolean {
     const isLate = now - (this.#stall?.since ?? now) > this.group.timeout;
     return this.health === "recovering" ? isLate && this.keepsExiting : isLate || this.keepsExiting;
@@ -159,7 +165,8 @@ export class ScheduledMember {
     const isBack = ![this, ...this.witnesses].some(
       (member) => member.phase !== "changing" && member.isDown,
     );
-    // Its readiness may need the members that are still to be replaced.
+    // A repaired workload may need a quorum of members that are still to be repaired. So it returns its permit after a
+    // while even if it is not ready.
     const needsOthers = this.group.hasWorkload && !this.wasUp;
     if (isBack) this.hasPermit = false;
     else if (

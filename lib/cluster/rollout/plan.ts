@@ -1,4 +1,5 @@
 /** Builds the graph of a change from the members that the program has declared. */
+import { UserError } from "../../host/errors.ts";
 import { specLabel } from "../../naming/labels.ts";
 import { runningHostAgent } from "../../serf/process.ts";
 import { startArguments } from "../../serf/start.ts";
@@ -16,6 +17,7 @@ import {
   type GraphMember,
   type GraphTask,
   inStages,
+  type LeavingMember,
   permitsOf,
 } from "./graph.ts";
 
@@ -118,11 +120,34 @@ export function planGraph(
   ];
   if (isOrdered) tasks.push({ name: finalCheck, after: namesOf([...groups, ...tasks]) });
   const { maxUnavailable } = settings;
-  const staying = groups
-    .flatMap(({ members }) => members)
-    .flatMap(({ name, displaces = [] }) => [name, ...displaces]);
-  const leaving = leavingSteps(leavingMembers(input, new Set(staying)), maxUnavailable);
+  const leaving = leavingSteps(leavingAtTheEnd(input, members, groups), maxUnavailable);
   return { maxUnavailable, groups, tasks, leaving };
+}
+
+/**
+ * A member that gives its host port to a new one stops earlier.
+ *
+ * @throws UserError if a member would thus be stopped before its `leaveCommand` has run.
+ */
+function leavingAtTheEnd(
+  input: ChangeInput,
+  members: readonly PlannedMember[],
+  groups: readonly GraphGroup[],
+): LeavingMember[] {
+  const leaving = leavingMembers(input, new Set(members.map(({ name }) => name)));
+  for (const { name, container } of members) {
+    const holders = portHolders(input.generations, container.workload?.ports ?? []);
+    const holder = leaving.find((member) => member.handover && holders.includes(member.name));
+    if (holder === undefined) continue;
+    throw new UserError(
+      `${name} takes a host port of ${holder.name}, which would stop before its leaveCommand has run. Remove ` +
+        `${holder.name} in one \`up\`, and give the port to ${name} in the next.`,
+    );
+  }
+  const displaced = groups.flatMap(({ members }) =>
+    members.flatMap(({ displaces = [] }) => displaces),
+  );
+  return leaving.filter(({ name }) => !displaced.includes(name));
 }
 
 /** It must have all that Pulumi makes a group wait for, or a permit could go to a member that cannot use it. */

@@ -3,7 +3,7 @@
  * review. Times are in seconds. docs/cluster/changes.md has the rules for users.
  *
  * - **Budget.** A running member goes only with a permit, which returns when the member and its witnesses are up.
- * - **Containment.** A member that fails keeps its permit, so its version reaches no further member.
+ * - **Containment.** After a member has failed, its group gets no further permit, so its version does not spread.
  * - **A way out.** Members that are down go first, and never hold back what they wait for.
  * - **Nobody is stranded.** Pulumi stops wherever it is when a resource fails. So no running member goes while a task
  *   runs, be it the cluster's or a user's, and the schedule ends only when nothing is under way.
@@ -39,7 +39,7 @@ interface Group extends Omit<GraphGroup, "members"> {
 const isWaiting = ({ phase }: ScheduledMember): boolean => phase === "waiting";
 const isUnready = (member: ScheduledMember): boolean =>
   isWaiting(member) && member.health === "unready";
-const usesPermit = ({ hasPermit, failure }: ScheduledMember): boolean =>
+const hasActivePermit = ({ hasPermit, failure }: ScheduledMember): boolean =>
   hasPermit && failure === undefined;
 const hasFailure = ({ failure }: ScheduledMember): boolean => failure !== undefined;
 
@@ -85,10 +85,13 @@ export class Schedule {
     );
   }
 
-  /** The members that have been taken down, or may have been, and that have neither come up nor failed. */
+  /**
+   * The members that have been taken down, or may have been, and that have neither come up nor failed. There are none
+   * while images and network are prepared, since Pulumi waits for those.
+   */
   get underWay(): ScheduledMember[] {
     if (this.#hold === "preparing") return [];
-    return this.members.filter((member) => member.isInPulumisHands || usesPermit(member));
+    return this.members.filter((member) => member.isInPulumisHands || hasActivePermit(member));
   }
 
   /** The members whose group is due, and that wait for the {@link Hold} to end. */
@@ -148,14 +151,14 @@ export class Schedule {
     for (const member of granted) member.grant(this.#witnessesOf(member, granted));
     for (const member of granted) member.phase = "changing";
 
-    const tasks = this.members.some(usesPermit) || this.#awaitsRepair(now) ? [] : dueTasks;
+    const tasks = this.members.some(hasActivePermit) || this.#awaitsRepair(now) ? [] : dueTasks;
     for (const task of tasks) task.phase = "running";
     return { members: [...free, ...granted], tasks };
   }
 
   /** Whether all is done, or more waiting is useless. Ask after {@link next}. */
   isOver(now: number): boolean {
-    if (this.isBusy || this.members.some(usesPermit) || this.#awaitsRepair(now)) return false;
+    if (this.isBusy || this.members.some(hasActivePermit) || this.#awaitsRepair(now)) return false;
     if (this.hasSucceeded || this.#hasTask("failed")) return true;
     if (this.held.length > 0) return false;
     const failed = this.members.filter(hasFailure);
@@ -177,8 +180,8 @@ export class Schedule {
   }
 
   /**
-   * A user's resource may be waiting for a joiner that is down, whose repair waits for the seed. So while there are such
-   * members, the user's tasks hold back only the members that are expected to change.
+   * A hold applies to the members that run. But a user's resource may be waiting for a joiner that is down, whose repair
+   * waits for the seed. So while there are such joiners, user tasks hold back only the members that are expected to change.
    */
   #isHeld(member: ScheduledMember): boolean {
     const { isExpected, isSkipped } = member.planned;
@@ -187,7 +190,10 @@ export class Schedule {
     return !this.members.some((other) => isWaiting(other) && other.hasNothingToLose);
   }
 
-  /** If db-2 crashes after db-1 was replaced, the new version has probably caused that. So db-2 is not repaired with it. */
+  /**
+   * A member needs none if it is gone or broken, or its group has no limit. The exception: if db-2 crashes after db-1 was
+   * replaced, the new version has probably caused that. So db-2 is not repaired with it.
+   */
   #needsNoPermit(member: ScheduledMember): boolean {
     if (!isWaiting(member)) return false;
     if (!member.isWatched || member.planned.isSkipped || member.health === "gone") return true;
@@ -196,16 +202,23 @@ export class Schedule {
     return member.health === "broken" && !this.members.some(isWitnessOf);
   }
 
-  /** Permits go out in steps, each when all of the previous step have returned. */
+  /**
+   * Permits go out in steps, each when all of the previous step have returned, and never beside a task. With a budget, a
+   * member that this change has broken stops all groups. One that was down before stops only its own.
+   */
   #mayGetPermits({ members }: Group): boolean {
     if (this.#progressAt === undefined || this.#hasTask("running", "failed")) return false;
     if (members.some((member) => member.hasPermit || hasFailure(member))) return false;
     const holdsBudget = (member: ScheduledMember) =>
-      usesPermit(member) || (hasFailure(member) && member.wasUp);
+      hasActivePermit(member) || (hasFailure(member) && member.wasUp);
     return this.budget === Infinity || !this.members.some(holdsBudget);
   }
 
-  /** @param groups those that share a budget. */
+  /**
+   * Repairs go first. Otherwise a step fills the budget with members of one stage, once no other member is starting.
+   *
+   * @param groups those that share a budget.
+   */
   #nextStep(groups: readonly Group[], now: number): ScheduledMember[] {
     const repairs = groups.flatMap((group) => repairsOf(group, now));
     if (repairs.length > 0) return repairs.slice(0, this.budget);
@@ -235,6 +248,7 @@ export class Schedule {
     if (!down.group.hasWorkload || down.phase === "changing") return true;
     // Within a group, `candidatesOf` has decided.
     if (down.group === member.group) return false;
+    // Pulumi probably leaves an unexpected member as it is, which is not worth a long wait.
     const patience = member.planned.isExpected
       ? down.group.timeout
       : Math.min(down.group.timeout, recoveryTime);
@@ -291,7 +305,7 @@ function candidatesOf(group: Group, now: number): ScheduledMember[] {
   return (recovering.length > 0 ? recovering : waiting).sort(byPriority).slice(0, permits);
 }
 
-/** Whether the user is reverting a bad version that runs on a minority of the group, and that has made the other members fail. */
+/** Whether the user is reverting a bad version that runs on at most half of the group, and that has made the other members fail. */
 function isToBlame({ members, isReverted = false }: Group, now: number): boolean {
   const others = members.filter((member) => !isWaiting(member));
   return (

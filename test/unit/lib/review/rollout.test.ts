@@ -133,3 +133,13 @@ test.each([undefined, 2])(
     ]);
   },
 );
+
+test("a member is not stopped for its host port before its leaveCommand has run", async () => {
+  const group = {
+    count: 1,
+    workload: { image: "nginx", ports: ["8080:80"], leaveCommand: "drain" },
+  };
+  await expect(reviewOf({ old: group }, { young: group })).rejects.toThrow(
+    "serf-test-young-1 takes a host port of serf-test-old-1, which would stop before its leaveCommand has run.",
+  );
+});

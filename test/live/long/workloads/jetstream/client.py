@@ -72,16 +72,16 @@ def read():
             print(name, number, base64.b64decode(message["data"]).decode())
 
 
-def holders(nats, name):
-    """The servers that have all of a stream's messages."""
+def peers(nats, name):
+    """Whether each server of a stream has all of its messages."""
     cluster = nats.insist(f"$JS.API.STREAM.INFO.{name}")["cluster"]
-    current = [replica["name"] for replica in cluster.get("replicas", []) if replica["current"]]
-    return sorted([cluster.get("leader", ""), *current])
+    followers = {replica["name"]: replica["current"] for replica in cluster.get("replicas", [])}
+    return {**followers, cluster.get("leader", ""): "leader" in cluster}
 
 
 def replicas():
     nats = Connection("app")
-    print(json.dumps([holders(nats, name) for name in STREAMS]))
+    print(json.dumps([sorted(peer for peer, is_current in peers(nats, name).items() if is_current) for name in STREAMS]))
 
 
 def leave():
@@ -89,10 +89,10 @@ def leave():
     me = socket.gethostname()
     nats = Connection("app")
     for name in STREAMS:
-        if me in holders(nats, name):
-            nats.insist(f"$JS.API.STREAM.PEER.REMOVE.{name}", {"peer": me})
-        while me in (found := holders(nats, name)) or len(found) < 3:
-            time.sleep(0.5)
+        while me in (found := peers(nats, name)) or sum(found.values()) < 3:
+            if me in found and all(found.values()):
+                nats.request(f"$JS.API.STREAM.PEER.REMOVE.{name}", {"peer": me})
+            time.sleep(1)
     Connection("admin").insist("$JS.API.SERVER.REMOVE", {"peer": me})
 
 

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { awaitBackup, lockData } from "../../../../../lib/cluster/data/dataLock.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { randomNumbers } from "../../../../support/random.ts";
-import { FakeEngine } from "../../../support/fakeEngine.ts";
+import { FakeEngine, refusal } from "../../../support/fakeEngine.ts";
 
 const sleep = (time: number) => new Promise<void>((done) => setTimeout(done, time));
 
@@ -49,6 +49,21 @@ test("one holds the lock at a time, however long it does, and all get it", async
   await vi.advanceTimersByTimeAsync(1_300_000);
   await Promise.all(all);
   expect([holders, engine.volumes]).toEqual([Array(12).fill(1), []]);
+});
+
+test("a claim that could not be withdrawn does not make its own process wait", async () => {
+  const unlock = await lockData(lock(), "backup");
+  const request = engine.client.request.bind(engine.client);
+  let failures = 1;
+  vi.spyOn(engine.client, "request").mockImplementation(async (sent) =>
+    sent.method === "DELETE" && failures-- > 0 ? refusal(500, "busy")(sent) : await request(sent),
+  );
+  const locked = vi.fn((unlock: () => Promise<void>) => unlock());
+  void lockData(lock(), "up").then(locked);
+  await vi.advanceTimersByTimeAsync(3000);
+  await unlock();
+  await vi.advanceTimersByTimeAsync(3000);
+  expect([failures < 1, locked.mock.calls.length, engine.volumes]).toEqual([true, 1, []]);
 });
 
 test("a holder renews its claim, so that other machines see that it lives", async () => {
