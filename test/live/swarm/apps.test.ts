@@ -15,9 +15,9 @@ const balancer = { port: 8080 };
 const bed = bedOf({ engines: 2, managers: 1 });
 
 /** Twenty responses through a stack's balancer, wherever it runs. */
-async function answers(stack: string): Promise<string[]> {
+async function answers(stack: string, place = "127.0.0.1:8080"): Promise<string[]> {
   const balancer = `serf-${stack}-balancer-1`;
-  const ask = "for i in $(seq 20); do wget -qO- http://127.0.0.1:8080/; done";
+  const ask = `for i in $(seq 20); do wget -qO- http://${place}/; done`;
   const texts = await Promise.all(
     bed.engines.map((engine) => engine.docker(["exec", balancer, "sh", "-c", ask]).catch(() => "")),
   );
@@ -100,8 +100,13 @@ describeUnless(whyHostsUnavailable(), "an app", () => {
     /**
      * @param names of the engines, in their order.
      * @param archive a worker with data. Default: there is none.
+     * @param web further settings of that app.
      */
-    function configure(names = ["a", "b"], archive?: Readonly<Record<string, unknown>>): void {
+    function configure(
+      names = ["a", "b"],
+      archive?: Readonly<Record<string, unknown>>,
+      web: object = {},
+    ): void {
       project.configure(stack, {
         ...common,
         balancer,
@@ -114,7 +119,7 @@ describeUnless(whyHostsUnavailable(), "an app", () => {
         startAfterPowerLoss: true,
         groups: {
           ...(archive && { archive: { count: 1, app: worker, ...archive } }),
-          web: { count: 2, app },
+          web: { count: 2, app: { ...app, ...web } },
         },
       });
     }
@@ -174,6 +179,25 @@ describeUnless(whyHostsUnavailable(), "an app", () => {
       configure();
       await project.succeed("start", "--stack", stack);
       await bothAnswer(stack, "Hi");
+    });
+
+    test("sends no requests to an instance on either engine that fails its health command", async () => {
+      const checkCommand = ["test", "!", "-e", "/www/broken"];
+      configure(undefined, undefined, { checkCommand });
+      await project.succeed("start", "--stack", stack);
+      for (const engine of bed.engines) {
+        const list = ["ps", "--quiet", "--filter", "label=serf.role=app"];
+        const id = (await engine.docker(list)).trim();
+        const name = (await engine.docker(["exec", id, "hostname"])).trim();
+        const others = ["web-1", "web-2"].filter((other) => other !== name);
+        const expected = others.map((other) => `Hi from ${other}`);
+        await engine.docker(["exec", id, "touch", "/www/broken"]);
+        const soon = { timeout: 90_000, interval: 1000 };
+        await expect.poll(() => answers(stack), soon).toEqual(expected);
+        await expect.poll(() => answers(stack, "web:8000"), soon).toEqual(expected);
+        await engine.docker(["exec", id, "rm", "/www/broken"]);
+        await bothAnswer(stack, "Hi");
+      }
     });
 
     const containers = async () =>
