@@ -2,7 +2,7 @@ import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import { scriptCommand } from "../../lib/host/packageFolder.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
-import { showNotes } from "./scriptNotes.ts";
+import { previousInputOf, showNotes } from "./scriptNotes.ts";
 
 export interface ProgramArgs {
   /** The helper script to run on create and update: a file in `programs` without its extension, then any arguments. */
@@ -12,8 +12,8 @@ export interface ProgramArgs {
   /** Passed to the script as JSON on standard input. */
   readonly input?: pulumi.Input<unknown>;
   /**
-   * Whether a diff hides the input, which only repeats what other resources show. `hideDiffs` hides a new input that is
-   * known. Beside an unknown one Pulumi prints the previous input as removed, unless that is a secret. Default: false.
+   * Whether a diff has one line for the input, which only repeats what other resources show. `hideDiffs` would make Pulumi
+   * print all other inputs instead. Default: false.
    */
   readonly foldsInput?: boolean;
   /** Additional environment variables for the script. */
@@ -52,7 +52,9 @@ export function runScript(
       ...(environment && { environment }),
       ...(create !== undefined && { create: pulumi.output(create).apply(commandLine) }),
       ...(remove !== undefined && { delete: scriptCommand(remove) }),
-      ...(input !== undefined && { stdin: toJson(input) }),
+      ...(input !== undefined && {
+        stdin: foldsInput ? unknownIfChanged(name, toJson(input)) : toJson(input),
+      }),
       addPreviousOutputInEnv: remembers,
     },
     {
@@ -64,12 +66,18 @@ export function runScript(
       // unknown secret into an empty string, which a saved plan would then expect.
       ...(foldsInput && {
         additionalSecretOutputs: [...(opts.additionalSecretOutputs ?? []), "stdin"],
-        hideDiffs: ["stdin"],
       }),
     },
   );
   if (create !== undefined && args.logging === undefined) showNotes(name, command);
   return command;
+}
+
+/** A preview does not print an unknown value, and a saved plan accepts any value in its place. */
+function unknownIfChanged(name: string, input: pulumi.Output<string>): pulumi.Output<string> {
+  const previous = previousInputOf(name);
+  if (!pulumi.runtime.isDryRun() || previous === undefined) return input;
+  return input.apply((text) => (text === previous ? text : pulumi.runtime.unknownValue));
 }
 
 /** The provider skips a command that resolves to undefined, although its types do not allow that value. */

@@ -22,6 +22,11 @@ export function rememberRuns(resources: readonly RecordedResource[], resourcePre
   }
 }
 
+/** The standard input of a command before this `up`; undefined for a new one. */
+export function previousInputOf(name: string): unknown {
+  return previousRuns.get(name)?.["stdin"];
+}
+
 /** Logs a command's notes, unless it is unchanged: it then still has those of an earlier `up`. */
 export function showNotes(name: string, command: local.Command): void {
   if (pulumi.runtime.isDryRun()) return;
