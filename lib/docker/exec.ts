@@ -1,6 +1,7 @@
 import { Duplex } from "node:stream";
+import { isDeepStrictEqual } from "node:util";
 import { onOneLine } from "../host/printable.ts";
-import { EngineError, type EngineRequest } from "./api.ts";
+import { EngineError, type EngineRequest, ignoreRemoved } from "./api.ts";
 import type { Engine } from "./engine.ts";
 import { frameReader, type Streams } from "./frames.ts";
 
@@ -25,6 +26,27 @@ export async function execute(
   if (code === 0) return stdout;
   const reason = (stderr || stdout).trim() || `exit code ${String(code)}`;
   throw new EngineError(`${command.join(" ")} in ${container}`, reason);
+}
+
+/** Whether a command that {@link execute} has started in a container, also in another process, is still running. */
+export async function isExecuting(
+  engine: Engine,
+  container: string,
+  command: readonly string[],
+): Promise<boolean> {
+  const get = (path: string) => engine.client.request({ method: "GET", path });
+  const { ExecIDs } = (await get(`/containers/${container}/json`)) as { ExecIDs?: string[] | null };
+  for (const id of ExecIDs ?? []) {
+    const exec = (await get(`/exec/${id}/json`).catch(ignoreRemoved)) as InspectedExec | undefined;
+    const { entrypoint, arguments: args = [] } = exec?.ProcessConfig ?? {};
+    if (exec?.Running && isDeepStrictEqual([entrypoint, ...args], command)) return true;
+  }
+  return false;
+}
+
+interface InspectedExec {
+  readonly Running: boolean;
+  readonly ProcessConfig: { readonly entrypoint: string; readonly arguments?: readonly string[] };
 }
 
 async function readOutput(

@@ -32,11 +32,13 @@ export function foreground(file, args, { started, signalled, isApart = false, ..
     /** @param {NodeJS.Signals} signal */
     const forward = (signal) => {
       const now = performance.now();
-      if (now - lastSignalTime < duplicateSignalWindow) return;
+      // No parent forwards a terminal's Ctrl-C, so each one is the user's.
+      const isTyped = signal === "SIGINT" && hasTerminal;
+      if (!isTyped && now - lastSignalTime < duplicateSignalWindow) return;
       lastSignalTime = now;
       if (signalled?.() === true) return;
       // On Ctrl-C a terminal signals the child as well.
-      if (signal !== "SIGINT" || !hasTerminal || detached) child.kill(signal);
+      if (!isTyped || detached) child.kill(signal);
     };
     const signals = /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"]);
     for (const signal of signals) process.on(signal, forward);

@@ -52,7 +52,7 @@ export function rolloutCautions(graph: Graph): string[] {
         `meanwhile, and stays closed if ${name} fails.`
       : [],
   );
-  const leaving = graph.leaving?.flat() ?? [];
+  const leaving = graph.leaving?.flat().filter(({ isGone }) => !isGone) ?? [];
   const handovers = [...Map.groupBy(leaving, ({ group }) => group)].flatMap(([group, members]) => {
     const setting = `groups.${group}.workload.leaveCommand`;
     const names = summarizeNames(members.map(({ name }) => name));

@@ -24,7 +24,7 @@ export const hiddenValue = "(hidden)";
 
 /** Free text, in which people also put passwords. A review is published where the stack's file may not be. */
 const freeText =
-  /\.(environment|args)\.|\.(command|entrypoint|release|checkCommand|haproxy)$|\.templates\..*\.(check|reload)$|^events$/;
+  /\.(environment|args)\.|\.(command|entrypoint|release|checkCommand|leaveCommand|haproxy)$|\.templates\..*\.(check|reload)$|^events$/;
 
 /**
  * @param values the valid configuration, as Pulumi passes it to a program.

@@ -73,6 +73,10 @@ export function engineRows(
     const actual = inventory.containers.find((item) => item.name === name);
     // A job's container is stopped between scheduled runs.
     const isRunningOrJob = actual?.isRunning || actual?.labels[roleLabel] === jobRole;
+    // An `up` that fails while members leave has not yet dropped those from the state that are gone.
+    const isLeaving =
+      declared.agents.has(name) && declared.expected?.every((member) => member.name !== name);
+    if (actual === undefined && isLeaving) continue;
     if (actual === undefined) add(what, "running", "removed");
     else if (!isRunningOrJob) add(what, "running", actual.state ?? "stopped");
     else if (actual.id !== id) add(what, "running", "another container with that name");

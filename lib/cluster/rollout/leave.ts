@@ -1,7 +1,7 @@
 /** Removes the members that leave for good, step by step. Pulumi would delete them all at once, in no fixed order. */
 import { EngineError, engineRetries } from "../../docker/api.ts";
 import type { Engines } from "../../docker/engine.ts";
-import { execute } from "../../docker/exec.ts";
+import { execute, isExecuting } from "../../docker/exec.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { endingOf } from "../../docker/logs.ts";
 import { containerMask } from "../../docker/secrets.ts";
@@ -35,7 +35,7 @@ export async function leaveInOrder(graph: Graph, departure: Departure): Promise<
   if (steps.length < 2 && !steps.flat().some(({ handover }) => handover)) return;
   const remaining = new Set(steps.flat().filter(({ name }) => departure.containerOf(name)));
   for (const { name, handover } of steps.flat().filter((member) => !remaining.has(member)))
-    if (handover) departure.announce(`${name} has no container, so its leaveCommand does not run.`);
+    if (handover) departure.announce(`${name} is already gone.`);
   try {
     for (const step of steps) await takeStep(step, remaining, graph, departure);
   } catch (error) {
@@ -121,24 +121,34 @@ async function awaitReady(
 
 /** It is not repeated, not even after a failed request: only its author knows whether that is safe. */
 async function runLeaveCommand(
-  { id, name, engine }: FoundContainer,
+  { id, name, engine, isRunning }: FoundContainer,
   group: string,
   { command, timeout }: Handover,
 ): Promise<void> {
-  const start = Date.now();
-  try {
-    await execute(engine, id, [memberProgram, "exec", ...command], timeout * 1000, 2 ** 16);
-  } catch (error) {
-    if (!(error instanceof EngineError)) throw error;
-    const setting = `groups.${group}.workload`;
-    const mask = await containerMask(engine, id);
-    const problem =
-      Date.now() - start >= timeout * 1000
-        ? `has not ended within ${timeout} s (${setting}.startTimeout), and may still be running.`
-        : `has failed:\n${quoted(endingOf(mask(error.reason), 12))}`;
-    throw new UserError(
+  const setting = `groups.${group}.workload`;
+  const failure = (problem: string) =>
+    new UserError(
       `In ${name}, ${setting}.leaveCommand ${problem}\n${upCommand()} runs it again. To remove a member that is broken ` +
         `without it, first run \`docker rm --force ${name}\` on its Docker engine. Its volumes stay.`,
     );
+  if (!isRunning)
+    throw failure(`cannot run, since the container does not. \`docker start ${name}\` starts it.`);
+  const words = [memberProgram, "exec", ...command];
+  // Docker cannot stop a command that has timed out, or whose `up` was interrupted.
+  if (await isExecuting(engine, id, words))
+    throw failure(
+      `is still running from an earlier \`up\`. Wait for it, or end it with \`docker restart ${name}\`.`,
+    );
+  const start = Date.now();
+  try {
+    await execute(engine, id, words, timeout * 1000, 2 ** 16);
+  } catch (error) {
+    if (!(error instanceof EngineError)) throw error;
+    if (Date.now() - start >= timeout * 1000)
+      throw failure(
+        `has not ended within ${timeout} s (${setting}.startTimeout), and may still be running.`,
+      );
+    const mask = await containerMask(engine, id);
+    throw failure(`has failed:\n${quoted(endingOf(mask(error.reason), 12))}`);
   }
 }

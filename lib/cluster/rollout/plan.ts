@@ -147,7 +147,13 @@ function leavingAtTheEnd(
   const displaced = groups.flatMap(({ members }) =>
     members.flatMap(({ displaces = [] }) => displaces),
   );
-  return leaving.filter(({ name }) => !displaced.includes(name));
+  const { generations } = input;
+  return leaving
+    .filter(({ name }) => !displaced.includes(name))
+    .map((member) => ({
+      ...member,
+      isGone: !generations.isOffline && !generations.container(member.name),
+    }));
 }
 
 /** It must have all that Pulumi makes a group wait for, or a permit could go to a member that cannot use it. */

@@ -135,7 +135,7 @@ const examples: Readonly<Record<string, readonly [value: unknown, stack?: Config
       detachedVolumes: [{ data: "/data" }],
       check: ["/health"],
       checkCommand: ["test third-marker"],
-      leaveCommand: ["drain"],
+      leaveCommand: ["drain third-marker"],
       minUptime: [10],
       startTimeout: [10],
       after: [["plain"], { "groups.plain": { count: 1, app: { image: "worker:1" } } }],

@@ -53,8 +53,9 @@ test("a command that fails or hangs keeps all members, and one that is targeted 
   expect(await pulumi.fail("up", ...atOnce)).toMatch(
     /In \S+-nats-5, groups.nats.workload.leaveCommand has failed:\s+no quorum.*not left: \S+-5, \S+-4\./s,
   );
-  configure(3, { leaveCommand: "sleep 20", startTimeout: 3 });
+  configure(3, { leaveCommand: "sleep 60", startTimeout: 3 });
   expect(await pulumi.fail("up", ...atOnce)).toContain("has not ended within 3 s");
+  expect(await pulumi.fail("up", ...atOnce)).toContain("is still running from an earlier `up`");
   expect(await pulumi.fail("up", ...atOnce, "--target", containerUrn("nats-5"))).toContain(
     "without its leaveCommand",
   );
@@ -86,6 +87,7 @@ test("a replacement does not run the command, and a removed group runs the last 
   configure(0);
   const output = await pulumi.fail("up", ...atOnce);
   expect(await members()).toEqual([named(1)]);
+  expect((await project.run("status", "--stack", stack)).output).not.toContain("was removed");
   await docker(/`docker (rm .*?)`/.exec(output)![1]!.split(" "));
   await pulumi.succeed("up", ...atOnce);
   await project.expectNoChange(stack);
