@@ -2,6 +2,7 @@ import { beforeAll, expect, test, vi } from "vitest";
 import type { Status } from "../../../../cli/support/status/screen.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
+import { eventsDuring } from "../../support/engineEvents.ts";
 import { containersOf } from "../../support/inspect.ts";
 import { atOnce, PlainPulumi } from "../../support/plainPulumi.ts";
 import { projectWith } from "../../support/stack.ts";
@@ -95,16 +96,14 @@ test("`status` says why members are not ready", async () => {
 });
 
 test("one `up` repairs a group without a quorum, and then removes its surplus members from the highest down", async () => {
-  const since = String(Date.now() / 1000);
   configure({ db: db(2, "echo two"), web: web(serve) }, { maxUnavailable: 1 });
-  expect((await up("succeed")).replaced).toEqual(["db-1", "db-2"]);
-  const events = await docker([
-    ...["events", "--since", since, "--until", String(Date.now() / 1000)],
-    ...["event=kill", "event=destroy"].flatMap((filter) => ["--filter", filter]),
-    ...["db-3", "db-4"].flatMap((member) => ["--filter", `container=${named(member)}`]),
-    ...["--format", "{{.Action}} {{.Actor.Attributes.name}}"],
-  ]);
-  expect([...new Set(events.replaceAll(named(""), "").trim().split("\n"))]).toEqual([
+  const repair = async () => expect((await up("succeed")).replaced).toEqual(["db-1", "db-2"]);
+  const format = "{{.Action}} {{.Actor.Attributes.name}}";
+  const events = await eventsDuring(stack, ["kill", "destroy"], format, repair);
+  const ofSurplus = events
+    .map((event) => event.replace(named(""), ""))
+    .filter((event) => /db-[34]$/.test(event));
+  expect([...new Set(ofSurplus)]).toEqual([
     "kill db-4",
     "destroy db-4",
     "kill db-3",
