@@ -52,7 +52,9 @@ export async function settlePinnedImages(
         continue;
       }
       for (const name of names) await removeIfExists(engine, `/images/${name}`);
-      print(`Removed the image ${names.join(", ")}.`);
+      print(
+        `Removed the image ${names.join(", ")}. If the stack's file still names it, set \`build\` there again.`,
+      );
     }
   }
 }

@@ -29,8 +29,9 @@ import type { ClusterExtension } from "../../lib/cluster/plan/extension.ts";
 import type { SwarmObject } from "../../lib/cluster/swarm/nameLimits.ts";
 import { listOnEach } from "../../lib/docker/engine.ts";
 import type { Inventory } from "../../lib/docker/found.ts";
+import { isReviewed, recordFact } from "../../lib/review/facts.ts";
 import { wantedPorts } from "../../lib/settings/apps/ports.ts";
-import { appNotes, appWarnings } from "../../lib/settings/apps/rules.ts";
+import { appNotes, appWarnings, lostRouteWarnings } from "../../lib/settings/apps/rules.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import { chooseBaseImage } from "../stack/baseImages.ts";
 import { checkData, refuseLosses } from "../stack/dataChecks.ts";
@@ -133,6 +134,10 @@ class AppsLayer implements Layer<AppsPlan> {
       ...(await uncopiedWarnings(plan, imported)),
       ...(await ignoredTagWarnings(plan, imported)),
     ]);
+    for (const text of lostRouteWarnings(settings, this.#recordedApps.routedGroups)) {
+      if (isReviewed()) recordFact({ kind: "caution", text });
+      else warn([text]);
+    }
     if (pulumi.runtime.isDryRun()) refuseLosses(await previewedLosses(plan));
     return plan;
   }

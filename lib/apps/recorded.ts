@@ -24,6 +24,7 @@ import {
   type RecordedResource,
   serviceType,
 } from "../naming/resourceTypes.ts";
+import { httpRoutes } from "../settings/apps/routes.ts";
 import type { DeclaredCheck } from "./healthAgent.ts";
 import type { ReleaseInput } from "./release/input.ts";
 import { readRecord, type ReleaseRecord } from "./release/record.ts";
@@ -52,6 +53,8 @@ export interface RecordedApps {
   readonly releaseRecord: ReleaseRecord;
   /** The IDs of the containers that the last successful releases had, by member. */
   readonly releasedContainers: ReadonlyMap<string, string>;
+  /** The groups to which the balancer sent HTTP requests after the last release. */
+  readonly routedGroups: readonly string[];
   /** The Swarm services of the apps, as the last `up` declared them. */
   readonly appServices: ServiceTraffic["services"];
   /** The inputs of the readiness waits for those services. */
@@ -96,6 +99,9 @@ export function recordedApps(resources: readonly RecordedResource[]): RecordedAp
     appImages: readAppResources(imageType, recordedImage),
     releaseRecord: oldestFirst.at(-1)?.record ?? readRecord(undefined),
     releasedContainers: new Map(oldestFirst.flatMap(({ input }) => [...releasedContainers(input)])),
+    routedGroups: httpRoutes(releaseInputIn(oldestFirst.at(-1)?.input).balancing?.apps ?? []).map(
+      ({ app }) => app.group,
+    ),
     appServices: (commandInputs(resources, serviceStart) as ServiceTraffic[]).flatMap(
       ({ services }) => services,
     ),
@@ -104,10 +110,12 @@ export function recordedApps(resources: readonly RecordedResource[]): RecordedAp
 }
 
 /** @param input the release's input. It may be a secret, which commands that read the state cannot decrypt. */
+function releaseInputIn(input: unknown): Partial<ReleaseInput> {
+  return (typeof input === "string" ? JSON.parse(input) : {}) as Partial<ReleaseInput>;
+}
+
 function releasedContainers(input: unknown): ReadonlyMap<string, string> {
-  const { apps = [] } = (
-    typeof input === "string" ? JSON.parse(input) : {}
-  ) as Partial<ReleaseInput>;
+  const { apps = [] } = releaseInputIn(input);
   const instances = apps.flatMap(({ instances }) => instances);
   return new Map(instances.map(({ member, container }) => [member, container]));
 }

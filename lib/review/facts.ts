@@ -20,6 +20,8 @@ interface Facts {
   };
   /** What the rollout of an `up` would get. */
   readonly rollout: { readonly graph: Graph };
+  /** An effect that only the program can tell from the settings. */
+  readonly caution: { readonly text: string };
   /** A setting that reads a file or folder outside the project. */
   readonly outsideSource: { readonly note: string };
   /** Of a deployed stack: the settings that have changed. Default: the state has no record of them. */

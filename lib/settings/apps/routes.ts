@@ -82,7 +82,7 @@ export function routeErrors(balancer: Balancer, apps: readonly BalancedApp[]): s
   const errors: string[] = [];
   if (silent.length > 1) {
     errors.push(
-      `${silent.map(({ group }) => `groups.${group}.app`).join(" and ")} have only a port, which does not say who gets ` +
+      `${silent.map(({ group }) => `groups.${group}.app`).join(" and ")} have neither check, host nor path, so nothing says who gets ` +
         `the requests from outside; ${siteAdvice(silent)}`,
     );
   }

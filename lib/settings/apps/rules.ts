@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
 import { dynamicCapacity, prefixFor } from "../../docker/subnet.ts";
-import { assignment, byUsage, configCommand, unsetAdvice } from "../../host/advice.ts";
+import { assignment, byUsage, configCommand, setAdvice, unsetAdvice } from "../../host/advice.ts";
 import { joinerId } from "../../naming/names.ts";
 import { unknownString } from "../../naming/resourceTypes.ts";
 import { guestPattern } from "../../serf/guests.ts";
@@ -218,6 +218,25 @@ export function appNotes({ balancer, groups }: Settings): string[] {
     ),
     ...sameNameNotes(groups),
   ];
+}
+
+/**
+ * An app with only a port loses its requests when another app gets a `host` or a `check`, although it has not changed.
+ *
+ * @param routedGroups those that have had requests so far.
+ */
+export function lostRouteWarnings(
+  { balancer, groups }: Settings,
+  routedGroups: readonly string[],
+): string[] {
+  const unrouted = balancer === undefined ? [] : internalApps(balancedApps(groups));
+  return unrouted
+    .filter(({ group }) => routedGroups.includes(group))
+    .map(
+      ({ group }) =>
+        `groups.${group}.app no longer gets requests from the balancer, since it has neither check, host nor path, and ` +
+        `another app now has. To keep its requests, ${setAdvice(`groups.${group}.app.check`, "/")}, or give it a host.`,
+    );
 }
 
 /** @returns the rest of a sentence that begins with the secret; undefined if HAProxy can serve the certificate. */

@@ -71,7 +71,7 @@ async function expectRefusal(result: Promise<number>, message: string): Promise<
 }
 
 test("without the option the refusal names it, and without a terminal it needs --yes", async () => {
-  await expectRefusal(restore([]), "Or add --in-place");
+  await expectRefusal(restore([]), "add --in-place");
   await expectRefusal(restore(["--yes"]), "--yes needs --in-place");
   await expectRefusal(restore(["--in-place"]), `db ${file} --in-place --yes\` does not ask.`);
   expect(engine.printed.join()).toContain("Stopped meanwhile: db.");

@@ -197,8 +197,8 @@ async function refuseUnlessEmpty(engine: Engine, volumes: readonly string[]): Pr
   const [reason, steps] =
     used.length > 0 ? ["is in use", `${destroyCommand()} and ${removal}`] : ["has data", removal];
   throw new UserError(
-    `The volume ${first} ${reason}, so nothing was restored; to replace the group's data, run ${steps} first. ` +
-      "Or add --in-place, which saves the present data, and keeps the rest of the stack running.",
+    `The volume ${first} ${reason}, so nothing was restored. To replace the group's data, add --in-place, which saves ` +
+      `the present data, and keeps the rest of the stack running. To delete that data instead, run ${steps} first.`,
   );
 }
 

@@ -60,7 +60,7 @@ test.each([
   [
     [{ group: "a" }, { group: "b" }],
     [
-      "groups.a.app and groups.b.app have only a port, which does not say who gets the requests from outside; " +
+      "groups.a.app and groups.b.app have neither check, host nor path, so nothing says who gets the requests from outside; " +
         "set `check: /` in the one that serves the site, or `internal: true` in the others",
     ],
   ],

@@ -82,7 +82,9 @@ test.each([labels, {}])("a volume with data and the labels %j is refused", async
   engine.addVolume(data, labels);
   engine.fill(logs, { ".hidden": "newer" }, found);
   await expect(restore()).rejects.toThrow(
-    `The volume ${logs} has data, so nothing was restored; to replace the group's data, run \`docker volume rm ${logs}\` first.`,
+    new RegExp(
+      `^The volume ${logs} has data, so nothing was restored\\. .* add --in-place.* run \`docker volume rm ${logs}\` first\\.$`,
+    ),
   );
   expect(engine.data).toEqual({ [data]: {}, [logs]: { ".hidden": "newer" } });
   expect(engine.containers).toEqual([]);
