@@ -1,0 +1,62 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { beforeAll, expect, test } from "vitest";
+import { busyboxImage } from "../../support/baseImages.ts";
+import { packedPackage, programFor } from "../../support/installedProgram.ts";
+
+// `SerfCluster` beside other resources, which do not take turns with its members. The tests run in order.
+
+const program = programFor("company", 600_000);
+const member = (index: number) => `company-test-app-db-${index}`;
+
+async function declare(count: number, version: number, rest = ""): Promise<void> {
+  program.declare(`
+    import { local } from "@pulumi/command";
+    import { SerfCluster } from "serf-cluster";
+    const workload = {
+      image: "${await busyboxImage()}",
+      command: ["sh", "-c", "trap 'sleep 3; exit' TERM; sleep 9999 & wait"],
+      environment: { VERSION: "${version}" },
+      minUptime: 1,
+      leaveCommand: "true",
+    };
+    const groups = { db: { count: ${count}, workload } };
+    const cluster = new SerfCluster("app", { joiners: 0, maxUnavailable: 1, groups });
+    ${rest}
+  `);
+}
+
+const up = () => program.pulumi("up", "--yes", "--skip-preview");
+
+beforeAll(async () => {
+  await program.install(await packedPackage());
+  await program.pulumi("stack", "init", "test");
+  await declare(3, 1);
+  await up();
+});
+
+test("when another resource fails, the member that is down is named, and the program's own listener runs", async () => {
+  const create = `until docker logs ${member(1)} 2>&1 | grep -qi 'graceful.* leave\\|EventMemberLeave'; do sleep 0.2; done; exit 1`;
+  await declare(
+    3,
+    2,
+    `new local.Command("failing", { create: ${JSON.stringify(create)} });
+    process.on("SIGINT", () => (require("node:fs").writeFileSync("ended", "by itself"), process.exit(1)));`,
+  );
+  await expect(up()).rejects.toThrow(
+    `These members may be down: ${member(1)}. \`pulumi up\` repairs`,
+  );
+  expect(readFileSync(join(program.folder, "ended"), "utf8")).toBe("by itself");
+  await declare(3, 2);
+  await up();
+});
+
+test("members leave after the resources that use the cluster's outputs, and not if one of them fails", async () => {
+  const user = (create: string) =>
+    `new local.Command("user", { create: "${create}", triggers: [cluster.members] });`;
+  await declare(1, 2, user("exit 1"));
+  await expect(up()).rejects.toThrow("exit status 1");
+  await declare(1, 2, user(`sleep 5; docker exec ${member(3)} true`));
+  expect(await up()).toMatch(/db-3 has run its leaveCommand.*db-2 has run its leaveCommand/s);
+  await program.takeDown();
+});
