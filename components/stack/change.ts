@@ -129,7 +129,7 @@ export class Change {
     }
     await afterAllResources(async (hasSucceeded) => {
       try {
-        if (hasSucceeded) await this.#removeLeaving(graph);
+        if (graph.leaving?.length && (await hasSucceeded())) await this.#removeLeaving(graph);
       } finally {
         await this.#lock.release();
       }

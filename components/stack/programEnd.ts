@@ -2,27 +2,37 @@
 import * as pulumi from "@pulumi/pulumi";
 import { writeSync } from "node:fs";
 import { isPulumiProgram } from "../../lib/host/packageFolder.ts";
+import { readResources } from "./identity.ts";
 import { runError } from "./inputError.ts";
 
 /**
  * Runs `work` when Pulumi has finished all resources of the program, right before it deletes those that are gone. An inline
  * program or a plugin does not learn of that moment, and runs `work` at once.
  *
- * @param work learns whether the program has succeeded.
+ * @param work can ask whether all of those resources have succeeded.
  */
 export async function afterAllResources(
-  work: (hasSucceeded: boolean) => Promise<void>,
+  work: (hasSucceeded: () => Promise<boolean>) => Promise<void>,
 ): Promise<void> {
   if (!isPulumiProgram()) {
-    await work(true);
+    await work(() => Promise.resolve(true));
     return;
   }
   // The SDK waits for what such a listener starts, and reports a rejection as the program's failure.
   process.once("beforeExit", (code) => {
-    void work(code === 0 && !pulumi.log.hasErrors()).catch((error: unknown) => {
+    const hasSucceeded = async () =>
+      code === 0 && !pulumi.log.hasErrors() && (await isPulumiAnswering());
+    void work(hasSucceeded).catch((error: unknown) => {
       throw runError((error as Error).message);
     });
   });
+}
+
+/** The SDK treats a failed resource as no error of the program. Pulumi just stops answering then. */
+async function isPulumiAnswering(): Promise<boolean> {
+  if (!pulumi.runtime.hasMonitor()) return false;
+  const [{ status }] = await Promise.allSettled([readResources()]);
+  return status === "fulfilled";
 }
 
 const lastWords = new Set<() => string | undefined>();

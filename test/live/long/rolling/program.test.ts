@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
+import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { packedPackage, programFor } from "../../support/installedProgram.ts";
 
@@ -11,6 +12,7 @@ const member = (index: number) => `company-test-app-db-${index}`;
 
 async function declare(count: number, version: number, rest = ""): Promise<void> {
   program.declare(`
+    import { writeFileSync } from "node:fs";
     import { local } from "@pulumi/command";
     import { SerfCluster } from "serf-cluster";
     const workload = {
@@ -18,7 +20,7 @@ async function declare(count: number, version: number, rest = ""): Promise<void>
       command: ["sh", "-c", "trap 'sleep 3; exit' TERM; sleep 9999 & wait"],
       environment: { VERSION: "${version}" },
       minUptime: 1,
-      leaveCommand: "true",
+      leaveCommand: "echo handing over > /proc/1/fd/1",
     };
     const groups = { db: { count: ${count}, workload } };
     const cluster = new SerfCluster("app", { joiners: 0, maxUnavailable: 1, groups });
@@ -41,7 +43,7 @@ test("when another resource fails, the member that is down is named, and the pro
     3,
     2,
     `new local.Command("failing", { create: ${JSON.stringify(create)} });
-    process.on("SIGINT", () => (require("node:fs").writeFileSync("ended", "by itself"), process.exit(1)));`,
+    process.on("SIGINT", () => (writeFileSync("ended", "by itself"), process.exit(1)));`,
   );
   await expect(up()).rejects.toThrow(
     `These members may be down: ${member(1)}. \`pulumi up\` repairs`,
@@ -56,6 +58,7 @@ test("members leave after the resources that use the cluster's outputs, and not 
     `new local.Command("user", { create: "${create}", triggers: [cluster.members] });`;
   await declare(1, 2, user("exit 1"));
   await expect(up()).rejects.toThrow("exit status 1");
+  expect(await docker(["logs", member(3)])).not.toContain("handing over");
   await declare(1, 2, user(`sleep 5; docker exec ${member(3)} true`));
   expect(await up()).toMatch(/db-3 has run its leaveCommand.*db-2 has run its leaveCommand/s);
   await program.takeDown();
