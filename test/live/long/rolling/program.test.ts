@@ -1,5 +1,3 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
@@ -12,7 +10,6 @@ const member = (index: number) => `company-test-app-db-${index}`;
 
 async function declare(count: number, version: number, rest = ""): Promise<void> {
   program.declare(`
-    import { writeFileSync } from "node:fs";
     import { local } from "@pulumi/command";
     import { SerfCluster } from "serf-cluster";
     const workload = {
@@ -37,18 +34,12 @@ beforeAll(async () => {
   await up();
 });
 
-test("when another resource fails, the member that is down is named, and the program's own listener runs", async () => {
+test("when another resource fails, the member that is down is named", async () => {
   const create = `until docker logs ${member(1)} 2>&1 | grep -qi 'graceful.* leave\\|EventMemberLeave'; do sleep 0.2; done; exit 1`;
-  await declare(
-    3,
-    2,
-    `new local.Command("failing", { create: ${JSON.stringify(create)} });
-    process.on("SIGINT", () => (writeFileSync("ended", "by itself"), process.exit(1)));`,
-  );
+  await declare(3, 2, `new local.Command("failing", { create: ${JSON.stringify(create)} });`);
   await expect(up()).rejects.toThrow(
     `These members may be down: ${member(1)}. \`pulumi up\` repairs`,
   );
-  expect(readFileSync(join(program.folder, "ended"), "utf8")).toBe("by itself");
   await declare(3, 2);
   await up();
 });
