@@ -61,7 +61,7 @@ export async function readClusterState(cluster: Cluster): Promise<RecordedState>
     throw new pulumi.RunError(
       `everything that it has on the engine is named after ${project}-${stack}, and now it would be ` +
         `${cluster.project}-${cluster.stack}. Give the project and the stack their names back, in Pulumi.yaml and with ` +
-        "`pulumi stack rename`, or run `pulumi destroy` first.",
+        "`pulumi stack rename`, undo a `pulumi state move`, or run `pulumi destroy` first.",
     );
   }
   if (project !== cluster.project) {

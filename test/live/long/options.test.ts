@@ -120,7 +120,7 @@ test("a cluster changes its parent with an alias, which the error suggests", asy
   expect(await running()).toEqual(before);
 });
 
-test("harmful options are refused, and a move to another stack changes nothing", async () => {
+test("harmful options are refused, and so is a cluster that was moved to another stack, until it is moved back", async () => {
   declare(0);
   await up();
   const parent = 'new pulumi.ComponentResource("x:y:Site", "site", {}, { retainOnDelete: true })';
@@ -129,12 +129,17 @@ test("harmful options are refused, and a move to another stack changes nothing",
     "SerfCluster app: the option retainOnDelete must be false, but is true",
   );
   await program.pulumi("stack", "init", "other", "--no-select");
-  const cluster = "urn:pulumi:test::options::serf:index:SerfCluster::app";
-  const move = program.pulumi("state", "move", "--yes", "--source=test", "--dest=other", cluster);
-  await expect(move).rejects.toThrow("integrity");
-  await program.pulumi("stack", "rm", "other", "--yes");
-  await program.pulumi("stack", "select", "test");
+  const move = (from: string, to: string) => {
+    const cluster = `urn:pulumi:${from}::options::serf:index:SerfCluster::app`;
+    return program.pulumi("state", "move", "--yes", `--source=${from}`, `--dest=${to}`, cluster);
+  };
   declare(0);
+  await move("test", "other");
+  const refusal = await program.pulumi("preview", "--stack=other").catch(String);
+  await move("other", "test");
+  await program.pulumi("stack", "rm", "other", "--yes", "--force");
+  await program.pulumi("stack", "select", "test");
+  expect(refusal).toContain("undo a `pulumi state move`");
   await program.pulumi("preview", "--expect-no-changes");
 });
 
