@@ -186,7 +186,14 @@ describeUnless(whyHostsUnavailable(), "an app", () => {
       configure(undefined, undefined, { checkCommand });
       await project.succeed("start", "--stack", stack);
       for (const engine of bed.engines) {
-        const list = ["ps", "--quiet", "--filter", "label=serf.role=app"];
+        const list = [
+          "ps",
+          "--quiet",
+          "--filter",
+          "label=serf.role=app",
+          "--filter",
+          "label=serf.group=web",
+        ];
         const id = (await engine.docker(list)).trim();
         const name = (await engine.docker(["exec", id, "hostname"])).trim();
         const others = ["web-1", "web-2"].filter((other) => other !== name);
