@@ -157,30 +157,6 @@ describeUnless(whyHostsUnavailable(), "an app", () => {
       await onBed.expectNoChange();
     });
 
-    test("stops on a removed engine before it starts on another", async () => {
-      configure(["a", "b"], { on: { disk: "large" } });
-      await project.succeed("start", "--stack", stack);
-      configure(["a"], {});
-      expect(await project.refuse("start", "--stack", stack)).toMatch(
-        /without its data in \/data, .* on the engine b/,
-      );
-      configure(["a"], {
-        app: { ...worker, detachedVolumes: { data: "/data" } },
-      });
-      const seen = new Set<string>();
-      const until = new AbortController();
-      const watch = (async () => {
-        while (!until.signal.aborted)
-          seen.add((await workers(stack)).map((id) => (id === "" ? "-" : "x")).join(""));
-      })();
-      await project.succeed("start", "--stack", stack).finally(() => until.abort());
-      await watch;
-      expect([...seen].filter((value) => value !== "--")).toEqual(["-x", "x-"]);
-      configure();
-      await project.succeed("start", "--stack", stack);
-      await bothAnswer(stack, "Hi");
-    });
-
     test("sends no requests to an instance on either engine that fails its health command", async () => {
       const checkCommand = ["test", "!", "-e", "/www/broken"];
       configure(undefined, undefined, { checkCommand });
@@ -205,6 +181,30 @@ describeUnless(whyHostsUnavailable(), "an app", () => {
         await engine.docker(["exec", id, "rm", "/www/broken"]);
         await bothAnswer(stack, "Hi");
       }
+    });
+
+    test("stops on a removed engine before it starts on another", async () => {
+      configure(["a", "b"], { on: { disk: "large" } });
+      await project.succeed("start", "--stack", stack);
+      configure(["a"], {});
+      expect(await project.refuse("start", "--stack", stack)).toMatch(
+        /without its data in \/data, .* on the engine b/,
+      );
+      configure(["a"], {
+        app: { ...worker, detachedVolumes: { data: "/data" } },
+      });
+      const seen = new Set<string>();
+      const until = new AbortController();
+      const watch = (async () => {
+        while (!until.signal.aborted)
+          seen.add((await workers(stack)).map((id) => (id === "" ? "-" : "x")).join(""));
+      })();
+      await project.succeed("start", "--stack", stack).finally(() => until.abort());
+      await watch;
+      expect([...seen].filter((value) => value !== "--")).toEqual(["-x", "x-"]);
+      configure();
+      await project.succeed("start", "--stack", stack);
+      await bothAnswer(stack, "Hi");
     });
 
     const containers = async () =>
