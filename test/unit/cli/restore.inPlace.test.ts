@@ -153,7 +153,7 @@ test("if the previous data cannot be put back, nothing starts until a later comm
   expect(engine.printed.join()).toContain("A restore was interrupted. db has the data that it had");
 });
 
-test("an app that is not healthy on the restored data is an error, after the way back was printed", async () => {
+test("an app that is not healthy on the restored data is an error, after the undo command was printed", async () => {
   vi.mocked(findUnhealthy).mockResolvedValue(["db-1 does not answer."]);
   await expect(restore()).rejects.toThrow("db-1 does not answer.");
   expect(vi.mocked(findUnhealthy).mock.lastCall![0]).toMatchObject([
