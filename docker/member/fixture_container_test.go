@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/expect"
 	"serf-member/internal/proc"
 	"serf-member/internal/wait"
@@ -185,7 +186,7 @@ func (c *testContainer) findProcess(prefix string) int {
 
 func (c *testContainer) write(path, content string, mode os.FileMode) {
 	c.t.Helper()
-	expect.NoError(c.t, errors.Join(os.MkdirAll(filepath.Dir(c.root+path), 0o755), container.ReplaceFile(c.root+path, []byte(content), mode)))
+	expect.NoError(c.t, errors.Join(os.MkdirAll(filepath.Dir(c.root+path), 0o755), disk.ReplaceFile(c.root+path, []byte(content), mode)))
 }
 
 func (c *testContainer) remove(path string) {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/expect"
 	"serf-member/internal/keyring"
 	"serf-member/internal/serfrpc"
@@ -241,7 +242,7 @@ func (m *testMember) awaitReadiness(text string) {
 	m.t.Helper()
 	await(m.t, fmt.Sprintf("the readiness %q of %s", text, m.name), func() bool {
 		var reason workload.Reason
-		err := container.ReadJSON(m.root+"/run/serf/readiness", &reason)
+		err := disk.ReadJSON(m.root+"/run/serf/readiness", &reason)
 		return err == nil && strings.Contains(reason.Text, text) && (text == "") == (reason.Text == "")
 	})
 	printed := m.succeed("ready")

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/edition"
 	"serf-member/internal/exit"
 	"serf-member/internal/handler"
@@ -36,7 +37,7 @@ func installWorkload(program string) error {
 		return errors.New("the image is already that of a member with a workload; name the image that it was made from")
 	}
 	handlePath := filepath.Join(container.LinkFolder, "handle")
-	if target, _ := os.Readlink(handlePath); target != container.OwnPath && container.Exists(handlePath) {
+	if target, _ := os.Readlink(handlePath); target != container.OwnPath && disk.Exists(handlePath) {
 		return fmt.Errorf("the image has a file %s, but event handlers need that path; rename the file", handlePath)
 	}
 	return errors.Join(link("handle"), os.WriteFile(workload.ImageProgramPath, []byte(program), 0o644))
@@ -81,7 +82,7 @@ func makeReadable(path string, mode fs.FileMode) error {
 
 // provideShell lets Serf start handlers in an image without a shell; see handler.RunAsShell.
 func provideShell() error {
-	if container.Exists(container.ShellPath) {
+	if disk.Exists(container.ShellPath) {
 		return nil
 	}
 	os.Remove(container.ShellPath)

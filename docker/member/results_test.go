@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/expect"
 	"serf-member/internal/results"
 )
@@ -104,7 +105,7 @@ func TestTheRecordKeepsTheLatestRunsWithTheSizeOfTheirResponses(t *testing.T) {
 	m.succeed("serf", "query", "-timeout=1s", "big")
 	answer := m.awaitRuns(results.Request{Event: "query:big", From: from, To: from + 1}, m, "big succeeded 0")
 	expect.Equal(t, "the size and the limit", [2]int{answer.Runs[0].Size, answer.ResponseLimit}, [2]int{3000, 2000})
-	expect.NoError(t, container.ReadJSON(m.root+"/run/serf/results", &old))
+	expect.NoError(t, disk.ReadJSON(m.root+"/run/serf/results", &old))
 	expect.Equal(t, "the number of runs, and the oldest", [2]int{len(old), old[0].LamportTime}, [2]int{50, 1})
 }
 

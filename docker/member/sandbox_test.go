@@ -18,6 +18,7 @@ import (
 	"unsafe"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/exit"
 )
 
@@ -152,7 +153,7 @@ func enterContainer(root string, arguments []string) error {
 		bind("/dev/null", root+"/dev/null"),
 	}
 	for _, folder := range filepath.SplitList(os.Getenv("SERF_TEST_FOLDERS")) {
-		if container.Exists(folder) {
+		if disk.Exists(folder) {
 			steps = append(steps, bindReadOnly(folder, root+folder))
 		}
 	}
@@ -176,7 +177,7 @@ func bind(source, target string) error {
 		return err
 	} else if info.IsDir() {
 		os.MkdirAll(target, 0o755)
-	} else if !container.Exists(target) {
+	} else if !disk.Exists(target) {
 		os.MkdirAll(filepath.Dir(target), 0o755)
 		os.WriteFile(target, nil, 0o644)
 	}

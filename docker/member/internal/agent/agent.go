@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/events"
 	"serf-member/internal/group"
 	"serf-member/internal/keyring"
@@ -182,7 +183,7 @@ func (a *Agent) StayInCluster() {
 		go announceReturn(without(a.known, a.ownAddress()))
 	}
 	// Saved keys are those of another stack's rotation.
-	if !container.Exists(keyring.RotatedPath()) {
+	if !disk.Exists(keyring.RotatedPath()) {
 		// Serf does not replace the file in one step.
 		go func() { keyring.FinishRotation(untilRead(keyring.Read, keyring.OwnPath()), a.argument("bind")) }()
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/group"
 	"serf-member/internal/keyring"
 	"serf-member/internal/logs"
@@ -42,7 +43,7 @@ func writeAgentConfig(config group.Config, tags map[string]string, mayJoin bool)
 	if !mayJoin {
 		delete(own, "retry_join")
 	}
-	return container.WriteJSON(agentConfigPath(), own, 0o600)
+	return disk.WriteJSON(agentConfigPath(), own, 0o600)
 }
 
 // mergeTags returns a member's tags after a reload. Serf would replace all of them with those of the configuration, but

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/events"
 	"serf-member/internal/gossip"
 	"serf-member/internal/keyring"
@@ -35,7 +36,7 @@ var stackSuffix = regexp.MustCompile(`\.s[0-9a-f]{6}$`)
 func (a *Agent) firstEventClock() int {
 	addresses := without(a.known, a.ownAddress())
 	// Members that run already would not notice a step as small as that to the clock of plain agents.
-	if len(a.known) == 0 && !container.Exists(filepath.Join(container.DataFolder(), "snapshot")) && slices.Contains(a.config.RetryJoin, a.argument("bind")) {
+	if len(a.known) == 0 && !disk.Exists(filepath.Join(container.DataFolder(), "snapshot")) && slices.Contains(a.config.RetryJoin, a.argument("bind")) {
 		for _, peer := range a.config.Peers {
 			found, _ := resolve(peer)
 			addresses = append(addresses, without(found, a.ownAddress())...)
@@ -58,7 +59,7 @@ func (a *Agent) firstEventClock() int {
 // Their agents then drop the other side's past events themselves, which also keeps those from the clients of the RPC.
 func prepareContact(peer string) {
 	// The seed and a deployment may both be joining the peer, and neither must cut the other's wait short.
-	lock, err := container.OpenLocked(filepath.Join(container.RunFolder(), "contact"), os.O_CREATE)
+	lock, err := disk.OpenLocked(filepath.Join(container.RunFolder(), "contact"), os.O_CREATE)
 	logs.WarnOf(err, "two first contacts may overlap")
 	defer lock.Close()
 	theirs, peerErr := syncWith(peer, gossip.SerfState{})

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/events"
 	"serf-member/internal/gossip"
 	"serf-member/internal/group"
@@ -140,7 +141,7 @@ func joinAny(addresses []string, replays bool) error {
 
 // lockJoins keeps all other processes and goroutines of this program from joining. The agent runs one join at a time anyway.
 func lockJoins() (unlock func() error) {
-	lock, err := container.OpenLocked(filepath.Join(container.RunFolder(), "join"), os.O_CREATE)
+	lock, err := disk.OpenLocked(filepath.Join(container.RunFolder(), "join"), os.O_CREATE)
 	logs.WarnOf(err, "a join may overlap with a leave")
 	// Closing no file does no harm.
 	return lock.Close

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/events"
 	"serf-member/internal/keyring"
 	"serf-member/internal/logs"
@@ -24,7 +25,7 @@ func forgetPreviousStack() {
 		return
 	}
 	forgetCluster()
-	logs.WarnOf(container.ReplaceFile(path, id, 0o644), "the member will forget its cluster at its next start")
+	logs.WarnOf(disk.ReplaceFile(path, id, 0o644), "the member will forget its cluster at its next start")
 }
 
 func forgetCluster() {

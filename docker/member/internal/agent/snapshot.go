@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 )
 
 func advertisedSnapshotPath() string {
@@ -91,11 +92,11 @@ func withholdKnown(snapshotPath string, content []byte, known []string) []string
 			clocks = append(clocks, line...)
 		}
 	}
-	container.ReplaceFile(snapshotPath, clocks, 0o644)
+	disk.ReplaceFile(snapshotPath, clocks, 0o644)
 	path := knownPath()
 	// An agent that never joined has recorded only itself.
 	if len(known) > 1 {
-		container.ReplaceFile(path, []byte(strings.Join(known, "\n")), 0o644)
+		disk.ReplaceFile(path, []byte(strings.Join(known, "\n")), 0o644)
 		return known
 	}
 	withheld, _ := os.ReadFile(path)

@@ -1,4 +1,4 @@
-// Package container knows a member's container: its paths, its files, its memory, and whether it has a workload.
+// Package container has what the image and the deployment fix for a member: its paths, addresses, variables and signals.
 package container
 
 import (

@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"serf-member/internal/disk"
 )
 
 // The container's variable with the workload's settings; see lib/cluster/containers/workload.ts.
@@ -15,7 +17,7 @@ func HasWorkload() bool { return os.Getenv(SettingsVariable) != "" }
 func StartedPath() string { return filepath.Join(RunFolder(), "started") }
 
 func HasWorkloadStarted() bool {
-	return Exists(StartedPath())
+	return disk.Exists(StartedPath())
 }
 
 // controlSignals returns the signals with which a deployment makes the agent leave while the container keeps running, and

@@ -15,6 +15,7 @@ import (
 	"syscall"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/exit"
 	"serf-member/internal/logs"
 )
@@ -65,7 +66,7 @@ func Switch() error {
 func Hold(handler string) (release func()) {
 	next := declared()
 	// Serf keeps starting a removed or renamed script until it has reloaded.
-	isRemoved := container.Exists(filepath.Join(currentPath, handler)) && !container.Exists(filepath.Join(next, handler))
+	isRemoved := disk.Exists(filepath.Join(currentPath, handler)) && !disk.Exists(filepath.Join(next, handler))
 	// Without waiting, since this may be the child of a running handler.
 	if folder, err := lock(container.HandlerFolder, syscall.LOCK_EX|syscall.LOCK_NB); err == nil {
 		if next != "" && !isRemoved {

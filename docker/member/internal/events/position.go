@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/logs"
 )
 
@@ -31,13 +32,13 @@ func LegacyClockPath() string { return filepath.Join(container.DataFolder(), "ev
 // ReadPosition returns one without a clock for a new member. The files of an earlier member with its name may still exist, so a
 // deployment gives a member a new ID whenever it is added; see lib/cluster/configuration/roster.ts.
 func ReadPosition() (position Position, isNew bool) {
-	if err := container.ReadJSON(PositionPath(), &position); err != nil {
-		logs.WarnOf(container.UnlessMissing(err), "the position in the events is lost")
-		clock := int(container.NumberIn(LegacyClockPath(), ""))
+	if err := disk.ReadJSON(PositionPath(), &position); err != nil {
+		logs.WarnOf(disk.UnlessMissing(err), "the position in the events is lost")
+		clock := int(disk.NumberIn(LegacyClockPath(), ""))
 		position = Position{Clock: clock, Settled: clock}
 	}
 	var roster map[string]string
-	container.ReadJSON(filepath.Join(container.ConfigFolder, "roster"), &roster)
+	disk.ReadJSON(filepath.Join(container.ConfigFolder, "roster"), &roster)
 	if id, isKnown := roster[containerName()]; isKnown && id != position.ID {
 		return Position{ID: id}, true
 	}
@@ -45,7 +46,7 @@ func ReadPosition() (position Position, isNew bool) {
 }
 
 func (p Position) save() {
-	logs.WarnOf(container.WriteJSON(PositionPath(), p, 0o644), "events may run again after a restart")
+	logs.WarnOf(disk.WriteJSON(PositionPath(), p, 0o644), "events may run again after a restart")
 }
 
 // The number of Lamport times whose events Serf can replay.

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/logs"
 	"serf-member/internal/serfrpc"
 )
@@ -66,15 +67,15 @@ func CreateRecord(position Position) error {
 	position.save()
 	os.Remove(LegacyClockPath())
 	record := eventRecord{Position: position, Earlier: position.Handled}
-	return errors.Join(os.WriteFile(handlersPath(), nil, 0o600), container.WriteJSON(eventRecordPath(), record, 0o600))
+	return errors.Join(os.WriteFile(handlersPath(), nil, 0o600), disk.WriteJSON(eventRecordPath(), record, 0o600))
 }
 
 // updateEventRecord does nothing in a member that has no record.
 func updateEventRecord(update func(*eventRecord)) {
 	const consequence = "handlers may run past events"
-	file, err := container.OpenLocked(eventRecordPath(), 0)
+	file, err := disk.OpenLocked(eventRecordPath(), 0)
 	if err != nil {
-		logs.WarnOf(container.UnlessMissing(err), consequence)
+		logs.WarnOf(disk.UnlessMissing(err), consequence)
 		return
 	}
 	defer file.Close()

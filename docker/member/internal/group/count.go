@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 )
 
 func countPath() string { return filepath.Join(container.RunFolder(), "count") }
@@ -15,7 +16,7 @@ func countPath() string { return filepath.Join(container.RunFolder(), "count") }
 func LinkCount(file string) { os.Symlink(besideConfig(file, ".count"), countPath()) }
 
 // Count is zero if it is unknown.
-func Count() int { return int(container.NumberIn(countPath(), "")) }
+func Count() int { return int(disk.NumberIn(countPath(), "")) }
 
 // IndexOf returns the number at the end of a host name such as web-2, or zero.
 func IndexOf(hostname string) int {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 )
 
 // A Template is an entry of the setting templates; see TemplatesConfig in lib/serf/config.ts.
@@ -30,7 +31,7 @@ type Templates struct {
 
 // ReadTemplates takes the name of the group's configuration.
 func ReadTemplates(file string) (config Templates, err error) {
-	err = container.ReadJSON(besideConfig(file, ".templates"), &config)
+	err = disk.ReadJSON(besideConfig(file, ".templates"), &config)
 	if errors.Is(err, fs.ErrNotExist) {
 		return config, nil
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/exit"
 	"serf-member/internal/serfrpc"
 )
@@ -35,7 +36,7 @@ func WriteHosts([]string) int {
 		if current, _ := os.ReadFile(hostsPath()); string(current) == text {
 			return 0
 		}
-		if err := container.ReplaceFile(hostsPath(), []byte(text), 0o644); err != nil {
+		if err := disk.ReplaceFile(hostsPath(), []byte(text), 0o644); err != nil {
 			return exit.Failure(err)
 		}
 	}

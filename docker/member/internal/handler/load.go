@@ -5,8 +5,8 @@ import (
 	"os"
 	"strings"
 
-	"serf-member/internal/container"
 	"serf-member/internal/exit"
+	"serf-member/internal/memory"
 )
 
 // PrintLoad is the handler "load".
@@ -16,6 +16,6 @@ func PrintLoad([]string) int {
 		return exit.Failure(err)
 	}
 	averages := strings.Join(strings.Fields(string(content))[:3], " ")
-	fmt.Printf("load %s, memory %d of %d MiB\n", averages, container.MemoryUsage()>>20, container.MemoryLimit()>>20)
+	fmt.Printf("load %s, memory %d of %d MiB\n", averages, memory.Usage()>>20, memory.Limit()>>20)
 	return 0
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/gossip"
 	"serf-member/internal/logs"
 )
@@ -23,12 +24,12 @@ const DeclaredPath = container.ConfigFolder + "/keyring"
 func OwnPath() string { return filepath.Join(container.RunFolder(), "keyring") }
 
 func Read(path string) (keys []string, err error) {
-	err = container.ReadJSON(path, &keys)
+	err = disk.ReadJSON(path, &keys)
 	return keys, err
 }
 
 func writeKeys(keys []string) error {
-	return container.WriteJSON(OwnPath(), keys, 0o600)
+	return disk.WriteJSON(OwnPath(), keys, 0o600)
 }
 
 func IsEncrypted() bool {
@@ -78,7 +79,7 @@ func rotatedKeysOr(declared []string) []string {
 	content, err := os.ReadFile(RotatedPath())
 	// They may be the only keys that the cluster accepts, so they stay for the next start.
 	if err != nil {
-		logs.WarnOf(container.UnlessMissing(err), "the rotated gossip key is not used")
+		logs.WarnOf(disk.UnlessMissing(err), "the rotated gossip key is not used")
 		return declared
 	}
 	if json.Unmarshal(content, &saved) == nil && saved.Origin == originOf(declared) && len(saved.Keys) > 0 {
@@ -103,7 +104,7 @@ func saveRotatedKeys(previous, declared []string) []string {
 		os.Remove(RotatedPath())
 	} else if !slices.Equal(own, previous) {
 		content, _ := json.Marshal(rotatedKeys{originOf(declared), own})
-		if err := container.ReplaceFile(RotatedPath(), content, 0o600); err != nil {
+		if err := disk.ReplaceFile(RotatedPath(), content, 0o600); err != nil {
 			if !slices.Equal(own, unsavedKeys) {
 				logs.Printf("ERR", "the rotated gossip key will not survive a restart: %v", err)
 			}

@@ -18,6 +18,7 @@ import (
 	"syscall"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 )
 
 // Far more IDs than a start takes. Skipping one costs a failed exec.
@@ -27,10 +28,10 @@ const blockSize = 250
 func SkipIDs() {
 	path := filepath.Join(container.DataFolder(), "first-pid")
 	first := (lastProcessID()/blockSize + 1) * blockSize
-	if first == int(container.NumberIn(path, "")) {
+	if first == int(disk.NumberIn(path, "")) {
 		first += blockSize
 	}
-	container.ReplaceFile(path, []byte(strconv.Itoa(first)), 0o644)
+	disk.ReplaceFile(path, []byte(strconv.Itoa(first)), 0o644)
 	// The reaper would compete with ForkExec for the failed children.
 	children.Lock()
 	defer children.Unlock()

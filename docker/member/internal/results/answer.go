@@ -15,6 +15,7 @@ import (
 	"os"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/group"
 	"serf-member/internal/logs"
 )
@@ -66,7 +67,7 @@ func replyTo(packet []byte, member, configPath string) ([]byte, error) {
 	}
 	var config group.Config
 	runs, err := readRuns()
-	if err := errors.Join(err, container.ReadJSON(configPath, &config)); err != nil {
+	if err := errors.Join(err, disk.ReadJSON(configPath, &config)); err != nil {
 		return nil, err
 	}
 	answer, event := Answer{Handlers: config.HandlersOf(asked.Event), ResponseLimit: config.ResponseLimit}, Digest([]byte(asked.Event))

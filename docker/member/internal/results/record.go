@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/logs"
 )
 
@@ -39,8 +40,8 @@ func Digest(content []byte) string {
 func recordPath() string { return filepath.Join(container.RunFolder(), "results") }
 
 func readRuns() (runs []Run, err error) {
-	err = container.ReadJSON(recordPath(), &runs)
-	return runs, container.UnlessMissing(err)
+	err = disk.ReadJSON(recordPath(), &runs)
+	return runs, disk.UnlessMissing(err)
 }
 
 // Save adds the run to the record, or updates it there. It needs no lock, because Serf runs one handler at a time.
@@ -54,5 +55,5 @@ func (r Run) Save() {
 		runs = runs[:last]
 	}
 	runs = append(runs[max(0, len(runs)+1-maxRuns):], r)
-	logs.WarnOf(container.WriteJSON(recordPath(), runs, 0o600), "the result of handler "+r.Handler+" is not recorded")
+	logs.WarnOf(disk.WriteJSON(recordPath(), runs, 0o600), "the result of handler "+r.Handler+" is not recorded")
 }

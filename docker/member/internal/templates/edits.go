@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/group"
 	"serf-member/internal/logs"
 	"serf-member/internal/wait"
@@ -87,7 +88,7 @@ func (t *templates) readConfig(holdsEditsBack bool) (group.Templates, error) {
 		config.Files, config.Revision = t.config.Files, t.config.Revision
 		// A workload that cannot start with these gets the declared ones at its next attempt.
 		if wait.IsClosed(t.program.WasReady) {
-			logs.WarnOf(container.WriteJSON(keptPath(), config, 0o600), "a restart will apply the edited templates")
+			logs.WarnOf(disk.WriteJSON(keptPath(), config, 0o600), "a restart will apply the edited templates")
 		}
 	}
 	return config, nil

@@ -8,7 +8,7 @@ import (
 	"reflect"
 	"time"
 
-	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/group"
 	"serf-member/internal/logs"
 	"serf-member/internal/render"
@@ -96,7 +96,7 @@ func (f *renderedFile) fallback() *group.Template {
 func (f *renderedFile) update(request render.Request, hasJoined bool) {
 	// A deployment does not replace the file with the count in one step.
 	request.Count = cmp.Or(request.Count, f.request.Count)
-	isMissing := f.problem == nil && !container.Exists(f.wanted.Target)
+	isMissing := f.problem == nil && !disk.Exists(f.wanted.Target)
 	if isMissing || !reflect.DeepEqual(request, f.request) || hasJoined != f.hasJoined {
 		f.request, f.hasJoined, f.isOutdated = request, hasJoined, true
 	}
@@ -234,7 +234,7 @@ func checksum(content []byte) string { return fmt.Sprintf("%x", sha256.Sum256(co
 // earlierTemplate returns the text from which the file was rendered, and whether it was rendered at all.
 func (f *renderedFile) earlierTemplate() (string, bool) {
 	text, err := readBeside(f.wanted.Target, markSuffix)
-	return text, err == nil && container.Exists(f.wanted.Target)
+	return text, err == nil && disk.Exists(f.wanted.Target)
 }
 
 func (f *renderedFile) isFromWanted() bool {

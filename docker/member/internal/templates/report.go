@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/exit"
 	"serf-member/internal/logs"
 	"serf-member/internal/render"
@@ -87,7 +88,7 @@ func (t *templates) writeReport(files []*renderedFile, agentError error) {
 		}
 	}
 	content, _ := json.Marshal(report)
-	if container.ReplaceFile(templateReportPath(), content, 0o644) == nil {
+	if disk.ReplaceFile(templateReportPath(), content, 0o644) == nil {
 		t.report = report
 	}
 }

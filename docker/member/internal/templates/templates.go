@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"serf-member/internal/agent"
-	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/group"
 	"serf-member/internal/render"
 	"serf-member/internal/serfrpc"
@@ -50,7 +50,7 @@ func Start(serfAgent *agent.Agent, program *workload.Workload, signals chan<- os
 	if err != nil {
 		return err
 	}
-	hasKept := container.ReadJSON(keptPath(), &t.config) == nil
+	hasKept := disk.ReadJSON(keptPath(), &t.config) == nil
 	if err := t.configure(hasKept); err != nil {
 		return err
 	}

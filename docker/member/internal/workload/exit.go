@@ -3,8 +3,8 @@ package workload
 import (
 	"syscall"
 
-	"serf-member/internal/container"
 	"serf-member/internal/logs"
+	"serf-member/internal/memory"
 	"serf-member/internal/proc"
 	"serf-member/internal/wait"
 )
@@ -34,13 +34,13 @@ type MemoryWatch struct{ kills int64 }
 
 // Report logs new kills. Docker shows them only while the container stays stopped.
 func (m *MemoryWatch) Report() {
-	kills := container.MemoryKills()
+	kills := memory.Kills()
 	if kills <= m.kills {
 		return
 	}
 	m.kills = kills
 	const killed = "the kernel has killed a process of this container for lack of memory"
-	if limit := container.MemoryLimit(); limit < container.HostMemory() {
+	if limit := memory.Limit(); limit < memory.OfHost() {
 		logs.Printf("ERR", "%s; raise workload.limits.memory, which is %d MiB for the workload and the agent together", killed, limit>>20)
 	} else {
 		logs.Printf("ERR", "%s; the host has run out of it, and workload.limits.memory is not set", killed)

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/exit"
 	"serf-member/internal/logs"
 )
@@ -41,13 +42,13 @@ func readinessPath() string { return filepath.Join(container.RunFolder(), "readi
 
 // RecordReadiness sets what `ready` prints.
 func RecordReadiness(reason Reason) {
-	if err := container.WriteJSON(readinessPath(), reason, 0o644); err != nil {
+	if err := disk.WriteJSON(readinessPath(), reason, 0o644); err != nil {
 		logs.Printf("ERR", "%v", err)
 	}
 }
 
 func recordedReadiness() (reason Reason) {
-	if container.ReadJSON(readinessPath(), &reason) != nil {
+	if disk.ReadJSON(readinessPath(), &reason) != nil {
 		return Because(Starting, "has not started yet")
 	}
 	return reason

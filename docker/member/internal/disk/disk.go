@@ -1,4 +1,5 @@
-package container
+// Package disk reads and writes the files that several processes of a member share.
+package disk
 
 import (
 	"encoding/json"
