@@ -147,7 +147,7 @@ function supportNotes(changes: readonly InstanceChange[]): string[] {
         `The proxy of ${group} moves: the group gets another address, and may be unreachable until its new instances are healthy.`,
     ),
     ...(groupsWith(schedulerRole, "replace").size > 0
-      ? ["The scheduler is replaced: a job that is due in those seconds may be missed."]
+      ? ["The job scheduler is replaced: a job that is due in those seconds may be missed."]
       : []),
   ];
 }

@@ -35,7 +35,7 @@ export const isolation = [
     name: "no-host-folders",
     description:
       "A container mounts only named volumes, tmpfs and, read-only, the host's time zone. It mounts the engine's socket " +
-      "only if it is the scheduler without a network.",
+      "only if it is the job scheduler without a network.",
     container: (inputs, isApp) => {
       const { mounts, volumes, networkMode } = inputs;
       // The scheduler needs the socket to start jobs, and is unreachable without a network.

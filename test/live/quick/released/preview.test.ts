@@ -243,5 +243,5 @@ test.concurrent.for(recordedStacks)("%s changes only as listed", async (stack, {
   expect(review).toContain("the upgrade replaces every member once");
   if (!stack.includes("site")) return;
   expect(review).toContain("The proxy of web is replaced");
-  expect(review.includes("The scheduler is replaced")).toBe(stack !== "released-site-050");
+  expect(review.includes("The job scheduler is replaced")).toBe(stack !== "released-site-050");
 });
