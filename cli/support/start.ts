@@ -1,9 +1,10 @@
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
+import type { UpListener } from "./afterUp.ts";
 import type { CommandStack } from "./stack/arguments.ts";
 import { finish, forget, recover } from "./stack/recovery.ts";
 import { createStack } from "./stack/stack.ts";
 import { readState } from "./stack/state.ts";
-import { bringUp, type UpListener } from "./up.ts";
+import { bringUp } from "./up.ts";
 
 /** Like {@link bringUp}, for a stack that may be new, or whose last run was interrupted. */
 export async function startStack(

@@ -1,17 +1,9 @@
 /** Runs `pulumi up`. Stacks with Swarm services are refreshed first. */
-import { balancerAddress } from "../../lib/apps/balancer/address.ts";
-import { queryBalancer } from "../../lib/apps/balancer/control.ts";
-import { withOwnership } from "../../lib/cluster/membership/own.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
-import { type Engine, listOnEach } from "../../lib/docker/engine.ts";
-import { runningAgentContainers } from "../../lib/docker/found.ts";
+import type { Engine } from "../../lib/docker/engine.ts";
 import { engineEnvironment } from "../../lib/docker/host.ts";
-import { listContainers, listNetworks } from "../../lib/docker/inventory.ts";
+import { listNetworks } from "../../lib/docker/inventory.ts";
 import { listSwarmObjects, requireLeader } from "../../lib/docker/swarm.ts";
-import { UserError } from "../../lib/host/errors.ts";
-import { print, printHighlighted } from "../../lib/host/printable.ts";
-import { groupLabel, labelsOf } from "../../lib/naming/labels.ts";
-import { project } from "../../lib/naming/names.ts";
 import {
   commandType,
   dockerProviderType,
@@ -22,66 +14,22 @@ import {
   serviceConfigType,
   serviceType,
 } from "../../lib/naming/resourceTypes.ts";
-import { formatMembers } from "../../lib/serf/members.ts";
-import { balancerGroup } from "../../lib/settings/apps/groups.ts";
-import { withAutoPorts } from "../../lib/settings/autoPorts.ts";
-import { readConfigured } from "../../lib/settings/settings.ts";
-import { throughAgent } from "./agents.ts";
-import { queryContainers } from "./drift/health.ts";
+import { afterUp, type UpListener } from "./afterUp.ts";
 import { applyPlan } from "./plan.ts";
-import { announceMissedLeaves } from "./removedMembers.ts";
 import { begin, finish } from "./stack/recovery.ts";
 import { interruptibleUp } from "./stack/interruptibleUp.ts";
 import { deploy, deployArguments } from "./stack/stack.ts";
-import { editDeployment, noState, readState, type Stack } from "./stack/state.ts";
-
-/** Receives what a successful `up` has printed at its end. */
-export type UpListener = (addresses: string, members: string) => Promise<void>;
+import { editDeployment, type Stack } from "./stack/state.ts";
 
 /** @param plan the file of a saved plan that constrains the update. */
 export async function bringUp(target: Stack, plan?: string, onUp?: UpListener): Promise<number> {
-  const { stack, engine } = target;
+  const { stack } = target;
   await begin(stack);
   const code = await (plan === undefined ? deployUp(target) : deployPlan(target, plan));
   if (code !== 0) return code;
   await finish(stack);
-  const members = await throughAgent(engine, stack, async ({ rpc, all }) => {
-    await announceMissedLeaves(target, rpc);
-    return withOwnership(await rpc.members(), all);
-  });
-  print("");
-  printHighlighted(formatMembers(members));
-  const addresses = (await finishSite(target)).join("\n");
-  if (addresses !== "") print(`\n${addresses}`);
-  await onUp?.(addresses, formatMembers(members));
+  await afterUp(target, onUp);
   return 0;
-}
-
-/**
- * Retries certificate orders, since the user may have fixed the cause of a failure.
- *
- * @returns lines with the ports that were chosen, and with the site's address if the stack has a balancer.
- */
-async function finishSite({ stack, env, settings, engines }: Stack): Promise<string[]> {
-  const configured = readConfigured({
-    balancer: settings.value("balancer"),
-    groups: settings.value("groups"),
-  });
-  const hasAutoPorts = Object.keys(withAutoPorts(configured, stack).autoPorts).length > 0;
-  const { resources, stateError } = hasAutoPorts ? await readState(stack, env, false) : noState;
-  if (stateError !== undefined) throw new UserError(stateError);
-  const { autoPorts = {} } = readRecordedState(resources).allocation;
-  const lines = Object.entries(autoPorts).map(([key, port]) => `${key} is published on ${port}`);
-  const { balancer } = withAutoPorts(configured, stack, autoPorts);
-  if (balancer === undefined) return lines;
-  const labels = { ...labelsOf(project, stack), [groupLabel]: balancerGroup };
-  const containers = await listOnEach(engines, (engine) => listContainers(engine, labels));
-  if (balancer.tls?.authority)
-    await queryContainers(runningAgentContainers(containers), ({ id, engine }) =>
-      queryBalancer(engine, id, { command: "retryOrders" }),
-    );
-  const { host } = (containers[0]?.engine ?? engines[0]).address;
-  return [...lines, `The site is at ${balancerAddress({ balancer }, host)!.url}`];
 }
 
 async function deployPlan(target: Stack, plan: string): Promise<number> {
