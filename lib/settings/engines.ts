@@ -64,7 +64,10 @@ export const engineSettings = {
   },
 } satisfies Record<keyof EngineSetting, object>;
 
-export const engineKeys = new Intl.ListFormat("en-GB").format(Object.keys(engineSettings));
+// Not `Intl.ListFormat`, whose first use takes 14 ms in every command.
+export const engineKeys = Object.keys(engineSettings)
+  .join(", ")
+  .replace(/, (\w+)$/, " and $1");
 
 export function readEngines(reader: SettingsReader, key: string): EngineSetting[] {
   const engines = reader.withinEach(key, engineKeys).flatMap((engineReader): EngineSetting[] => {
