@@ -5,16 +5,6 @@
 import module from "node:module";
 import { fileURLToPath } from "node:url";
 
-/** The trace exporters. The SDK reads their functions and classes as soon as it loads them, so they are loaded at the first call. */
-const lazyFunctions = [
-  "@opentelemetry/exporter-zipkin",
-  "@opentelemetry/instrumentation",
-  "@opentelemetry/instrumentation-grpc",
-  "@opentelemetry/resources",
-  "@opentelemetry/sdk-trace-base",
-  "@opentelemetry/sdk-trace-node",
-];
-
 /** @type {Map<string, (path: string) => string>} by specifier, the generator of a stub's source from the real path. */
 const stubs = new Map([
   // Translates stack traces with source maps, and the SDK captures a stack trace for each promise. Node.js runs this
@@ -26,7 +16,6 @@ const stubs = new Map([
   // Few programs need a compiler or the Automation API. They are loaded when one of their properties is first read.
   ["typescript", lazyModule],
   ["./automation", lazyModule],
-  ...lazyFunctions.map((name) => /** @type {const} */ ([name, lazyFunction])),
 ]);
 
 /** Makes the SDK load less. It must run before the SDK is loaded. */
@@ -81,17 +70,6 @@ function lazyModule(path) {
   // Claims to be an ES module; otherwise the importer would read its properties at once.
   const get = `(_, key) => key === "__esModule" || require(${JSON.stringify(path)})[key]`;
   return `module.exports = new Proxy({}, { get: ${get} });`;
-}
-
-/** @param {string} path */
-function lazyFunction(path) {
-  return `
-    const stub = (value) => new Proxy(function () {}, {
-      apply: (_, self, args) => Reflect.apply(value(), self, args),
-      construct: (_, args) => Reflect.construct(value(), args),
-      get: (_, key) => (key === "__esModule" ? undefined : stub(() => value()[key])),
-    });
-    module.exports = stub(() => require(${JSON.stringify(path)}));`;
 }
 
 /**

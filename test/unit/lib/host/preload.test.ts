@@ -1,7 +1,10 @@
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { statSync } from "node:fs";
-import { afterEach, expect, test, vi } from "vitest";
+import { mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 
 afterEach(() => {
   vi.unstubAllEnvs();
@@ -60,22 +63,6 @@ test("the part of the SDK that runs Pulumi is loaded on first access", () => {
   expect(runPreloaded(script)).toEqual([false, "function", true]);
 });
 
-test("traces are sent when Pulumi is asked for them", () => {
-  const isLoaded = has("/NodeTracerProvider.js");
-  const script = `
-    const tracing = require("@pulumi/pulumi/cmd/run/tracing.js");
-    const before = ${isLoaded};
-    const server = require("node:http").createServer(({ url }) => {
-      console.log(JSON.stringify([before, ${isLoaded}, url]));
-      process.exit();
-    });
-    server.listen(0, "127.0.0.1", () => {
-      tracing.start("http://127.0.0.1:" + server.address().port + "/spans");
-      tracing.newSpan("a span").end();
-    });`;
-  expect(runPreloaded(script)).toEqual([false, true, "/spans"]);
-});
-
 test("a program exits when its output is closed", async () => {
   // As the SDK does it.
   const script = `
@@ -100,4 +87,24 @@ test("compiled code is cached where no other user can write", () => {
   );
   expect(folder).toMatch(/^.*\/node_modules\/\.cache\/serf\//);
   expect(statSync(folder as string).mode & 0o022).toBe(0);
+});
+
+test("the project's own modules are found without a search, and a user's module through its link", async () => {
+  const folder = await mkdtemp(join(tmpdir(), "serf-preload-"));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  await writeFile(join(folder, "main.mts"), 'export { url } from "./link.ts";');
+  await writeFile(join(folder, "real.ts"), "export const url: string = import.meta.url;");
+  await symlink("real.ts", join(folder, "link.ts"));
+  // Hooks that were registered earlier run later, so this one sees what reaches Node.js's own search.
+  const script = `
+    const searched = [];
+    require("node:module").registerHooks({ resolve: (name, context, next) => (searched.push(name), next(name, context)) });
+    import("./lib/host/compileCache.mjs").then(async () => {
+      await import("./lib/settings/settings.ts");
+      const own = searched.filter((name) => name.endsWith(".ts"));
+      const { url } = await import(${JSON.stringify(join(folder, "main.mts"))});
+      console.log(JSON.stringify([own, url.split("/").at(-1)]));
+    });`;
+  const printed = execFileSync(process.execPath, ["--eval", script], { encoding: "utf8" });
+  expect(JSON.parse(printed)).toEqual([["./lib/settings/settings.ts"], "real.ts"]);
 });
