@@ -7,6 +7,7 @@ import {
   checkOutReleased,
   installReleasedTools,
   installTimeout,
+  releasedWithMetrics,
   releasedWithTemplates,
   releasedWithWorkloads,
   updateWithImage,
@@ -15,7 +16,11 @@ import { census, type Machine, machines, stack } from "../peers/machines.ts";
 
 // The tests run in order.
 
-const releases = { "0.3.0": releasedWithWorkloads, "0.4.0": releasedWithTemplates };
+const releases = {
+  "0.3.0": releasedWithWorkloads,
+  "0.4.0": releasedWithTemplates,
+  "0.5.0": releasedWithMetrics,
+};
 
 for (const [version, commit] of Object.entries(releases)) {
   describeUnless(whyHostsUnavailable(), `two machines of ${version}, upgraded one at a time`, () =>
