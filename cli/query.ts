@@ -19,7 +19,7 @@ import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
 import { payloadFrom, readablePayload, shownPayload } from "./support/events.ts";
 import { expectationFrom, QueryTally, timeoutFrom } from "./support/queryTally.ts";
 import { outcomeJson } from "./support/results/outcomes.ts";
-import { describeSilence, explainSilence } from "./support/results/query.ts";
+import { describeSilence, describeUnasked, explainSilence } from "./support/results/query.ts";
 import { command } from "./support/stack/arguments.ts";
 import { print, printNote, onOneLine } from "../lib/host/printable.ts";
 
@@ -40,6 +40,8 @@ await command(
       const errors = queryErrors({ ...query, from: memberNameOf(agent) }, agent.options);
       if (errors.length > 0) throw new UserError(errors.join("\n"));
       const asked = await findRecipients(rpc, query, options.tag);
+      if (expected === "all" && nodes.length + options.tag.length === 0)
+        for (const text of await describeUnasked(target, agent, asked)) printNote(text);
       const tally = new QueryTally(asked, silent);
       const width = Math.max(...asked.map((name) => name.length));
       const start = performance.now();

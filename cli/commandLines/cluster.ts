@@ -132,7 +132,8 @@ export const serfCommands = {
   rotateKey: {
     name: "rotate-key",
     summary: "Replaces the gossip key while all members keep running.",
-    details: "Continues a rotation that was interrupted.",
+    details:
+      "Runs `up`, which also deploys your other changes. Continues a rotation that was interrupted.",
     example: "--stack staging",
     state: "usable",
     changesStack: true,

@@ -55,7 +55,7 @@ export const deployCommands = {
     example: "--stack staging",
     options: {
       volumes: { help: "also removes the data of apps and workloads, unless retainData is true" },
-      yes: { help: "does not ask before it cleans up after a lost or outdated state" },
+      yes: { help: "does not ask before it removes what the state does not have" },
       state: {
         value: "ID",
         multiple: true,

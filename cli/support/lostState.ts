@@ -3,6 +3,7 @@ import {
   describeObjects,
   describeOwner,
   type FoundState,
+  isDataVolume,
   readObjects,
   removeObjects,
   selectObjects,
@@ -80,8 +81,11 @@ export async function removeLost(
     printKeptVolumes(all, isKept, unlabelled);
     return [];
   }
+  const others = withoutVolumes(objects, (name) => isDataVolume(labels, name));
+  const hasOnlyData = statesOfObjects(others).length + agents.length === 0;
   const summary = [
-    stateError ?? `Stack ${stack} is not in the state.`,
+    stateError ??
+      `Stack ${stack} ${hasOnlyData ? "is not up, but has data" : "is not in the state"}.`,
     ...states.flatMap((state) => [
       `The engine has ${describeOwner(stack, state)} (state ${state.identity ?? unidentified}):`,
       ...describeObjects(

@@ -28,12 +28,21 @@ import { parseStackName, withOrganization } from "../../lib/host/organization.ts
 import { onOneLine, print } from "../../lib/host/printable.ts";
 import { mapParallel } from "../../lib/host/run.ts";
 import { formatTable } from "../../lib/host/table.ts";
+import { recordedDataVolumes } from "../../lib/cluster/data/groupVolumes.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { ttlSeconds } from "../../lib/settings/ownership.ts";
 import { listSwarmOwnershipRecords } from "../../lib/cluster/swarm/inventory.ts";
 import { interruptible } from "./interruptible.ts";
 import { confirmAtTerminal } from "./stack/question.ts";
-import { keptVolumes, ownerOf, readStack, readState, stacksThatAreUp } from "./stack/state.ts";
+import {
+  keptVolumes,
+  noState,
+  ownerOf,
+  readStack,
+  readState,
+  type StackState,
+  stacksThatAreUp,
+} from "./stack/state.ts";
 
 /** A stack as the command lists it. */
 export type ListedStack = EngineStack & {
@@ -87,7 +96,7 @@ export function ageText(seconds: number | null): string {
 /** How many states are read at once; each takes a run of Pulumi. */
 const readConcurrency = 4;
 
-/** Returns the stacks, and the data volumes that no container uses. */
+/** Returns the stacks, and the data volumes that neither a container nor a state uses. */
 export async function readStacks(engine: Engine, env: NodeJS.ProcessEnv) {
   const [containers, networks, volumes, unused, swarmOwnershipRecords, info, up] =
     await Promise.all([
@@ -101,26 +110,28 @@ export async function readStacks(engine: Engine, env: NodeJS.ProcessEnv) {
     ]);
   const now = Date.parse((info as { readonly SystemTime: string }).SystemTime);
   const found = stacksIn({ containers, networks, volumes, swarmOwnershipRecords }, now);
+  const declared = new Set<string>();
   const stacks = await mapParallel(found, readConcurrency, async ({ stack, ids }) => {
     // Pulumi lists the stacks of all organizations. The state that is read is the one in the command's organization.
     const isUp = up.some((name) => parseStackName(name).name === stack.name);
-    const state = isUp ? await locateState(stack.name, ids, env) : "elsewhere";
+    const recorded = isUp ? await readState(stack.name, env) : noState;
+    for (const name of recordedDataVolumes(recorded.resources)) declared.add(name);
+    const state = locateState(recorded, ids);
     return { ...(state === "here" ? withHostAgent(stack) : stack), state };
   });
   const kept = unused.filter((volume) => {
     const stack = stackOf(volume);
-    return stack !== undefined && isDataVolume(labelsOf(project, stack), volume.name);
+    if (stack === undefined || declared.has(volume.name)) return false;
+    return isDataVolume(labelsOf(project, stack), volume.name);
   });
   return { stacks, kept };
 }
 
 /** Another clone may have a stack of the same name on this engine, so the name alone proves nothing. */
-async function locateState(
-  name: string,
+function locateState(
+  { resources, stateError }: StackState,
   ids: ReadonlySet<string>,
-  env: NodeJS.ProcessEnv,
-): Promise<ListedStack["state"]> {
-  const { resources, stateError } = await readState(name, env);
+): ListedStack["state"] {
   if (stateError !== undefined) return "unreadable";
   return readRecordedState(resources).ids.isDisjointFrom(ids) ? "elsewhere" : "here";
 }

@@ -41,7 +41,7 @@ export function verdictOf(
   const effects = [
     ...programs.flatMap((program) => programEffects(program, settings)),
     ...editedTemplates.map((group): Effect => ["The workload", group, "gets new templates"]),
-    ...changedScripts(changed).map((name): Effect => ["The handler", name, "changes"]),
+    ...changedScripts(preview.steps ?? []).map((name): Effect => ["The handler", name, "changes"]),
     ...changed.filter(isUsersResource).flatMap(resourceEffect),
   ];
   if (effects.length === 0 && !members.hasChanges) {

@@ -22,6 +22,7 @@ import {
 } from "./preview.ts";
 import { lifecycleInputs, otherReason, reasonsOf } from "./reasons.ts";
 import type { SettingChange } from "./settings.ts";
+import { upgradeNotes } from "./workloads.ts";
 
 /**
  * `returns`: the member is down and is recreated. `reloads`: its agent applies new tags, handlers or join addresses.
@@ -235,6 +236,8 @@ export function changedScripts(steps: readonly PreviewStep[]): string[] {
       ),
     );
     if (actionOf(step) !== "update" || !before || !after) return [];
+    // Up to 0.5.0 the scripts were in the image, so nothing says whether they were edited.
+    if (!before.scriptHashes && upgradeNotes(steps).length > 0) return [];
     return differingKeys(before.scriptHashes ?? {}, after.scriptHashes ?? {});
   });
   // Each Docker engine has such a step.

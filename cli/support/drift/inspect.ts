@@ -1,4 +1,5 @@
 /** Inspects a cluster for `status` and `drift`. topology.ts chooses between containers and Swarm services. */
+import { recordedDataVolumes } from "../../../lib/cluster/data/groupVolumes.ts";
 import type { OwnMember } from "../../../lib/cluster/membership/own.ts";
 import type { PeerStatus } from "../../../lib/cluster/membership/peers.ts";
 import { checkReachability } from "../../../lib/cluster/membership/reachability.ts";
@@ -176,7 +177,9 @@ export async function unrecorded(target: Stack): Promise<{
   const isJobRun = ({ labels }: Labelled) => !isLost && labels[roleLabel] === jobRole;
   const unknown = selectObjects(objects, (found) => !recorded.has(found.id) && !isJobRun(found));
   const isKept = keptVolumes(target);
-  const inUse = mountedVolumeNames(objects.containers);
+  const inUse = mountedVolumeNames(objects.containers).union(
+    new Set(recordedDataVolumes(target.resources)),
+  );
   const leftovers = withoutVolumes(unknown, isKept);
   // The state records an image by its name as well.
   const lines = describeObjects(isLost ? leftovers : { ...leftovers, images: [] });

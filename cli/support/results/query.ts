@@ -41,6 +41,18 @@ export async function explainSilence(
   }
 }
 
+/** The stack's members that a query has left out because they are down, for those who expect an answer from all. */
+export async function describeUnasked(
+  target: Stack,
+  agent: Agent,
+  asked: readonly string[],
+): Promise<string[]> {
+  const { own } = await findRecipients(target, agent);
+  return own
+    .filter(({ name, absence }) => absence !== undefined && !asked.includes(name))
+    .map(({ name, absence }) => `warning: ${onOneLine(name)} was not asked, since ${absence!}.`);
+}
+
 /** The outcome of a member whose response has not arrived. */
 function withoutResponse(outcome: Outcome): Outcome {
   const { member, status, answer } = outcome;

@@ -61,6 +61,7 @@ export async function findRecipients(target: Stack, agent: Agent): Promise<Recip
   const own = [...names].map((name): Recipient => {
     const container = containers.find((candidate) => candidate.name === withoutSuffix(name));
     const { status = "missing", address = "" } = members.find((entry) => entry.name === name) ?? {};
+    if (container?.state === "paused") return absent(name, "its container is paused");
     if (container?.isRunning === false) return absent(name, "its container is not running");
     if (status !== "alive") return absent(name, `its status in Serf is ${status}`);
     if (container === undefined && withoutSuffix(name) === host && hostAgentIn !== "container")

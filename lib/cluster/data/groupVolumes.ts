@@ -25,7 +25,7 @@ import {
   stackLabel,
   workloadLabel,
 } from "../../naming/labels.ts";
-import type { Outputs } from "../../naming/resourceTypes.ts";
+import { containerType, type Outputs, type RecordedResource } from "../../naming/resourceTypes.ts";
 import { joinerName, namesFromLabels } from "../../naming/names.ts";
 import { configFolder, eventsFolder } from "../../serf/config.ts";
 import type { Program } from "../../settings/program/program.ts";
@@ -246,4 +246,11 @@ export function dataMountsIn({ volumes, labels }: Outputs): Mount[] {
     labels: Object.fromEntries(labelsIn(labels)),
     volumes: Object.fromEntries(named),
   });
+}
+
+/** The volumes of a state's containers. They are in use even while such a container is gone, since the next `up` mounts them. */
+export function recordedDataVolumes(resources: readonly RecordedResource[]): string[] {
+  return resources
+    .filter(({ type }) => type === containerType)
+    .flatMap(({ outputs = {} }) => dataMountsIn(outputs).map(({ name }) => name));
 }

@@ -77,3 +77,20 @@ test("without a state, what the engine has is drift, and an empty engine is an e
     "Stack test is not up",
   );
 });
+
+test("the advice to delete kept data leaves out the volume of a member whose container is gone", async () => {
+  const [declared, surplus] = ["serf-test-db-1-data", "serf-test-db-2-data"];
+  for (const name of [declared, surplus]) engine.addVolume(name);
+  const volumes = [{ volumeName: declared, containerPath: "/data" }];
+  const config = {
+    groups: { db: { count: 1, workload: { image: "db:1", volumes: { data: "/data" } } } },
+  };
+  await invoke("drift", [], {
+    engines: [engine],
+    config,
+    resources: [...resources, ...stateOf([[types.container, "db-1", { id: "db-1", volumes }]])],
+  });
+  expect(console.error).toHaveBeenCalledExactlyOnceWith(
+    expect.stringContaining(`volume rm ${surplus}\``),
+  );
+});

@@ -241,6 +241,7 @@ test.concurrent.for(recordedStacks)("%s changes only as listed", async (stack, {
   const review = textReview(preview, { stack, maxUnavailable: upgrade.maxUnavailable });
   expect(review).toContain(upgrade.verdict);
   expect(review).toContain("the upgrade replaces every member once");
+  expect(review).not.toContain("The handler");
   if (!stack.includes("site")) return;
   expect(review).toContain("The proxy of web is replaced");
   expect(review.includes("The job scheduler is replaced")).toBe(stack !== "released-site-050");

@@ -66,6 +66,7 @@ test("the data of a stopped stack is removed only with --volumes and --yes", asy
   await expect(removeLost(stopped(), { ...consent, yes: false })).rejects.toThrow(
     "`npm stop -- --stack test --yes --volumes` removes all of it.",
   );
+  expect(printed.at(-1)).toMatch(/^Stack test is not up, but has data\./);
   await removeLost(stopped({ retainData: true }), consent);
   await expect(removeLost(stopped({ protect: true }), consent)).rejects.toThrow("is protected");
   expect(volumes()).toEqual([data]);

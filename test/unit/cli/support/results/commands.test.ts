@@ -211,3 +211,21 @@ test.each([
   expect(stderr).toContain("laptop");
   expect(code).toBe(0);
 });
+
+test("a query that expects all members names those that were down, unless it has a filter", async () => {
+  const { engine, run } = cluster([succeeded], { "serf-test-a": "left", "serf-test-b": "left" });
+  const joiner = { ...labels, "serf.role": "joiner" };
+  engine.addContainer("serf-test-a", { labels: joiner, state: "exited" });
+  engine.addContainer("serf-test-c", { labels: joiner, state: "paused" });
+  const warnings = async (...args: string[]) => {
+    await expect(run("query", "ask", "--expect=all", ...args)).rejects.toThrow("0 answered");
+    const lines = vi.mocked(console.error).mock.calls.flat();
+    vi.restoreAllMocks();
+    return lines.filter((line) => String(line).startsWith("warning"));
+  };
+  expect(await warnings()).toEqual([
+    "warning: serf-test-a was not asked, since its container is not running.",
+    "warning: serf-test-c was not asked, since its container is paused.",
+  ]);
+  expect(await warnings("--node=seed")).toEqual([]);
+});
