@@ -88,37 +88,47 @@ export async function confirmReplacement(
 
 /** The caller holds the lock. */
 export async function replaceData(target: Stack, replacement: Replacement): Promise<void> {
-  const { group, file, previousFile, owner } = replacement;
+  const { group, file, previousFile } = replacement;
   const { started, hasSaved } = await interruptible((signal) =>
     restoreInPlace(replacement, signal),
   );
   print(`${group} has the data of ${file}.`);
-  if (hasSaved) {
-    print(
-      `To go back, run ${inPlaceCommand(target, group, previousFile)}. Otherwise delete that file when you no longer need it.`,
-    );
-  }
+  const wayBack = hasSaved && `To go back, run ${inPlaceCommand(target, group, previousFile)}.`;
+  if (wayBack) print(`${wayBack} Otherwise delete that file when you no longer need it.`);
   if (started.length === 0) {
     print(`${upCommand(target.stack)} starts ${group} with this data.`);
     return;
   }
+  const failures = await findFailures(target, replacement, started);
+  if (failures.length > 0) {
+    // Last, since the logs in a failure push the lines above out of sight.
+    const outcome = `${group} keeps the data of ${file}. ${wayBack || ""}`.trimEnd();
+    throw new UserError([...failures, outcome].join("\n"));
+  }
+  print(`Running again: ${started.map(({ name }) => name).join(", ")}.`);
+}
+
+/** Waits for the containers that were started again, and describes those that do not recover. */
+async function findFailures(
+  target: Stack,
+  replacement: Replacement,
+  started: readonly FoundContainer[],
+): Promise<string[]> {
   const { groups } = target.settings;
   const convergenceTimeout = Number(target.settings.value("convergenceTimeout") ?? 60);
   const members = started.filter(hasWorkload);
-  await awaitWorkloads(members, readyTimeouts({ groups, convergenceTimeout })).catch(
-    (error: unknown) => {
-      throw new UserError((error as Error).message);
-    },
-  );
-  const absent = await awaitReturn(target.engines, owner.labels, members);
-  const failures = [
+  try {
+    await awaitWorkloads(members, readyTimeouts({ groups, convergenceTimeout }));
+  } catch (error) {
+    return [(error as Error).message];
+  }
+  const absent = await awaitReturn(target.engines, replacement.owner.labels, members);
+  return [
     ...absent.map(
       (name) => `${name} runs, but has not rejoined the cluster; run ${upCommand(target.stack)}.`,
     ),
     ...(await findUnhealthyApps(target, replacement, started)),
   ];
-  if (failures.length > 0) throw new UserError(failures.join("\n"));
-  print(`Running again: ${started.map(({ name }) => name).join(", ")}.`);
 }
 
 async function findUnhealthyApps(

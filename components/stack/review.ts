@@ -5,10 +5,11 @@ import { describeContainer } from "../../lib/cluster/containers/description.ts";
 import type { Secrets } from "../../lib/cluster/configuration/configurations.ts";
 import { specOf } from "../../lib/cluster/plan/agents.ts";
 import { commandInputs } from "../../lib/cluster/state/recorded.ts";
-import { labelList, workloadLabel } from "../../lib/naming/labels.ts";
+import { labelList, labelsIn, memberLabel, workloadLabel } from "../../lib/naming/labels.ts";
 import { containerType } from "../../lib/naming/resourceTypes.ts";
 import { isReviewed, recordFact } from "../../lib/review/facts.ts";
 import type { PreviewStep } from "../../lib/review/preview.ts";
+import { programChanges, removedDataWarnings } from "../../lib/review/programs.ts";
 import {
   hiddenValue,
   recordedSettings,
@@ -41,8 +42,10 @@ export function describeChange(plan: StackPlan): void {
     return;
   }
   // A review says the same, from Pulumi's own steps.
-  const { warnings, notes } = workloadSummary(expectedSteps(plan), plan.settings.maxUnavailable);
-  warn([...warnings, ...notes]);
+  const steps = expectedSteps(plan);
+  const { warnings, notes } = workloadSummary(steps, plan.settings.maxUnavailable);
+  const apps = programChanges(steps).filter(({ kind }) => kind === "app");
+  warn([...warnings, ...notes, ...removedDataWarnings(apps)]);
 }
 
 function recordFacts(plan: StackPlan): void {
@@ -85,12 +88,15 @@ function addressChanges(
   return [...single, ...listed].filter((change) => change.before !== change.after);
 }
 
-/** The steps that Pulumi is going to plan for the recorded containers, as far as they are those of joiners. */
+/** The steps that Pulumi is going to plan for the recorded containers, as far as they are those of joiners and apps. */
 function expectedSteps({ recorded, agents, generations }: StackPlan): PreviewStep[] {
   const planned = new Map(agents.joiners.map((member) => [member.name, member]));
   const containers = recorded.resources.filter(({ type }) => type === containerType);
   return containers.map(({ urn, type, outputs }) => {
     const oldState = { type, inputs: outputs };
+    // Of an app's instance, only whether it stays matters here.
+    if (planned.has(labelsIn(outputs["labels"]).get(memberLabel) ?? ""))
+      return { op: "same", urn, oldState, newState: oldState };
     const member = planned.get(String(outputs["name"]));
     if (member === undefined) return { op: "delete", urn, oldState };
     const { name, container, engine } = member;

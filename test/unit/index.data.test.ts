@@ -256,6 +256,15 @@ test("a workload is told what to add for a folder of its image", async () => {
     expect(await warningsOf({ [key]: { data: "/data/" } })).not.toContain("keeps data");
 });
 
+test("a preview warns when an app's data goes offline, and only then", async () => {
+  const site = { ...(await running({ db: { ...db, count: 2 } })), preview: true };
+  const warningsOf = async (apps: Apps) => (await accepted(site, apps)).warnings;
+  expect(await warningsOf({})).toContain("The app db is removed, and its data goes offline.");
+  expect(await warningsOf({ db })).toContain("The app db loses 1 of 2 instances");
+  for (const kind of kinds)
+    expect(await warningsOf({ db: { ...db, kind, count: 2 } })).not.toContain("offline");
+});
+
 describe("a preview of a stopped stack, whose volume the user has created", () => {
   const preview = (engine: FakeEngine, app: Apps[string]) => {
     engine.addVolume("serf-test-db-1-rows");

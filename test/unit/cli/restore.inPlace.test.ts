@@ -131,9 +131,9 @@ test.each([
   engine.duringCopy = (direction) => {
     if (direction === failing) throw new Error("no space left");
   };
-  await expect(restore()).rejects.toThrow(
-    "no space left. db has the data that it had before the restore.",
-  );
+  const message = await restore().catch(String);
+  expect(message).toContain("no space left. db has the data that it had before the restore.");
+  expect(/its copy, \S+db-before-restore/.test(String(message))).toBe(failing === "in");
   expect(actions).toEqual(expected);
   expect(states()).toEqual(["db running always"]);
   expect(Object.keys(engine.data)).toEqual([volume]);
@@ -153,9 +153,11 @@ test("if the previous data cannot be put back, nothing starts until a later comm
   expect(engine.printed.join()).toContain("A restore was interrupted. db has the data that it had");
 });
 
-test("an app that is not healthy on the restored data is an error, after the undo command was printed", async () => {
+test("an app that is not healthy on the restored data is an error, which ends with the way back", async () => {
   vi.mocked(findUnhealthy).mockResolvedValue(["db-1 does not answer."]);
-  await expect(restore()).rejects.toThrow("db-1 does not answer.");
+  await expect(restore()).rejects.toThrow(
+    /^db-1 does not answer\.\ndb keeps the data of .* To go back, run .*db-before-restore/,
+  );
   expect(vi.mocked(findUnhealthy).mock.lastCall![0]).toMatchObject([
     { id: "db-1", check: { port: 5432 } },
   ]);

@@ -1,5 +1,6 @@
 /** Replaces the data in a group's volumes with that of a backup, while the rest of the stack keeps running. */
 import { randomUUID } from "node:crypto";
+import { existsSync } from "node:fs";
 import type { Engine } from "../../../docker/engine.ts";
 import type { FoundContainer, FoundVolume } from "../../../docker/found.ts";
 import { findContainers, inspect, listOwnContainers } from "../../../docker/inventory.ts";
@@ -144,7 +145,8 @@ export async function restoreInPlace(replacement: Replacement, signal: AbortSign
     await endRestore(replacement, journal).catch((failure: unknown) => {
       throw new UserError(`${reason}. ${(failure as Error).message}`);
     });
-    throw new UserError(`${reason}. ${describeOutcome(journal)}`);
+    const copy = existsSync(previousFile) ? ` You no longer need its copy, ${previousFile}.` : "";
+    throw new UserError(`${reason}. ${describeOutcome(journal)}${copy}`);
   }
   const complete: Journal = { ...journal, outcome: "new" };
   await writeJournal(replacement, complete).catch((error: unknown) => {
