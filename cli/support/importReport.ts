@@ -29,7 +29,7 @@ const ofAllApps = [
 ];
 
 const unknownEnvFiles =
-  "env_file: this Compose does not say which files it has read. Check that none is outside the project, or install version 2.35 or newer.";
+  "env_file: this Compose does not say which files it has read. Check that none is outside the project, or install a current version.";
 
 export function importReport(source: Source, imported: ImportedStack): ImportReport {
   const leftOut = leftOutServices(source, imported);

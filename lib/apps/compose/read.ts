@@ -2,11 +2,11 @@
 import type { ExecFileException } from "node:child_process";
 import { dirname, resolve } from "node:path";
 import { UserError } from "../../host/errors.ts";
-import { isNestedTooDeeply, nestingError } from "../../host/json.ts";
+import { isMap, isNestedTooDeeply, nestingError } from "../../host/json.ts";
 import { onOneLine } from "../../host/printable.ts";
 import { CommandError, run, runWithErrorOutput } from "../../host/run.ts";
 import type { StartOptions } from "./containers.ts";
-import { findInputs, type Inputs } from "./inputs.ts";
+import { findInputs, type Inputs, servicesIn } from "./inputs.ts";
 import type { ComposeProject, ComposeService } from "./model.ts";
 
 /** The plugin of the docker client, and the standalone program. */
@@ -43,26 +43,48 @@ export async function readCompose(
   try {
     const { stdout, stderr } = await compose("config", "--format", "json");
     refuseUnsetVariables(stderr);
-    const unresolved = await compose("config", "--format", "json", "--no-env-resolution").catch(
-      (error: unknown) => {
-        if (!(error instanceof CommandError && error.stderr.includes("unknown flag"))) throw error;
-      },
-    );
-    const project = withEnvFiles(parseProject(stdout), parseProject(unresolved?.stdout ?? stdout));
+    const inputs = findInputs(files, envFiles);
+    const unresolved = await readUnresolved(compose, inputs);
+    const project = withEnvFiles(parseProject(stdout), unresolved);
     const listsEnvFiles = unresolved !== undefined;
     const all = await servicesOfAllProfiles(compose, listsEnvFiles);
     const disabled = Object.fromEntries(all.filter(([name]) => !project.services?.[name]));
     const folder = files[0] === undefined ? resolve() : dirname(files[0]);
-    const inputs = findInputs(files, envFiles);
     return { project, disabled, folder, ...inputs, program: found.join(" "), listsEnvFiles };
   } catch (error) {
     throw error instanceof CommandError ? refusal(error, timeout) : error;
   }
 }
 
+type Compose = (...args: string[]) => Promise<{ readonly stdout: string }>;
+
+/** The project with each service's `env_file`; undefined if this Compose does not name them all. */
+async function readUnresolved(
+  compose: Compose,
+  { documents }: Inputs,
+): Promise<ComposeProject | undefined> {
+  const read = async (...args: string[]) =>
+    parseProject(
+      (await compose("config", "--format", "json", ...args, "--no-env-resolution")).stdout,
+    );
+  const filesOf = ({ services = {} }: ComposeProject) =>
+    Object.values(services).flatMap(({ env_file: files = [] }) => files);
+  const project = await read().catch((error: unknown) => {
+    if (error instanceof CommandError && error.stderr.includes("unknown flag")) return undefined;
+    throw error;
+  });
+  const isExpected = documents
+    .flatMap(servicesIn)
+    .some((service) => isMap(service) && "env_file" in service);
+  if (project === undefined || !isExpected || filesOf(project).length > 0) return project;
+  // Compose 2.40 honors the option only if it leaves variables as they are, also those in a path.
+  const literal = await read("--no-interpolate").catch(() => undefined);
+  return literal && filesOf(literal).every(({ path }) => !path.includes("$")) ? literal : undefined;
+}
+
 /** Only their names are known if Compose insists on an env file that a profile's service lacks. */
 async function servicesOfAllProfiles(
-  compose: (...args: string[]) => Promise<{ readonly stdout: string }>,
+  compose: Compose,
   canSkipEnvFiles: boolean,
 ): Promise<[string, ComposeService][]> {
   const config = async (...args: string[]) =>
@@ -81,9 +103,9 @@ async function servicesOfAllProfiles(
 }
 
 /** Compose merges env files into `environment`, and then no longer says where they are. */
-function withEnvFiles(project: ComposeProject, unresolved: ComposeProject): ComposeProject {
+function withEnvFiles(project: ComposeProject, unresolved?: ComposeProject): ComposeProject {
   const services = Object.entries(project.services ?? {}).map(([name, service]) => {
-    const files = unresolved.services?.[name]?.env_file;
+    const files = unresolved?.services?.[name]?.env_file;
     return [name, { ...service, ...(files && { env_file: files }) }] as const;
   });
   return { ...project, services: Object.fromEntries(services) };

@@ -185,7 +185,8 @@ describeUnless(whyHostsUnavailable(), "changes of a cluster across machines", ()
     await expect.poll(async () => census(await laptop.members()), soon).toEqual(joined);
     await a.docker("restart", `serf-${stack}-web-1`);
     await expect.poll(() => aliveAt(a, "web-1").catch(String), soon).toEqual(joined);
-    await a.project.succeed("drift");
+    // The workload counts as ready only after its `minUptime`.
+    await expect.poll(() => a.project.run("drift"), soon).toMatchObject({ code: 0 });
     expect(await a.project.refuse("preview", "--summary")).toMatch(
       /encrypted-gossip[^]*encryptGossip must be true/,
     );

@@ -35,6 +35,24 @@ test("a Compose that cannot list env files still reads the project", async () =>
   expect(await readCompose([])).toMatchObject({ listsEnvFiles: false, project: { name: "shop" } });
 });
 
+test.each([
+  ["/shop/a.env", true],
+  ["/shop/${STAGE}.env", false],
+])(
+  "a Compose that names %s only without interpolation lists env files: %s",
+  async (path, lists) => {
+    const file = join(temporaryFolder(), "compose.yaml");
+    writeFileSync(file, "services: { web: { env_file: a.env } }");
+    const web = { env_file: [{ path }] };
+    fakeCompose(`case "$*" in
+    *--no-interpolate*) echo '${JSON.stringify({ services: { web } })}';;
+    *) echo '{"name": "shop", "services": {"web": {}}}';;
+  esac`);
+    const { listsEnvFiles, project } = await readCompose([file]);
+    expect([listsEnvFiles, project.services]).toEqual([lists, { web: lists ? web : {} }]);
+  },
+);
+
 test("the services of profiles are read, or at least named", async () => {
   const withProfiles = async (answer: string) => {
     fakeCompose(`case "$*" in
