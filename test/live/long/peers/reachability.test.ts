@@ -126,7 +126,8 @@ describeUnless(whyHostsUnavailable(), "the reachability of a machine's members",
     } finally {
       await laptop.host.heal();
     }
-    await laptop.serf("join", a.peer);
+    // The kernel may still remember that the address did not answer.
+    await expect.poll(() => laptop.serf("join", a.peer), soon).toContain("Successfully joined");
     await expectAlive();
   });
 
