@@ -116,7 +116,8 @@ test("a restart fails an `up` that replaces all at once, and the next fails whil
   expect((await up("fail")).output).toMatch(
     /did not keep running.*web-1: its container exited once.*out of luck/s,
   );
-  await docker(["exec", named("web-1"), "killall", "httpd"]);
+  // The `up` fails as soon as the container has restarted, which may be before its server runs.
+  await vi.waitFor(() => docker(["exec", named("web-1"), "killall", "httpd"]), 30_000);
   const { output, replaced } = await up("fail");
   expect(output).toMatch(/not ready after 30 s.*web-1: its workload does not accept connections/s);
   expect(replaced).toEqual([]);
