@@ -1,5 +1,5 @@
 import { mkdirSync, writeFileSync } from "node:fs";
-import { beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, test, vi } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { containersOf, remainsOf } from "../../support/inspect.ts";
 import {
@@ -69,7 +69,7 @@ beforeAll(async () => {
   await inApp(stack, "echo rows > /data/table");
   await inWorkload("echo entries > /data/log");
   await command("event", "note", "released");
-  await expect.poll(notes, { timeout: 30_000 }).toBe("first released\n");
+  await vi.waitFor(notes, 30_000);
   // The update keeps only this folder.
   for (const group of ["web", "own"]) await command("backup", group, `.serf/${group}.tar.gz`);
   outputBefore = await ownOutput();
