@@ -219,9 +219,9 @@ test("a query that expects all members names those that were down, unless it has
   engine.addContainer("serf-test-c", { labels: joiner, state: "paused" });
   const warnings = async (...args: string[]) => {
     await expect(run("query", "ask", "--expect=all", ...args)).rejects.toThrow("0 answered");
-    const lines = vi.mocked(console.error).mock.calls.flat();
+    const lines = vi.mocked(console.error).mock.calls.flat().map(String);
     vi.restoreAllMocks();
-    return lines.filter((line) => String(line).startsWith("warning"));
+    return lines.filter((line) => line.startsWith("warning"));
   };
   expect(await warnings()).toEqual([
     "warning: serf-test-a was not asked, since its container is not running.",
