@@ -93,8 +93,8 @@ export async function replaceData(target: Stack, replacement: Replacement): Prom
     restoreInPlace(replacement, signal),
   );
   print(`${group} has the data of ${file}.`);
-  const wayBack = hasSaved && `To go back, run ${inPlaceCommand(target, group, previousFile)}.`;
-  if (wayBack) print(`${wayBack} Otherwise delete that file when you no longer need it.`);
+  const undoAdvice = hasSaved && `To go back, run ${inPlaceCommand(target, group, previousFile)}.`;
+  if (undoAdvice) print(`${undoAdvice} Otherwise delete that file when you no longer need it.`);
   if (started.length === 0) {
     print(`${upCommand(target.stack)} starts ${group} with this data.`);
     return;
@@ -102,7 +102,7 @@ export async function replaceData(target: Stack, replacement: Replacement): Prom
   const failures = await findFailures(target, replacement, started);
   if (failures.length > 0) {
     // Last, since the logs in a failure push the lines above out of sight.
-    const outcome = `${group} keeps the data of ${file}. ${wayBack || ""}`.trimEnd();
+    const outcome = `${group} keeps the data of ${file}. ${undoAdvice || ""}`.trimEnd();
     throw new UserError([...failures, outcome].join("\n"));
   }
   print(`Running again: ${started.map(({ name }) => name).join(", ")}.`);

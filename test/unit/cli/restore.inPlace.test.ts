@@ -153,7 +153,7 @@ test("if the previous data cannot be put back, nothing starts until a later comm
   expect(engine.printed.join()).toContain("A restore was interrupted. db has the data that it had");
 });
 
-test("an app that is not healthy on the restored data is an error, which ends with the way back", async () => {
+test("an app that is not healthy on the restored data is an error, which ends with the undo command", async () => {
   vi.mocked(findUnhealthy).mockResolvedValue(["db-1 does not answer."]);
   await expect(restore()).rejects.toThrow(
     /^db-1 does not answer\.\ndb keeps the data of .* To go back, run .*db-before-restore/,
