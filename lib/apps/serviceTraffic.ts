@@ -4,7 +4,13 @@ import { type SwarmTasksInput, waitForTasks } from "../cluster/swarm/convergence
 import { localViews } from "../cluster/swarm/members.ts";
 import type { Engine } from "../docker/engine.ts";
 import { endingOf, searchedLines, taskLog } from "../docker/logs.ts";
-import { listSwarmObjects, readSwarm, scaleService, type SwarmTask } from "../docker/swarm.ts";
+import {
+  lastFailedTask,
+  listSwarmObjects,
+  readSwarm,
+  scaleService,
+  type SwarmTask,
+} from "../docker/swarm.ts";
 import { poll } from "../host/poll.ts";
 import { quoted } from "../host/printable.ts";
 import { appRole, groupLabel, roleLabel } from "../naming/labels.ts";
@@ -29,7 +35,7 @@ export async function findServiceFailure(
   engine: Engine,
   input: ServiceTraffic,
 ): Promise<string | undefined> {
-  const { group, isBalanced, check, startTimeout, secrets = [] } = input;
+  const { group, isBalanced, check, startTimeout } = input;
   const tasks = await waitForTasks(engine, input).catch((error: unknown) => error as Error);
   if (tasks instanceof Error) return tasks.message;
   if (!isBalanced && check === undefined) return undefined;
@@ -40,15 +46,26 @@ export async function findServiceFailure(
       ? await awaitServers(engine, view, { backend: group, addresses, timeout: startTimeout })
       : await probeInstances(engine, addresses, check, view.name, startTimeout);
   if (failure === undefined) return undefined;
-  // From the earlier observation, because the task may have exited since.
-  const instance = tasks.swarm.tasks.find(
+  const checked = tasks.swarm.tasks.find(
     ({ isRunning, address }) => isRunning && addresses.includes(address!),
   );
-  const log = endingOf(await taskLog(engine, instance?.id ?? "", searchedLines, secrets), logLines);
+  const log = checked === undefined ? "" : await instanceLog(engine, input, checked);
   return (
     `${failure[0]} ${isBalanced ? "sends it no requests: " : ""}${failure[1]}. Fix the setting or the app, and run \`up\` again.` +
     (log === "" ? "" : ` The log of an instance ends:\n${quoted(log)}`)
   );
+}
+
+/** The end of an instance's log. If the app keeps exiting, Swarm has removed the task that was checked, so a later one is read. */
+async function instanceLog(
+  engine: Engine,
+  input: ServiceTraffic,
+  checked: SwarmTask,
+): Promise<string> {
+  const { tasks } = await readSwarm(engine, input);
+  const failed = lastFailedTask(tasks.filter(({ service }) => service === checked.service));
+  const { id } = failed ?? checked;
+  return endingOf(await taskLog(engine, id, searchedLines, input.secrets ?? []), logLines);
 }
 
 /** Includes the tasks of the previous service. */

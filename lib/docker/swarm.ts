@@ -206,6 +206,14 @@ export function taskFrom(
   };
 }
 
+/** The task that has failed most recently. Swarm keeps only the last five tasks of each replica, with their logs. */
+export function lastFailedTask(tasks: readonly SwarmTask[]): SwarmTask | undefined {
+  return tasks
+    .filter(({ error }) => error)
+    .toSorted((a, b) => a.since.localeCompare(b.since))
+    .at(-1);
+}
+
 /** An engine's Swarm membership, as reported by `GET /info`. */
 export interface SwarmMembership {
   readonly LocalNodeState: string;

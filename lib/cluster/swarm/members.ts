@@ -5,7 +5,7 @@ import { type ExpectedMember, compareNames } from "../../serf/members.ts";
 import { runningAgentContainers, type FoundContainer } from "../../docker/found.ts";
 import { listContainers } from "../../docker/inventory.ts";
 import { type View, containerView } from "../membership/views.ts";
-import type { Swarm, SwarmTask } from "../../docker/swarm.ts";
+import { lastFailedTask, type Swarm, type SwarmTask } from "../../docker/swarm.ts";
 import type { PlannedService } from "./plan.ts";
 
 export interface DeclaredService extends Pick<PlannedService, "name" | "group" | "replicas"> {
@@ -66,18 +66,11 @@ export function compareSwarm(
     const isRolledBack =
       update.startsWith("rollback_") && service.labels[specLabel] !== declaration.spec;
     const isRefused = update === "paused" || isRolledBack;
-    const lastFailedTask = serviceTasks
-      .filter(({ error }) => error)
-      .toSorted((a, b) => a.since.localeCompare(b.since))
-      .at(-1);
+    const failed = lastFailedTask(serviceTasks);
     const withReason = (text: string): ServiceFailure =>
-      lastFailedTask === undefined
+      failed === undefined
         ? { service: declaration.name, problem: text }
-        : {
-            service: declaration.name,
-            problem: `${text}: ${lastFailedTask.error!}`,
-            task: lastFailedTask.id,
-          };
+        : { service: declaration.name, problem: `${text}: ${failed.error!}`, task: failed.id };
     const status = `the update is ${update}`;
     if (isRefused) {
       refused.push(withReason(message || update));

@@ -17,7 +17,11 @@ const stack = "e2e-output-services";
 describeUnless(whyHostsUnavailable(), "the output of an app's service", () => {
   const { bed, project, onBed } = stackOnBed(stack, { engines: 1, managers: 1 });
 
-  async function configure(script: string, convergenceTimeout = 120): Promise<void> {
+  async function configure(
+    script: string,
+    convergenceTimeout = 120,
+    startTimeout = 5,
+  ): Promise<void> {
     project.writeImage("plain", []);
     const command = ["sh", "-c", `${printSecrets}; ${script}`];
     const app = {
@@ -25,7 +29,7 @@ describeUnless(whyHostsUnavailable(), "the output of an app's service", () => {
       command,
       port: 8000,
       init: true,
-      startTimeout: 5,
+      startTimeout,
       ...withSecrets,
     };
     const groups = { web: { count: 1, app } };
@@ -61,6 +65,11 @@ describeUnless(whyHostsUnavailable(), "the output of an app's service", () => {
     ["exits", "exit 1"],
   ])("has no secret in the error about a version that %s", async (_, script) => {
     await configure(script, 30);
+    expectMasked(await project.refuse("start", "--stack", stack));
+  });
+
+  test("is quoted also after Swarm has removed the task that was seen running", async () => {
+    await configure("sleep 2; exit 1", 60, 35);
     expectMasked(await project.refuse("start", "--stack", stack));
   });
 });
