@@ -182,7 +182,8 @@ describeUnless(whyHostsUnavailable(), "a stack of containers on three engines", 
     const smaller = { seed: 1, host: 2, joiner: 4, web: 2 };
     configure({ keyRotation: 1 }, 2);
     await onBed.up(smaller);
-    expect(await everythingOn(bed.engines[2]!)).toBe("");
+    // Docker itself removes the overlay network from the engine, after its last container.
+    await expect.poll(() => everythingOn(bed.engines[2]!), { timeout: 15_000 }).toBe("");
     await onBed.expectNoChange();
     configure({ keyRotation: 1 });
     await onBed.up(whole);
