@@ -150,6 +150,12 @@ describeUnless(whyHostsUnavailable(), "an app of a stack of services", () => {
       Promise.all(running.map(({ engine, id }) => engine.docker([command, id])));
     await inEach("pause");
     try {
+      // The `up` asks the balancers, which need three timed-out checks to notice.
+      const statusOf = async (url: string) =>
+        (await fetch(url, { signal: AbortSignal.timeout(1000) })).status;
+      await expect
+        .poll(() => Promise.all(urls().map(statusOf)), { timeout: 30_000 })
+        .toEqual(urls().map(() => 503));
       expect(await project.refuse("start", "--stack", stack)).toMatch(
         /these are down:\s+groups\.web\.app/,
       );
