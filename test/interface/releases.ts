@@ -13,6 +13,7 @@ export const releases = [
   "9ef7bd76",
   "4d5701c6",
   "96692624",
+  "9d8cba97",
 ];
 
 const root = resolve(import.meta.dirname, "../..");

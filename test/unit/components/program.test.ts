@@ -6,6 +6,7 @@ import { deploy, deployProgram, joinersIn } from "../support/program.ts";
 import program030 from "../../interface/released/9ef7bd76.index.ts";
 import program040 from "../../interface/released/4d5701c6.index.ts";
 import program050 from "../../interface/released/96692624.index.ts";
+import program060 from "../../interface/released/9d8cba97.index.ts";
 import { appsLayer } from "../../../components/apps/appsLayer.ts";
 import { declareBase } from "../../../components/cluster/base.ts";
 import { declareImages } from "../../../components/cluster/images.ts";
@@ -93,6 +94,7 @@ describe.each([
   ["0.3.0", program030],
   ["0.4.0", program040],
   ["0.5.0", program050],
+  ["0.6.0", program060],
 ])("the index.ts of %s", (_, released) => {
   test.each([{}, { join: "gateway" }, { join: "dns" }, { groups, balancer: '{"port": 8080}' }])(
     "declares what today's does with %o",
