@@ -25,6 +25,9 @@ export const releasedWithTemplates = "4d5701c6";
 /** Version 0.5.0. */
 export const releasedWithMetrics = "147f6ea3";
 
+/** Version 0.6.0. */
+export const releasedWithResults = "c5d4c5c1";
+
 const root = resolve(import.meta.dirname, "../../..");
 
 /** Milliseconds for {@link installReleasedTools}. */
