@@ -18,7 +18,7 @@ import { shortNameOf } from "./support/stack/clusters.ts";
 import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
 import { payloadFrom, readablePayload, shownPayload } from "./support/events.ts";
 import { expectationFrom, QueryTally, timeoutFrom } from "./support/queryTally.ts";
-import { outcomeJson } from "./support/results/outcomes.ts";
+import { outcomeJson } from "../lib/cluster/results/outcomes.ts";
 import { describeSilence, describeUnasked, explainSilence } from "./support/results/query.ts";
 import { command } from "./support/stack/arguments.ts";
 import { print, printNote, onOneLine } from "../lib/host/printable.ts";

@@ -5,9 +5,14 @@ import { onOneLine, print, printNote } from "../../../lib/host/printable.ts";
 import { summarizeNames } from "../../../lib/serf/members.ts";
 import type { Agent } from "../agents.ts";
 import type { Stack } from "../stack/state.ts";
-import { collectOutcomes, describeOutcome, type Outcome, outcomeJson } from "./outcomes.ts";
+import {
+  collectOutcomes,
+  describeOutcome,
+  type Outcome,
+  outcomeJson,
+} from "../../../lib/cluster/results/outcomes.ts";
 import { findRecipients } from "./recipients.ts";
-import { Relay, type Sent } from "./relay.ts";
+import { Relay, type Sent } from "../../../lib/cluster/results/relay.ts";
 
 /**
  * @param timeout in seconds.

@@ -4,9 +4,13 @@ import { responseError } from "../../../lib/serf/eventLimits.ts";
 import { summarizeNames } from "../../../lib/serf/members.ts";
 import type { Agent } from "../agents.ts";
 import type { Stack } from "../stack/state.ts";
-import { collectOutcomes, describeOutcome, type Outcome } from "./outcomes.ts";
+import {
+  collectOutcomes,
+  describeOutcome,
+  type Outcome,
+} from "../../../lib/cluster/results/outcomes.ts";
 import { findRecipients } from "./recipients.ts";
-import { Relay, type Sent } from "./relay.ts";
+import { Relay, type Sent } from "../../../lib/cluster/results/relay.ts";
 
 /** Milliseconds; enough to ask again after a lost datagram. */
 const timeout = 1500;

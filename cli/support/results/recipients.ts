@@ -1,6 +1,7 @@
 /** Finds the members whose results count: all of the stack's own, whether they run or not. */
 import { hostNetwork } from "../../../lib/cluster/containers/description.ts";
 import { memberNameOf, namedAgent, ownMembers } from "../../../lib/cluster/membership/own.ts";
+import type { Recipient } from "../../../lib/cluster/results/outcomes.ts";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
 import { compareSwarm } from "../../../lib/cluster/swarm/members.ts";
 import { agentsAmong } from "../../../lib/docker/found.ts";
@@ -14,14 +15,6 @@ import { isGuestName } from "../../../lib/serf/guests.ts";
 import { compareNames } from "../../../lib/serf/members.ts";
 import type { Agent } from "../agents.ts";
 import { currentProject, type Stack } from "../stack/state.ts";
-import type { Addressee } from "./relay.ts";
-
-export interface Recipient extends Addressee {
-  /** Why the member cannot have had the event. Default: it runs. */
-  readonly absence?: string;
-  /** Whether it is the host agent's process, which has no handlers. Default: no. */
-  readonly isProcess?: boolean;
-}
 
 export interface Recipients {
   readonly own: readonly Recipient[];

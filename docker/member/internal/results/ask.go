@@ -41,7 +41,7 @@ type Reply struct {
 }
 
 // Ask reads requests as JSON, and prints a line for each, with the members' replies in their order. So a command needs one
-// connection to one container for any number of members; see cli/support/results/relay.ts.
+// connection to one container for any number of members; see lib/cluster/results/relay.ts.
 func Ask([]string) int {
 	key, err := stackKey()
 	if err != nil {

@@ -1,5 +1,5 @@
 // Package results records what the handlers of user events and queries have done, and reports it to the commands
-// `event --wait` and `query`; see cli/support/results.
+// `event --wait` and `query`; see lib/cluster/results.
 package results
 
 import (

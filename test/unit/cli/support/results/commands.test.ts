@@ -3,7 +3,7 @@ import { createInterface } from "node:readline";
 import { afterEach, expect, test, vi } from "vitest";
 import "../../../../../cli/event.ts";
 import "../../../../../cli/query.ts";
-import type { Addressee, Reply, Run } from "../../../../../cli/support/results/relay.ts";
+import type { Addressee, Reply, Run } from "../../../../../lib/cluster/results/relay.ts";
 import type { Member } from "../../../../../lib/serf/members.ts";
 import { labels } from "../../../support/cluster.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";

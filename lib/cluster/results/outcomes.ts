@@ -1,8 +1,14 @@
 /** Decides from the members' replies what has happened to an event or a query. */
-import { poll } from "../../../lib/host/poll.ts";
-import { onOneLine, quoted } from "../../../lib/host/printable.ts";
-import type { Recipient } from "./recipients.ts";
-import type { Relay, Reply, Run, Sent } from "./relay.ts";
+import { poll } from "../../host/poll.ts";
+import { onOneLine, quoted } from "../../host/printable.ts";
+import type { Addressee, Relay, Reply, Run, Sent } from "./relay.ts";
+
+export interface Recipient extends Addressee {
+  /** Why the member cannot have had the event. Default: it runs. */
+  readonly absence?: string;
+  /** Whether it is the host agent's process, which has no handlers. Default: no. */
+  readonly isProcess?: boolean;
+}
 
 /** `--json` prints the status as it is. */
 type Status = "succeeded" | "failed" | "timed out" | "superseded" | "no handler" | "no answer";

@@ -1,10 +1,10 @@
 /** Asks the members what their handlers have done, through one container; see docker/member/internal/results. */
 import { createInterface } from "node:readline";
 import type { Duplex } from "node:stream";
-import type { Engine } from "../../../lib/docker/engine.ts";
-import { openTunnel } from "../../../lib/docker/tunnel.ts";
-import { UserError } from "../../../lib/host/errors.ts";
-import type { LamportRange } from "../../../lib/serf/rpc.ts";
+import type { Engine } from "../../docker/engine.ts";
+import { openTunnel } from "../../docker/tunnel.ts";
+import { UserError } from "../../host/errors.ts";
+import type { LamportRange } from "../../serf/rpc.ts";
 
 /** An event or a query that has been sent. */
 export interface Sent extends LamportRange {
