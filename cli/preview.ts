@@ -26,7 +26,7 @@ import { type Arguments, command, type CommandStack } from "./support/stack/argu
 import { pulumiEnvironment } from "./support/stack/engineOfStack.ts";
 import { requirePassphrase } from "./support/stack/passphrase.ts";
 import { announceNewStack } from "./support/stack/selection.ts";
-import { refuseLargeConfig, scratchBackend, warnOfRespellings } from "./support/stack/settings.ts";
+import { refuseLargeConfig, scratchBackend } from "./support/stack/settings.ts";
 import { pulumi } from "./support/stack/stack.ts";
 import { planRefreshOptions } from "./support/up.ts";
 
@@ -60,7 +60,6 @@ async function preview(
   const env = pulumiEnvironment(tools.env, invocation);
   if (!exists) requirePassphrase(env);
   await refuseLargeConfig(stack, env);
-  warnOfRespellings(stack);
   // A stack that does not exist is previewed in a scratch backend, so that it is not created.
   const backend = exists ? env : await scratchBackend(stack, env);
   const variables = { ...backend, ...(offline && { [offlineVariable]: "true" }) };

@@ -8,7 +8,7 @@ import { printNote } from "../../lib/host/printable.ts";
 import { decodedText } from "../../lib/host/localFiles.ts";
 import { stackFileOf, configFiles } from "../../lib/host/projectFiles.ts";
 import { SettingsError } from "../../lib/settings/settings.ts";
-import { respellingsIn, stackFileErrors, stackFileWarnings } from "../../lib/settings/stackFile.ts";
+import { respellingsIn, stackFileErrors } from "../../lib/settings/stackFile.ts";
 import { passphraseSource } from "./stack/passphrase.ts";
 import { hasForeignSalt, removeSalt } from "./stack/salt.ts";
 import { mayBeTooLarge, refuseLargeConfig } from "./stack/settings.ts";
@@ -53,13 +53,11 @@ export async function refuseMisplaced(
 ): Promise<void> {
   // Asking for the selected stack takes as long as many of Pulumi's commands.
   const hasFindings = (file: string) =>
-    decodedText(file) === undefined ||
-    [...stackFileErrors(file), ...stackFileWarnings(file)].length > 0;
+    decodedText(file) === undefined || stackFileErrors(file).length > 0;
   if (!configFiles().some(hasFindings)) return;
   const file = stackFileOf(await stackOf(args, env));
   const errors = stackFileErrors(file, overwrittenSetting(args));
   if (errors.length > 0) throw new SettingsError(errors);
-  for (const warning of stackFileWarnings(file)) printNote(`warning: ${warning}`);
 }
 
 /** Refuses to run the program with a configuration that is too large. All other commands work, and can shrink it. */

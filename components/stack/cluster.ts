@@ -7,7 +7,7 @@ import { adviseForStack, withoutProject } from "../../lib/host/organization.ts";
 import { declaredKeys, stackFileOf } from "../../lib/host/projectFiles.ts";
 import type { RegistryLogin } from "../../lib/docker/images/logins.ts";
 import { selectEngines } from "../../lib/settings/settings.ts";
-import { stackFileErrors, stackFileWarnings } from "../../lib/settings/stackFile.ts";
+import { stackFileErrors } from "../../lib/settings/stackFile.ts";
 import { table } from "../../lib/settings/table.ts";
 import { secretConfigKeys } from "./pulumiInternals.ts";
 import { qualifiedStackName } from "./runMode.ts";
@@ -48,8 +48,6 @@ export interface Cluster {
     readonly isSecret: (key: string) => boolean;
     /** Validation errors about the configuration as a whole, as sentences. */
     readonly fileErrors: readonly string[];
-    /** Default: none. */
-    readonly warnings?: readonly string[];
   };
   /** Selects the cluster's resources from the Pulumi stack, and strips the prefix from their names. */
   readonly ownResources: (resources: readonly RecordedResource[]) => readonly RecordedResource[];
@@ -84,7 +82,6 @@ export function stackCluster(): Cluster {
       ownValues: Object.fromEntries(entries.filter(([key]) => isUsersOwn(key))),
       isSecret: (key) => secretKeys.includes(`${namespace}${key}`),
       fileErrors: stackFileErrors(stackFileOf(stack)),
-      warnings: stackFileWarnings(stackFileOf(stack)),
     },
     engines: selectEngines(values),
   };

@@ -39,7 +39,7 @@ export async function loadSettings(
   cluster: Cluster,
   recorded: RecordedState,
 ): Promise<SettingsSource> {
-  const { values, warnings = [] } = cluster.configuration;
+  const { values } = cluster.configuration;
   const { isReachable, facts } = await readFacts(cluster, recorded).catch(throwForUser);
   const { allocation } = recorded;
   const { autoPorts } = withAutoPorts(readConfigured(values), cluster.stack);
@@ -54,7 +54,6 @@ export async function loadSettings(
     }
   };
   const warningsAbout = (settings: Settings) => [
-    ...warnings,
     ...advertiseWarnings(settings),
     ...hostAgentWarnings(settings),
     ...localFileWarnings(settings),

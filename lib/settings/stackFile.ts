@@ -16,13 +16,6 @@ export function stackFileErrors(file: string, overwritten?: string): string[] {
   return existsSync(file) ? errorsIn(file, readYaml(file), overwritten) : [];
 }
 
-/** Warnings about values that Pulumi spells differently, but that mean the same. Throws like {@link stackFileErrors}. */
-export function stackFileWarnings(file: string): string[] {
-  return (existsSync(file) ? respellingsIn(readYaml(file)) : [])
-    .filter(({ changesMeaning }) => !changesMeaning)
-    .map(({ message }) => `${message} if its spelling matters.`);
-}
-
 /** Other top-level keys are allowed: they may be the user's own, for example a map that `config` merges. */
 export function errorsIn(file: string, text: string, overwritten?: string): string[] {
   const misplaced = topLevelKeys(text)
@@ -32,9 +25,9 @@ export function errorsIn(file: string, text: string, overwritten?: string): stri
         `${file} has ${key} outside of its section config, where Pulumi ignores it; move it, indented, below the ` +
         "line `config:`",
     );
-  const changed = respellingsIn(text)
-    .filter(({ changesMeaning }) => changesMeaning)
-    .filter(({ setting }) => !overwritten || !`${setting}.`.startsWith(`${overwritten}.`));
+  const changed = respellingsIn(text).filter(
+    ({ setting }) => !overwritten || !`${setting}.`.startsWith(`${overwritten}.`),
+  );
   return [...misplaced, ...changed.map(({ message }) => message)];
 }
 
@@ -51,11 +44,7 @@ function topLevelKeys(text: string): string[] {
 interface Respelling {
   readonly setting: string;
   readonly message: string;
-  readonly changesMeaning: boolean;
 }
-
-/** `False` and `1.0`. Any other spelling may be a file mode, a phone number or a commit, as 0022, +49 and 12e3 are. */
-const harmlessSpelling = /^(true|false|-?(0|[1-9]\d*)\.0*)$/i;
 
 /**
  * The unquoted values that Pulumi would alter, such as 007 to 7. Only the file has the original spelling. The
@@ -84,11 +73,8 @@ export function respellingsIn(text: string): Respelling[] {
     const isAccepted = quoted.errors.every((error) => unquoted.errors.includes(error));
     if (!isAccepted || isDeepStrictEqual(quoted.values, unquoted.values)) return [];
     const setting = keys.join(".").replace(/^config\.(serf:)?/, "");
-    return {
-      setting,
-      message: `${setting} has ${source}, which YAML turns into ${String(value)}; quote it`,
-      changesMeaning: !harmlessSpelling.test(source),
-    };
+    const message = `${setting} has ${source}, which YAML turns into ${String(value)}; quote it`;
+    return { setting, message };
   });
 }
 

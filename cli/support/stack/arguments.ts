@@ -19,7 +19,7 @@ import { rejectOptionsConsumedByNpm } from "../../setup/npmOptions.ts";
 import { findCluster } from "./clusters.ts";
 import { enginesOf, imageNeeds, namesEngineOrImages, pulumiEnvironment } from "./engineOfStack.ts";
 import { followSelection, knownStacksHint } from "./selection.ts";
-import { refuseLargeConfig, warnOfRespellings, StackSettings } from "./settings.ts";
+import { refuseLargeConfig, StackSettings } from "./settings.ts";
 import {
   noState,
   readProgramState,
@@ -104,10 +104,7 @@ export function command<const Own extends Options>(
       const isSocket = target.engine.address.host.startsWith("unix:");
       if (isSocket && !isOffline(line, parsed)) await refusePodman(target.engine);
       if (line.state === "usable") refuseUnusable(target);
-      if (line.bringsUp) {
-        await refuseLargeConfig(target.stack, target.env);
-        warnOfRespellings(target.stack);
-      }
+      if (line.bringsUp) await refuseLargeConfig(target.stack, target.env);
       const invocation = { ...parsed, ...target };
       return await explainingFailure(line, parsed, target, () => work(invocation));
     } catch (error) {

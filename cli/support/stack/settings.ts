@@ -7,7 +7,6 @@ import type { EngineHost, NamedEngine } from "../../../lib/docker/host.ts";
 import { project } from "../../../lib/naming/names.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { ownFolder } from "../../../lib/host/ownFolder.ts";
-import { printNote } from "../../../lib/host/printable.ts";
 import { stackFileOf } from "../../../lib/host/projectFiles.ts";
 import type { AppGroup } from "../../../lib/settings/apps/groups.ts";
 import { configSizeError } from "../../../lib/settings/configSize.ts";
@@ -15,7 +14,7 @@ import { maxExecBytes } from "../../../lib/settings/program/program.ts";
 import { providerEngine, providerEngineKeys } from "../../../lib/settings/providerEngine.ts";
 import { readGroups } from "../../../lib/settings/readGroups.ts";
 import { configuredEngines, SettingsError } from "../../../lib/settings/settings.ts";
-import { stackFileErrors, stackFileWarnings } from "../../../lib/settings/stackFile.ts";
+import { stackFileErrors } from "../../../lib/settings/stackFile.ts";
 import { SettingsReader } from "../../../lib/settings/values/reader.ts";
 import { cachedConfig } from "./configCache.ts";
 import { needsSalt, replaceFile } from "./salt.ts";
@@ -94,13 +93,6 @@ export async function readSettings(stack: string, env: NodeJS.ProcessEnv): Promi
   return new StackSettings(
     hasRequiredSecret ? await readConfig(stack, env, "--show-secrets") : values,
   );
-}
-
-/** The program cannot warn of these values if Pulumi has rewritten the file by then, as it does to add a salt. */
-export function warnOfRespellings(stack: string): void {
-  const file = stackFileOf(stack);
-  if (needsSalt(file)) return;
-  for (const warning of stackFileWarnings(file)) printNote(`warning: ${warning}`);
 }
 
 /** Refuses a configuration with which Pulumi cannot start the program. */

@@ -2,11 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
-import {
-  errorsIn,
-  stackFileErrors,
-  stackFileWarnings,
-} from "../../../../lib/settings/stackFile.ts";
+import { errorsIn, stackFileErrors } from "../../../../lib/settings/stackFile.ts";
 import { place } from "../../support/settings.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
@@ -66,13 +62,12 @@ test.each([
   ["0.0", "0"],
   ["False", "false"],
   ["TRUE", "true"],
-])("%s only gets a warning, because %s means the same", (text, value) => {
+])("%s is refused as a variable, since the program would get %s", (text, value) => {
   const path = join(temporaryFolder(), file);
-  const group = `{ count: 1, app: { environment: { A: ${text}, B: 0022 } } }`;
+  const group = `{ count: 1, app: { environment: { A: ${text} } } }`;
   writeFileSync(path, `config:\n  serf:groups: { web: ${group} }\n`);
-  expect(stackFileErrors(path)).toEqual([expect.stringContaining("environment.B has 0022")]);
-  expect(stackFileWarnings(path)).toEqual([
-    `groups.web.app.environment.A has ${text}, which YAML turns into ${value}; quote it if its spelling matters.`,
+  expect(stackFileErrors(path)).toEqual([
+    `groups.web.app.environment.A has ${text}, which YAML turns into ${value}; quote it`,
   ]);
 });
 
