@@ -4,22 +4,17 @@ import { withoutSuffix } from "../lib/naming/names.ts";
 import type { Member } from "../lib/serf/members.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { queryErrors } from "../lib/serf/eventLimits.ts";
-import type { Query, QueryRecord } from "../lib/serf/messages.ts";
-import type { SerfRpc } from "../lib/serf/rpc.ts";
+import type { QueryRecord } from "../lib/serf/messages.ts";
+import { queryTime } from "../lib/serf/rpc.ts";
 import { serfCommands } from "./commandLines/cluster.ts";
-import {
-  type Agent,
-  membersWithoutHandlers,
-  throughAgent,
-  explained,
-  tagFilters,
-} from "./support/agents.ts";
+import { type Agent, throughAgent, explained, tagFilters } from "./support/agents.ts";
 import { shortNameOf } from "./support/stack/clusters.ts";
 import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
 import { payloadFrom, readablePayload, shownPayload } from "./support/events.ts";
-import { expectationFrom, QueryTally, timeoutFrom } from "./support/queryTally.ts";
+import { expectationFrom, timeoutFrom } from "./support/queryTally.ts";
 import { outcomeJson } from "../lib/cluster/results/outcomes.ts";
-import { describeSilence, describeUnasked, explainSilence } from "./support/results/query.ts";
+import { findAddressees } from "./support/results/addressees.ts";
+import { runQuery } from "./support/results/query.ts";
 import { command } from "./support/stack/arguments.ts";
 import { print, printNote, onOneLine } from "../lib/host/printable.ts";
 
@@ -32,37 +27,31 @@ await command(
     const payload = await payloadFrom(argument);
     const tags = tagFilters(options.tag);
     await requireOwnCluster(target);
-    const silent = await membersWithoutHandlers(target.engine, stack);
-    const { tally, seconds, silence } = await throughAgent(target.engine, stack, async (agent) => {
+    const { tally, seconds } = await throughAgent(target.engine, stack, async (agent) => {
       const { rpc } = agent;
       const nodes = await fullNames(agent, stack, options.node);
       const query = { name, payload, nodes, tags, timeout };
       const errors = queryErrors({ ...query, from: memberNameOf(agent) }, agent.options);
       if (errors.length > 0) throw new UserError(errors.join("\n"));
-      const asked = await findRecipients(rpc, query, options.tag);
-      if (expected === "all" && nodes.length + options.tag.length === 0)
-        for (const text of await describeUnasked(target, agent, asked)) printNote(text);
-      const tally = new QueryTally(asked, silent);
-      const width = Math.max(...asked.map((name) => name.length));
-      const start = performance.now();
-      const [times, records] = await rpc.withLamportTime("query", () => rpc.startQuery(query));
-      for await (const record of records) {
-        tally.add(record);
-        if (options.json) printJson(record);
-        else printAnswer(record, width);
-        if (tally.isComplete) break;
-      }
-      const seconds = (performance.now() - start) / 1000;
-      const sent = { event: `query:${name}`, payload, ...times };
-      return {
-        tally,
-        seconds,
-        silence: await explainSilence(target, agent, sent, tally.unanswered),
-      };
+      const matching = await rpc.members(tags).catch((error: unknown) => {
+        throw new UserError(explained((error as Error).message, options.tag));
+      });
+      const addressees = await findAddressees(target, agent, query, matching);
+      const width = Math.max(
+        ...[...addressees.own.map(({ name }) => name), ...addressees.others].map(
+          ({ length }) => length,
+        ),
+      );
+      const profile = target.settings.value("profile") ?? "lan";
+      return await runQuery(target.engine, rpc, query, addressees, {
+        deliveryTime: queryTime((await rpc.members()).length, profile),
+        onRecord: (record) => (options.json ? printJson(record) : printAnswer(record, width)),
+      });
     });
-    const done = { type: "done", ...tally.summary(seconds), unanswered: silence.map(outcomeJson) };
+    const unanswered = tally.unanswered.map(outcomeJson);
+    const done = { type: "done", ...tally.summary(seconds), unanswered };
     print(options.json ? JSON.stringify(done) : tally.sentence(seconds));
-    if (!options.json) for (const text of describeSilence(silence)) printNote(text);
+    if (!options.json) for (const text of tally.reasons()) printNote(text);
     const shortfall = tally.shortfall(expected);
     if (shortfall !== undefined) throw new UserError(shortfall);
     return 0;
@@ -84,20 +73,6 @@ async function fullNames(agent: Agent, stack: string, nodes: readonly string[]):
     if (member !== undefined) return member.name;
     throw new UserError(`--node must be the name of a member that is alive, but is "${node}".`);
   });
-}
-
-async function findRecipients(
-  rpc: SerfRpc,
-  { nodes = [], tags }: Query,
-  givenTags: readonly string[],
-): Promise<string[]> {
-  const matching = await rpc.members(tags).catch((error: unknown) => {
-    throw new UserError(explained((error as Error).message, givenTags));
-  });
-  const asked = matching.filter(isAlive).map(({ name }) => name);
-  const recipients = asked.filter((name) => nodes.length === 0 || nodes.includes(name));
-  if (recipients.length === 0) throw new UserError("No alive member matches --node and --tag.");
-  return recipients;
 }
 
 function printJson({ type, from, payload }: QueryRecord): void {

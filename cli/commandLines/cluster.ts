@@ -111,11 +111,11 @@ export const serfCommands = {
       tag,
       timeout: {
         value: "SECONDS",
-        help: "how long to wait; default: Serf's, which depends on the number of members",
+        help: "how long to wait at most; default: while handlers run, up to 600",
       },
       expect: {
         value: "N",
-        help: 'fails when fewer members answer; "all" means every member that is asked and has handlers',
+        help: 'fails when fewer members answer; "all" means the stack\'s members that match and have a handler for it, even if they are down',
       },
       json: { help: "prints JSON, one object per line" },
     },

@@ -1,5 +1,5 @@
 /** Finds an agent of a stack that answers the commands. */
-import { type NamedAgent, namedAgent, suffixesOf } from "../../lib/cluster/membership/own.ts";
+import { type NamedAgent, namedAgent } from "../../lib/cluster/membership/own.ts";
 import { type Engine, noAnswerMessage } from "../../lib/docker/engine.ts";
 import { type FoundContainer, runningAgentContainers } from "../../lib/docker/found.ts";
 import { listContainers } from "../../lib/docker/inventory.ts";
@@ -7,7 +7,6 @@ import { upCommand } from "../../lib/host/advice.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { parseJson } from "../../lib/host/json.ts";
 import { groupLabel, labelsOf } from "../../lib/naming/labels.ts";
-import { namesOf } from "../../lib/naming/names.ts";
 import { type AgentOptions, configFile, configFolder } from "../../lib/serf/config.ts";
 import { RpcError } from "../../lib/serf/connection.ts";
 import { compareNames } from "../../lib/serf/members.ts";
@@ -76,14 +75,6 @@ export async function throughAgent<T>(
 export function agentOrder(containers: readonly string[], avoid?: string): string[] {
   const rank = (name: string) => (name === avoid ? 2 : name.endsWith("-seed") ? 0 : 1);
   return containers.toSorted((a, b) => rank(a) - rank(b) || compareNames(a, b));
-}
-
-/** The members without event handlers: the host agent, if it runs as a process. */
-export async function membersWithoutHandlers(engine: Engine, stack: string): Promise<string[]> {
-  const { host } = namesOf(currentProject(), stack);
-  const running = await runningAgents(engine, stack);
-  const [suffix = ""] = suffixesOf([...running.values()].map(namedAgent));
-  return running.has(host) ? [] : [host + suffix];
 }
 
 /** By container name. */

@@ -1,48 +1,99 @@
-/** Counts which members have answered a query. */
+/** Decides from Serf's records and from the members' results who has answered a query, and why the others have not. */
+import {
+  describeOutcome,
+  initialOutcome,
+  nextOutcome,
+  type Outcome,
+  type Recipient,
+} from "../../lib/cluster/results/outcomes.ts";
+import type { Reply } from "../../lib/cluster/results/relay.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { onOneLine } from "../../lib/host/printable.ts";
-import { withoutSuffix } from "../../lib/naming/names.ts";
+import { responseError } from "../../lib/serf/eventLimits.ts";
+import { summarizeNames } from "../../lib/serf/members.ts";
 import type { QueryRecord } from "../../lib/serf/messages.ts";
+import type { Recipients } from "./results/recipients.ts";
 
 export class QueryTally {
-  readonly #members: Set<string>;
+  readonly #own: readonly Recipient[];
+  readonly #nodes: readonly string[];
+  readonly #outcomes = new Map<string, Outcome>();
   readonly #acknowledged = new Set<string>();
-  readonly #answered = new Set<string>();
-  readonly #silent: ReadonlySet<string>;
+  readonly #responded = new Set<string>();
 
-  /**
-   * @param members the names of the query's recipients.
-   * @param silent members without event handlers, which acknowledge a query but never answer. They count only if there
-   * are no other recipients.
-   */
-  constructor(members: readonly string[], silent: readonly string[] = []) {
-    const answering = members.filter((name) => !silent.includes(name));
-    this.#members = new Set(answering.length > 0 ? answering : members);
-    this.#silent = new Set(answering.length > 0 ? silent : []);
+  /** @param nodes the members that the query names. Default: none. */
+  constructor({ own, others }: Pick<Recipients, "own" | "others">, nodes: readonly string[] = []) {
+    this.#own = own;
+    this.#nodes = nodes;
+    for (const member of own) this.#outcomes.set(member.name, initialOutcome(member));
+    for (const member of others)
+      this.#outcomes.set(member, unasked(member, "it is not of this stack"));
   }
 
   add({ type, from }: QueryRecord): void {
-    if (type !== "response" && this.#silent.has(from)) return;
     // A member that joined after the query was sent may answer it as well.
-    this.#members.add(from);
-    // The answer may arrive before the acknowledgement, and implies it.
+    if (!this.#outcomes.has(from)) this.#outcomes.set(from, unasked(from, "it has just joined"));
+    // The response may arrive before the acknowledgement, and implies it.
     this.#acknowledged.add(from);
-    if (type === "response") this.#answered.add(from);
+    if (type === "response") this.#responded.add(from);
   }
 
-  get isComplete(): boolean {
-    return this.#answered.size === this.#members.size;
+  addReply(member: string, reply: Reply): void {
+    this.#outcomes.set(member, nextOutcome(this.#outcomes.get(member)!, reply));
   }
 
-  get unanswered(): string[] {
-    return [...this.#members].filter((name) => !this.#answered.has(name));
+  giveUpAsking(cause: string): void {
+    for (const { name } of this.open)
+      this.#outcomes.set(name, unasked(name, `the members could not be asked why (${cause})`));
+  }
+
+  /** The members whose result can still change. */
+  get open(): Recipient[] {
+    return this.#own.filter(({ name }) => this.#outcomes.get(name)!.isOpen);
+  }
+
+  get hasHandlers(): boolean {
+    return [...this.#outcomes.values()].some(({ status }) => status !== "no handler");
+  }
+
+  /** Whether no result and no response is still to come. */
+  get isSettled(): boolean {
+    const isDown = (member: string) =>
+      this.#own.some(({ name, absence }) => name === member && absence !== undefined);
+    const mayRespond = ({ member, status, answer }: Outcome) =>
+      answer
+        ? answer.Runs?.some(
+            ({ Size }) => Size > 0 && !responseError(member, Size, answer.ResponseLimit),
+          )
+        : status !== "no handler" && !isDown(member);
+    return [...this.#outcomes.values()].every(
+      (outcome) => !outcome.isOpen && (this.#responded.has(outcome.member) || !mayRespond(outcome)),
+    );
+  }
+
+  /** Of several handlers, one may respond while another fails. That is no answer. */
+  #hasAnswered({ member, status, answer }: Outcome): boolean {
+    return this.#responded.has(member) && (!answer?.Runs?.length || status === "succeeded");
+  }
+
+  /** Members without a handler count only if none has one. */
+  get #counted(): Outcome[] {
+    const hasHandlers = this.hasHandlers;
+    return [...this.#outcomes.values()].filter(
+      (outcome) => outcome.status !== "no handler" || !hasHandlers || this.#hasAnswered(outcome),
+    );
+  }
+
+  get unanswered(): Outcome[] {
+    return this.#counted.filter((outcome) => !this.#hasAnswered(outcome)).map(withReason);
   }
 
   summary(seconds: number) {
+    const counted = this.#counted;
     return {
-      answered: this.#answered.size,
-      members: this.#members.size,
-      acknowledged: this.#acknowledged.size,
+      answered: counted.filter((outcome) => this.#hasAnswered(outcome)).length,
+      members: counted.length,
+      acknowledged: counted.filter(({ member }) => this.#acknowledged.has(member)).length,
       seconds: Number(seconds.toFixed(2)),
     };
   }
@@ -52,22 +103,48 @@ export class QueryTally {
     return `${answered} of ${members} members answered in ${seconds.toFixed(2)} s, ${acknowledged} acknowledged.`;
   }
 
-  /** Undefined when enough members have answered. */
+  /** One paragraph for all members that have not answered for the same reason. */
+  reasons(): string[] {
+    return [...Map.groupBy(this.unanswered, describeOutcome)].map(
+      ([text, alike]) => `${onOneLine(summarizeNames(alike.map(({ member }) => member)))}: ${text}`,
+    );
+  }
+
+  /** Undefined when enough members have answered. Nothing shows whether members of others have a handler, so `all` needs only those that are named. */
   shortfall(expected: number | "all"): string | undefined {
-    const silent = this.unanswered.filter((name) => !mayLackHandlers(name));
-    const wanted = expected === "all" ? Math.max(this.#answered.size + silent.length, 1) : expected;
-    if (this.#answered.size >= wanted) return undefined;
+    const { answered } = this.summary(0);
+    const required = new Set([...this.#own.map(({ name }) => name), ...this.#nodes]);
+    const silent = this.unanswered.map(({ member }) => member).filter((name) => required.has(name));
+    const wanted = expected === "all" ? Math.max(answered + silent.length, 1) : expected;
+    if (answered >= wanted) return undefined;
     return (
-      `${this.#answered.size} answered, --expect ${expected} requires ${wanted}` +
+      `${answered} answered, --expect ${expected} requires ${wanted}` +
       (silent.length > 0 ? `; no answer from ${silent.map(onOneLine).join(", ")}.` : ".")
     );
   }
 }
 
-/** Nothing shows whether the advertised host agent of another stack is a process, without handlers. So its answer is awaited, but not required. */
-function mayLackHandlers(member: string): boolean {
-  const name = withoutSuffix(member);
-  return name !== member && name.endsWith("-host");
+function unasked(member: string, reason: string): Outcome {
+  return { member, status: "no answer", reason };
+}
+
+/** Serf cannot withdraw a query, and gossips it to members that return. So only a member's own result says that it is over. */
+function withReason(outcome: Outcome): Outcome {
+  const { member, status, reason, answer, isOpen } = outcome;
+  const because = (reason: string) => ({ ...outcome, status: "no answer", reason }) as const;
+  const mayRun = "the query may still run there";
+  if (status === "no handler" || answer?.Runs?.some(({ State }) => State === "running"))
+    return outcome;
+  // Serf does not coalesce queries.
+  if (status === "superseded") return because(`it has no record of this query; ${mayRun}`);
+  if (isOpen || !answer) return { ...outcome, reason: `${reason!}; ${mayRun}` };
+  if (status !== "succeeded") return outcome;
+  const run = answer.Runs!.find(({ Size }) => Size > 0);
+  if (run === undefined) return because("its handler succeeded, but printed nothing");
+  return because(
+    responseError(member, run.Size, answer.ResponseLimit) ??
+      `handler ${run.Handler} took ${run.Seconds.toFixed(1)} s, and its response was late or lost`,
+  );
 }
 
 export function expectationFrom(text: string): number | "all" {

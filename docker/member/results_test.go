@@ -136,3 +136,21 @@ func TestOnlyTheStacksOwnQuestionsAreAnswered(t *testing.T) {
 	expect.Equal(t, "the reply to a stray datagram", size, 0)
 	m.awaitRuns(results.Request{}, m)
 }
+
+func TestTheResponseToAPlainQueryHasNoSecrets(t *testing.T) {
+	inSandbox(t)
+	m := newMember(t, "seed", nil).withHandler("leak", "query:leak", 30, "echo $(cat /run/secrets/db), $(cat /etc/serf/config/rpc-token), $(cat /run/serf/keyring)")
+	m.write("/run/secrets/db", "correct horse battery staple", 0o444)
+	m.start()
+	expect.Equal(t, "the response", strings.TrimSpace(m.query("leak")), `[secret], [secret], ["[secret]"]`)
+}
+
+func TestAMemberIsBusyWhileAnyHandlerRuns(t *testing.T) {
+	inSandbox(t)
+	m := newMember(t, "seed", nil).withHandler("slow", "member-join", 50, "touch /begun; until [ -e /go ]; do sleep 0.1; done").start()
+	m.awaitFile("/begun")
+	time.Sleep(1500 * time.Millisecond)
+	expect.Equal(t, "while the handler runs", m.awaitRuns(results.Request{}, m).IsBusy, true)
+	m.write("/go", "", 0o644)
+	await(t, "the end of the queue", func() bool { return !m.awaitRuns(results.Request{}, m).IsBusy })
+}

@@ -1,6 +1,7 @@
 /**
  * Masks secrets in what a user's program has printed. Pulumi's own filter is not enough: it only finds a whole secret
- * within one message, and sees neither the state nor the output of our commands.
+ * within one message, and sees neither the state nor the output of our commands. Members mask their handlers' output
+ * themselves, with docker/member/internal/masking. Both pass test/support/maskingCases.json.
  */
 import { withoutColours } from "./printable.ts";
 
@@ -49,6 +50,10 @@ function spellingsOf(text: string): string[] {
     text,
     text.replaceAll(/[ \t]+/g, " "),
     encodeURIComponent(text.toWellFormed()),
+    // As Go and Python encode a query string.
+    encodeURIComponent(text.toWellFormed())
+      .replaceAll(/[!'()*]/g, (sign) => `%${sign.charCodeAt(0).toString(16).toUpperCase()}`)
+      .replaceAll("%20", "+"),
     json,
     // Python's JSON is ASCII, and Go's is safe in HTML.
     json.replaceAll(/[^ -~]/g, escaped),

@@ -188,12 +188,14 @@ export class SerfRpc extends RpcConnection {
 
 /**
  * How many milliseconds Serf waits at most for all members to answer a query for which no time is given, such as those
- * about keys. It ends earlier when all have answered, and with a faster profile.
+ * about keys. It ends earlier when all have answered.
+ *
+ * @param profile Default: the slowest.
  *
  * Source: `DefaultQueryTimeout` in https://github.com/hashicorp/serf/blob/v0.11.0/serf/query.go
  */
-export function queryTime(members: number): number {
-  // With the profile `wan`, the slowest of Serf's, agents gossip every 500 ms.
-  const [slowestGossip, queryTimeoutMult] = [500, 16];
-  return slowestGossip * queryTimeoutMult * Math.ceil(Math.log10(members + 1));
+export function queryTime(members: number, profile = "wan"): number {
+  // Agents gossip every 500 ms with the profile `wan`, and at least every 200 ms with the others.
+  const [gossipInterval, queryTimeoutMult] = [profile === "wan" ? 500 : 200, 16];
+  return gossipInterval * queryTimeoutMult * Math.ceil(Math.log10(members + 1));
 }

@@ -114,6 +114,12 @@ export function eventHandlers(handlers: readonly Handler[]): string[] {
   );
 }
 
+/** Whether an entry of {@link eventHandlers} runs for an event such as `query:load`. */
+export function handlesEvent(entry: string, event: string): boolean {
+  const filters = entry.split("=")[0]!.split(",");
+  return ["*", event.split(":")[0]!, event].some((filter) => filters.includes(filter));
+}
+
 /** Whether an entry of {@link eventHandlers} runs a user's script when a member leaves or fails. */
 export function handlesLostMembers(entry: string): boolean {
   const [, events = "*", name = ""] = /^([^=]*)=\S+ (\S+)/.exec(entry) ?? [];

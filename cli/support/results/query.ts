@@ -1,80 +1,72 @@
-/** Finds out why members have not answered a query. */
-import { onOneLine } from "../../../lib/host/printable.ts";
-import { responseError } from "../../../lib/serf/eventLimits.ts";
-import { summarizeNames } from "../../../lib/serf/members.ts";
-import type { Agent } from "../agents.ts";
-import type { Stack } from "../stack/state.ts";
-import {
-  collectOutcomes,
-  describeOutcome,
-  type Outcome,
-} from "../../../lib/cluster/results/outcomes.ts";
-import { findRecipients } from "./recipients.ts";
+/** Sends a query, and waits until its results are in. */
 import { Relay, type Sent } from "../../../lib/cluster/results/relay.ts";
+import type { Engine } from "../../../lib/docker/engine.ts";
+import { poll } from "../../../lib/host/poll.ts";
+import type { Query, QueryRecord } from "../../../lib/serf/messages.ts";
+import type { SerfRpc } from "../../../lib/serf/rpc.ts";
+import { QueryTally } from "../queryTally.ts";
+import type { Recipients } from "./recipients.ts";
 
-/** Milliseconds; enough to ask again after a lost datagram. */
-const timeout = 1500;
+/** Seconds for which Serf accepts responses by default: the longest handler, behind another one. The agent keeps a query that long. */
+const longestWait = 600;
 
-/** Never fails, since the query's own result stands without the reasons. */
-export async function explainSilence(
-  target: Stack,
-  agent: Agent,
-  sent: Sent,
-  members: readonly string[],
-): Promise<Outcome[]> {
-  if (members.length === 0) return [];
-  const unknown = (reason: string) => (member: string) =>
-    ({ member, status: "no answer", reason }) as const;
-  let relay: Relay | undefined;
+interface Waiting {
+  /** Milliseconds that a query and its response may take on their way. */
+  readonly deliveryTime: number;
+  readonly onRecord: (record: QueryRecord) => void;
+}
+
+/**
+ * Waits for the query's timeout if it has one. Otherwise it waits while a member that has no result yet runs a handler, since each
+ * of those has a timeout of its own, and then for the delivery time.
+ */
+export async function runQuery(
+  engine: Engine,
+  rpc: SerfRpc,
+  query: Query,
+  addressees: Recipients,
+  { deliveryTime, onRecord }: Waiting,
+): Promise<{ tally: QueryTally; seconds: number }> {
+  const tally = new QueryTally(addressees, query.nodes);
+  const cannotAsk = (error: unknown) => {
+    tally.giveUpAsking((error as Error).message);
+    return undefined;
+  };
+  const relay = await Relay.open(engine, addressees.relay).catch(cannotAsk);
+  let isWaiting = true;
   try {
-    const recipients = await findRecipients(target, agent);
-    const own = recipients.own.filter(({ name }) => members.includes(name));
-    const others = members.filter((member) => !own.some(({ name }) => name === member));
-    relay = await Relay.open(target.engine, recipients.relay);
-    const outcomes = await collectOutcomes(relay, sent, own, timeout, ({ answer }) =>
-      Boolean(answer),
+    const start = Date.now();
+    const [times, records] = await rpc.withLamportTime("query", () =>
+      rpc.startQuery({ ...query, timeout: query.timeout ?? longestWait }),
     );
-    return [
-      ...outcomes.map(withoutResponse),
-      ...others.map(unknown("it is not of this stack, so it was not asked why")),
-    ];
-  } catch (error) {
-    return members.map(unknown(`the members could not be asked why (${(error as Error).message})`));
+    const sent: Sent = { event: `query:${query.name}`, payload: query.payload, ...times };
+    let hasSerfEnded = false;
+    const readRecords = async () => {
+      for await (const record of records) {
+        if (!isWaiting) return;
+        tally.add(record);
+        onRecord(record);
+      }
+      hasSerfEnded = true;
+    };
+    let busyAt = start;
+    const isOver = async () => {
+      const isLastRound = hasSerfEnded || !isWaiting;
+      const asked = tally.open;
+      const replies = await relay?.ask(sent, asked).catch(cannotAsk);
+      replies?.forEach((reply, index) => tally.addReply(asked[index]!.name, reply));
+      if (replies?.some(({ Answer }) => Answer?.IsBusy)) busyAt = Date.now();
+      const isQuiet = Date.now() - busyAt > deliveryTime;
+      if (isLastRound) return true;
+      // Without any handler the query may be for programs that respond through the RPC, as the balancers do.
+      if (tally.isSettled) return tally.hasHandlers || tally.unanswered.length === 0 || isQuiet;
+      return isQuiet && query.timeout === undefined;
+    };
+    const waiting = poll(isOver, { until: Boolean, interval: 100 });
+    await Promise.race([waiting, readRecords().then(() => waiting)]);
+    return { tally, seconds: (Date.now() - start) / 1000 };
   } finally {
+    isWaiting = false;
     relay?.close();
   }
-}
-
-/** The stack's members that a query has left out because they are down, for those who expect an answer from all. */
-export async function describeUnasked(
-  target: Stack,
-  agent: Agent,
-  asked: readonly string[],
-): Promise<string[]> {
-  const { own } = await findRecipients(target, agent);
-  return own
-    .filter(({ name, absence }) => absence !== undefined && !asked.includes(name))
-    .map(({ name, absence }) => `warning: ${onOneLine(name)} was not asked, since ${absence!}.`);
-}
-
-/** The outcome of a member whose response has not arrived. */
-function withoutResponse(outcome: Outcome): Outcome {
-  const { member, status, answer } = outcome;
-  const because = (reason: string) => ({ ...outcome, status: "no answer", reason }) as const;
-  // Serf does not coalesce queries.
-  if (status === "superseded") return because("it has no record of this query");
-  if (status !== "succeeded") return outcome;
-  const run = answer!.Runs!.find(({ Size }) => Size > 0);
-  if (run === undefined) return because("its handler printed nothing");
-  return because(
-    responseError(member, run.Size, answer!.ResponseLimit) ??
-      `handler ${run.Handler} took ${run.Seconds.toFixed(1)} s, and its response was late or lost; --timeout waits longer`,
-  );
-}
-
-/** One paragraph for all members with the same reason. */
-export function describeSilence(outcomes: readonly Outcome[]): string[] {
-  return [...Map.groupBy(outcomes, describeOutcome)].map(
-    ([text, alike]) => `${onOneLine(summarizeNames(alike.map(({ member }) => member)))}: ${text}`,
-  );
 }

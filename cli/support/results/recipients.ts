@@ -56,9 +56,11 @@ export async function findRecipients(target: Stack, agent: Agent): Promise<Recip
     const { status = "missing", address = "" } = members.find((entry) => entry.name === name) ?? {};
     if (container?.state === "paused") return absent(name, "its container is paused");
     if (container?.isRunning === false) return absent(name, "its container is not running");
-    if (status !== "alive") return absent(name, `its status in Serf is ${status}`);
-    if (container === undefined && withoutSuffix(name) === host && hostAgentIn !== "container")
-      return { name, address: "", isProcess: true };
+    const isProcess =
+      container === undefined && withoutSuffix(name) === host && hostAgentIn !== "container";
+    if (status !== "alive")
+      return { ...absent(name, `its status in Serf is ${status}`), isProcess };
+    if (isProcess) return { name, address: "", isProcess };
     if (relay !== undefined && container === relay) return { name, address: "" };
     // Serf has the host's address for an advertised member.
     return { name, address: `${container?.addresses?.[network] ?? address}:${rpcPort}` };

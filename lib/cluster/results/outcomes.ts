@@ -26,35 +26,26 @@ export interface Outcome {
 /** Milliseconds for which an event can follow a later one: Serf holds it back for up to 3 s, and gossip has no order. */
 const overtakeTime = 4000;
 
-/**
- * Asks until no outcome is open, or until the timeout in milliseconds.
- *
- * @param isEnough whether an open outcome need not be asked for again. Default: no.
- */
+/** Asks until no outcome is open, or until the timeout in milliseconds. */
 export async function collectOutcomes(
   relay: Pick<Relay, "ask">,
   sent: Sent,
   recipients: readonly Recipient[],
   timeout: number,
-  isEnough: (outcome: Outcome) => boolean = () => false,
 ): Promise<Outcome[]> {
   const outcomes = new Map(recipients.map((member) => [member, initialOutcome(member)]));
   const supersededAt = new Map<Recipient, number>();
   const isAwaited = (member: Recipient) => {
     const outcome = outcomes.get(member)!;
     const isOvertaken = Date.now() - (supersededAt.get(member) ?? Infinity) > overtakeTime;
-    return (
-      outcome.isOpen && !isEnough(outcome) && !(outcome.status === "superseded" && isOvertaken)
-    );
+    return outcome.isOpen && !(outcome.status === "superseded" && isOvertaken);
   };
   const askAwaited = async () => {
     const asked = recipients.filter(isAwaited);
     for (const [index, reply] of (await relay.ask(sent, asked)).entries()) {
       const member = asked[index]!;
-      const outcome = { member: member.name, ...outcomeOf(reply), answer: reply.Answer };
-      // A lost datagram does not undo what the member has said before.
-      if (reply.Answer || !outcome.isOpen || !outcomes.get(member)!.answer)
-        outcomes.set(member, outcome);
+      const outcome = nextOutcome(outcomes.get(member)!, reply);
+      outcomes.set(member, outcome);
       if (outcome.status === "superseded" && !supersededAt.has(member))
         supersededAt.set(member, Date.now());
     }
@@ -63,11 +54,17 @@ export async function collectOutcomes(
   return [...outcomes.values()];
 }
 
-function initialOutcome({ name: member, absence, isProcess }: Recipient): Outcome {
+export function initialOutcome({ name: member, absence, isProcess }: Recipient): Outcome {
   if (absence !== undefined) return { member, status: "no answer", reason: absence };
   return isProcess
     ? { member, status: "no handler" }
     : { member, status: "no answer", isOpen: true };
+}
+
+export function nextOutcome(previous: Outcome, reply: Reply): Outcome {
+  const outcome = { member: previous.member, ...outcomeOf(reply), answer: reply.Answer };
+  // A lost datagram does not undo what the member has said before.
+  return reply.Answer || !outcome.isOpen || !previous.answer ? outcome : previous;
 }
 
 function outcomeOf({ Answer: answer, Error: error }: Reply): Omit<Outcome, "member"> {
@@ -85,7 +82,7 @@ function outcomeOf({ Answer: answer, Error: error }: Reply): Omit<Outcome, "memb
   if (failed) return { ...failureOf(failed), isOpen: (running ?? missing) !== undefined };
   if (running) return waiting(`handler ${running.Handler} is still running`);
   if (missing === undefined) return { status: runs.length > 0 ? "succeeded" : "no handler" };
-  if (runs.length > 0 || !answer.HasLater) return waiting(`handler ${missing} has not started`);
+  if (runs.length > 0 || !answer.HasLater) return waiting(`handler ${missing} has not started yet`);
   return {
     status: "superseded",
     reason: "only a later one of that name was handled",

@@ -29,6 +29,8 @@ export interface Reply {
     readonly Handlers: readonly string[] | null;
     readonly Runs: readonly Run[] | null;
     readonly HasLater: boolean;
+    /** Whether it runs a handler, for any event. */
+    readonly IsBusy?: boolean;
     readonly ResponseLimit: number;
   } | null;
   readonly Error: string;

@@ -21,9 +21,9 @@ const (
 
 func handlersPath() string { return filepath.Join(container.RunFolder(), "handlers") }
 
-// lockHandlers returns nil if it cannot, as in a member that has no record.
+// lockHandlers returns nil if it cannot.
 func lockHandlers(how int) *os.File {
-	file, err := os.Open(handlersPath())
+	file, err := os.OpenFile(handlersPath(), os.O_CREATE|os.O_RDONLY, 0o600)
 	if err != nil || syscall.Flock(int(file.Fd()), how) != nil {
 		file.Close()
 		return nil
@@ -43,13 +43,26 @@ func BeginHandler() (end func()) {
 // EndHandlers waits for a running handler, and lets no other begin. The function keeps its result, and with it the lock.
 var EndHandlers = sync.OnceValue(func() *os.File { return lockHandlers(syscall.LOCK_EX) })
 
+func lockIdleHandlers() (lock *os.File, isBusy bool) {
+	lock = lockHandlers(syscall.LOCK_EX | syscall.LOCK_NB)
+	info, err := lock.Stat()
+	return lock, err != nil || time.Since(info.ModTime()) < handlerGap
+}
+
+// AreHandlersBusy says whether the queue is moving. Handlers that wait for the workload's start have no timeout, and do not count.
+func AreHandlersBusy() bool {
+	lock, isBusy := lockIdleHandlers()
+	lock.Close()
+	return isBusy && (!container.HasWorkload() || container.HasWorkloadStarted())
+}
+
 // Settle records that all events before clock have been handled, so that a restart does not run them again. The caller passes
 // the clock from SettleTime ago, since Serf may still hold later events back. While handlers are busy it records nothing, and
 // returns false.
 func Settle(clock int) bool {
-	lock := lockHandlers(syscall.LOCK_EX | syscall.LOCK_NB)
+	lock, isBusy := lockIdleHandlers()
 	defer lock.Close()
-	if info, err := lock.Stat(); err != nil || time.Since(info.ModTime()) < handlerGap {
+	if isBusy {
 		return false
 	}
 	updateEventRecord(func(record *eventRecord) { record.settle(clock) })

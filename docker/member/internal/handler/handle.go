@@ -28,7 +28,7 @@ import (
 // Serf runs one handler at a time, without a timeout, and handles no other event meanwhile. Of a failure it logs only the
 // exit status. So handle enforces a timeout, and logs which handler failed, for which event and why. Serf gets the
 // handler's standard output, which is the response to a query, only if the handler succeeds, and never its standard error.
-// The result is recorded for the command that has sent the event.
+// Whoever has the gossip key can send a query, so secrets are masked here. The result is recorded for the command that has sent the event.
 func Run(arguments []string) int {
 	seconds := 0
 	if len(arguments) == 2 {
@@ -65,9 +65,9 @@ func Run(arguments []string) int {
 		// Many scripts print the cause to standard output.
 		return fail(&result, name, code, timedOut, slices.Concat(lastLines(run.stdout), lastLines(run.stderr)))
 	}
-	response := run.stdout.Content()
+	response := masked(run.stdout)
 	result.State, result.Size = "succeeded", len(response)
-	os.Stdout.Write(response)
+	os.Stdout.WriteString(response)
 	if lines := lastLines(run.stderr); len(lines) > 0 {
 		logs.Printf("INFO", "handler %s on %s: %s", name, eventName(), strings.Join(lines, " | "))
 	}

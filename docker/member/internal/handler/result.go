@@ -38,13 +38,17 @@ func beginResult(handler string) (result results.Run, input *os.File, err error)
 // How many lines of each stream are recorded and logged.
 const maxLines = 20
 
-// lastLines returns the end of a stream, where a traceback has its cause.
-func lastLines(stream *proc.Capture) []string {
+func masked(stream *proc.Capture) string {
 	content := stream.Content()
 	if len(content) == 0 {
-		return nil
+		return ""
 	}
-	text := masking.Mask(string(content), masking.Secrets(), len(content) == maxOutputSize)
+	return masking.Mask(string(content), masking.Secrets(), len(content) == maxOutputSize)
+}
+
+// lastLines returns the end of a stream, where a traceback has its cause.
+func lastLines(stream *proc.Capture) []string {
+	text := masking.WithoutColours(masked(stream))
 	lines := proc.LinesOf(text[max(0, len(text)-proc.MaxErrorSize):])
 	return lines[max(0, len(lines)-maxLines):]
 }

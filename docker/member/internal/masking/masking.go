@@ -1,5 +1,5 @@
 // Package masking hides the container's secrets in a handler's output before it is shortened, and before other members
-// can ask for it. Keep it in step with lib/host/masking.ts, which masks what the commands read from Docker.
+// can ask for it. lib/host/masking.ts masks what the commands read from Docker. Both pass test/support/maskingCases.json.
 package masking
 
 import (
@@ -9,8 +9,10 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode/utf16"
+	"unicode/utf8"
 
 	"serf-member/internal/container"
 	"serf-member/internal/keyring"
@@ -18,6 +20,9 @@ import (
 
 // Shorter strings, such as the braces of a JSON secret, occur in any output.
 const minLength = 3
+
+// A shorter end of a secret matches the start of too many ordinary lines.
+const minCutLength = 4
 
 // Secrets leaves out the files that this user cannot read, and that a handler thus cannot print.
 func Secrets() []string {
@@ -32,24 +37,30 @@ func Secrets() []string {
 	return secrets
 }
 
-// Mask replaces secrets with "[secret]", and removes colours, which may interrupt one. If the text has lost its beginning,
-// it may start within a secret, so as much is hidden there as the longest secret takes.
-func Mask(text string, secrets []string, isCut bool) string {
-	text = regexp.MustCompile(`\x1b\[[\d;:]*m(\x1b\[K)?`).ReplaceAllString(text, "")
+func WithoutColours(text string) string {
+	return regexp.MustCompile(`\x1b\[[\d;:]*m(\x1b\[K)?`).ReplaceAllString(text, "")
+}
+
+// Mask replaces secrets with "[secret]", and then removes colours, which may interrupt one. An output without secrets stays as
+// it is, since a response may be binary. One that has lost its beginning may start within a secret.
+func Mask(output string, secrets []string, isCut bool) string {
+	text := WithoutColours(output)
 	isHidden := make([]bool, len(text))
 	hide := func(start, length int) {
-		for at := start; at < min(start+length, len(text)); at++ {
+		for at := start; at < start+length; at++ {
 			isHidden[at] = true
 		}
 	}
 	// Each line on its own, since loggers prefix and indent lines.
-	for line := range strings.Lines(strings.ReplaceAll(strings.Join(secrets, "\n"), "\r", "\n")) {
-		if line = strings.TrimSpace(line); len(line) < minLength {
+	for line := range strings.Lines(strings.ReplaceAll(WithoutColours(strings.Join(secrets, "\n")), "\r", "\n")) {
+		if line = strings.TrimSpace(line); utf8.RuneCountInString(line) < minLength {
 			continue
 		}
 		for _, spelling := range spellingsOf(line) {
-			if isCut {
-				hide(0, len(spelling))
+			for length := minCutLength; isCut && length < len(spelling); length++ {
+				if strings.HasPrefix(text, spelling[len(spelling)-length:]) {
+					hide(0, length)
+				}
 			}
 			for end := len(text); strings.Contains(text[:end], spelling); {
 				start := strings.LastIndex(text[:end], spelling)
@@ -59,6 +70,9 @@ func Mask(text string, secrets []string, isCut bool) string {
 			}
 		}
 	}
+	if !slices.Contains(isHidden, true) {
+		return output
+	}
 	var masked strings.Builder
 	for at := range len(text) {
 		if !isHidden[at] {
@@ -67,7 +81,8 @@ func Mask(text string, secrets []string, isCut bool) string {
 			masked.WriteString("[secret]")
 		}
 	}
-	return masked.String()
+	// The lines of a key get one mark, so that they do not fill a log's tail.
+	return regexp.MustCompile(`\[secret\](\r?\n\[secret\])+`).ReplaceAllString(masked.String(), "[secret]")
 }
 
 // spellingsOf returns a text as it is, as `echo $NAME` prints it, in a URL, and in the string literals of the usual loggers.

@@ -3,17 +3,24 @@ package masking
 import (
 	"testing"
 
+	"serf-member/internal/disk"
 	"serf-member/internal/expect"
 )
 
 func TestMask(t *testing.T) {
-	secrets := []string{`it's  <a> "ké"`, "{\r\n first line\nsecond line\n}", "abab"}
-	for _, spelling := range []string{
-		`it's  <a> "ké"`, `it's <a> "ké"`, `it\'s  <a> "ké"`, `it's%20%20%3Ca%3E%20%22k%C3%A9%22`,
-		`it's  <a> \"ké\"`, `it's  <a> \"k\u00e9\"`, `it's  \u003ca\u003e \"ké\"`,
-		"first line", "second \x1b[1mline\x1b[0m", "ababab",
-	} {
-		expect.Equal(t, spelling, Mask("{ "+spelling+" }", secrets, false), "{ [secret] }")
+	var cases []struct {
+		Name, Text, Masked string
+		Secrets            []string
+		IsCut              bool
 	}
-	expect.Equal(t, "a text that begins within a secret", Mask("sesame and so on", []string{"opensesame"}, true), "[secret] so on")
+	expect.NoError(t, disk.ReadJSON("../../../../test/support/maskingCases.json", &cases))
+	expect.Equal(t, "there are cases", len(cases) > 0, true)
+	for _, c := range cases {
+		expect.Equal(t, c.Name, Mask(c.Text, c.Secrets, c.IsCut), c.Masked)
+	}
+}
+
+func TestAnOutputWithoutSecretsStaysAsItIs(t *testing.T) {
+	const binary = "\x00\xff\x1b[m\r\n"
+	expect.Equal(t, "the output", Mask(binary, []string{"hunter2"}, true), binary)
 }

@@ -16,6 +16,7 @@ import (
 
 	"serf-member/internal/container"
 	"serf-member/internal/disk"
+	"serf-member/internal/events"
 	"serf-member/internal/group"
 	"serf-member/internal/logs"
 )
@@ -37,6 +38,8 @@ type Answer struct {
 	Runs     []Run
 	// Whether a handler has had a later event of the same name.
 	HasLater bool
+	// Whether it runs a handler, for any event. One that has not started may then be waiting for that.
+	IsBusy bool
 	// Zero for Serf's default.
 	ResponseLimit int
 }
@@ -71,6 +74,7 @@ func replyTo(packet []byte, member, configPath string) ([]byte, error) {
 		return nil, err
 	}
 	answer, event := Answer{Handlers: config.HandlersOf(asked.Event), ResponseLimit: config.ResponseLimit}, Digest([]byte(asked.Event))
+	answer.IsBusy = events.AreHandlersBusy()
 	for _, run := range runs {
 		if run.Event == event && run.LamportTime >= asked.To {
 			answer.HasLater = true

@@ -95,7 +95,7 @@ test.each([
     ["obey", "echo sorry; exit 2"],
     "seed: failed: handler obey exited with code 2\n  sorry",
   ],
-  ["no output", ["obey", "true"], "its handler printed nothing"],
+  ["no output", ["obey", "true"], "its handler succeeded, but printed nothing"],
   [
     "too much output",
     ["obey", "printf %2000s"],
@@ -109,8 +109,31 @@ test.each([
   expect(code).toBe(0);
 });
 
-test("a member that is stopped gives no answer", async () => {
+test("a query waits for a slow handler behind another one, and masks its answer", async () => {
+  await run("event", "obey", "case $SERF_SELF_NAME in *web*) sleep 8; esac", "--no-coalesce");
+  const script = "sleep 5; echo token $(cat /etc/serf/config/rpc-token)";
+  const { code, stdout } = await run("query", "obey", script, "--node=web-1", "--expect=all");
+  expect(stdout).toMatch(/^web-1 token \[secret\]\n1 of 1 members answered/);
+  expect(code).toBe(0);
+});
+
+test("a query ends when all results are in, and expects no answer from a member without a handler", async () => {
+  const { stdout } = await run("query", "obey", "echo yes", "--expect=all", "--timeout=100");
+  expect(stdout).toMatch(/\n3 of 3 members answered in \d\.\d\d s/);
+  const failed = await run("query", "obey", "exit 1", "--timeout=100");
+  expect(failed.stdout).toMatch(/^0 of 3 members answered in \d\.\d\d s/);
+});
+
+test("a member that is stopped gives no answer, and is missed by the queries that it would handle", async () => {
+  await docker(["stop", bed.named("off-1")], 60_000);
+  const ask = (...args: string[]) => run("query", ...args, "--expect=all");
+  expect((await ask("obey", "echo yes")).stdout).toContain("3 of 3");
+  await expect(ask("load")).rejects.toThrow(`no answer from ${bed.named("off-1")}.`);
   await docker(["stop", bed.named("web-1")], 60_000);
+  await expect(ask("obey", "echo yes", "--tag=role=web|seed")).rejects.toThrow(
+    `1 answered, --expect all requires 2; no answer from ${bed.named("web-1")}.`,
+  );
+  expect((await ask("obey", "echo yes", "--tag=role=seed")).code).toBe(0);
   const { code, stdout } = await run("event", "obey", "true", "--wait");
   expect(stdout).toContain("seed succeeded\nweb-1 no answer: its container is not running\n");
   expect(code).toBe(1);

@@ -192,7 +192,6 @@ test("nothing is sent if its results cannot be collected, or an option lacks --w
 });
 
 test.each([
-  ["no handler", [noHandler]],
   ["printed nothing", [succeeded]],
   [
     "at least 1000 bytes, but a response can have 1024",
@@ -210,22 +209,4 @@ test.each([
   expect(stderr).toMatch(new RegExp(`serf-test-seed: .*${text}`));
   expect(stderr).toContain("laptop");
   expect(code).toBe(0);
-});
-
-test("a query that expects all members names those that were down, unless it has a filter", async () => {
-  const { engine, run } = cluster([succeeded], { "serf-test-a": "left", "serf-test-b": "left" });
-  const joiner = { ...labels, "serf.role": "joiner" };
-  engine.addContainer("serf-test-a", { labels: joiner, state: "exited" });
-  engine.addContainer("serf-test-c", { labels: joiner, state: "paused" });
-  const warnings = async (...args: string[]) => {
-    await expect(run("query", "ask", "--expect=all", ...args)).rejects.toThrow("0 answered");
-    const lines = vi.mocked(console.error).mock.calls.flat().map(String);
-    vi.restoreAllMocks();
-    return lines.filter((line) => line.startsWith("warning"));
-  };
-  expect(await warnings()).toEqual([
-    "warning: serf-test-a was not asked, since its container is not running.",
-    "warning: serf-test-c was not asked, since its container is paused.",
-  ]);
-  expect(await warnings("--node=seed")).toEqual([]);
 });
