@@ -12,6 +12,7 @@ import {
   createToConfigure,
   refuseLarge,
   refuseMisplaced,
+  refuseUnprotected,
 } from "./support/configuring.ts";
 import { pulumi, withInput } from "./support/stack/stack.ts";
 import { printNote } from "../lib/host/printable.ts";
@@ -38,6 +39,7 @@ await main(async () => {
   await rejectOptionsConsumedByNpm("npm run pulumi", significantOptions);
   const { env } = await findTools();
   const args = process.argv.slice(2);
+  await refuseUnprotected(args, env);
   await refuseMisplaced(args, env);
   await refuseLarge(args, env);
   for (const warning of secretArgumentWarnings(args)) printNote(`warning: ${warning}`);

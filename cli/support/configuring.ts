@@ -3,13 +3,14 @@ import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { scriptLine } from "../../lib/host/advice.ts";
 import { parseJson } from "../../lib/host/json.ts";
+import { lacksPassphraseOnCi } from "../../lib/host/emptyPassphrase.ts";
 import { ownFolder } from "../../lib/host/ownFolder.ts";
 import { printNote } from "../../lib/host/printable.ts";
 import { decodedText } from "../../lib/host/localFiles.ts";
 import { stackFileOf, configFiles } from "../../lib/host/projectFiles.ts";
 import { SettingsError } from "../../lib/settings/settings.ts";
 import { respellingsIn, stackFileErrors } from "../../lib/settings/stackFile.ts";
-import { passphraseSource } from "./stack/passphrase.ts";
+import { passphraseSource, refuseEmptyPassphrase } from "./stack/passphrase.ts";
 import { hasForeignSalt, removeSalt } from "./stack/salt.ts";
 import { mayBeTooLarge, refuseLargeConfig } from "./stack/settings.ts";
 import { createStack, isNoStack, runPulumi } from "./stack/stack.ts";
@@ -68,6 +69,19 @@ export async function refuseLarge(args: readonly string[], env: NodeJS.ProcessEn
     await refuseLargeConfig(await stackOf(args, env), env);
 }
 
+/** Refuses, on a CI runner, to create or use a stack with an empty passphrase. Giving it another secrets provider is the way out. */
+export async function refuseUnprotected(
+  args: readonly string[],
+  env: NodeJS.ProcessEnv,
+): Promise<void> {
+  const { command, key: name, "secrets-provider": provider = "passphrase" } = parse(args);
+  const hasOtherProvider = !["passphrase", "default"].includes(String(provider));
+  if (!lacksPassphraseOnCi(env) || hasOtherProvider || command === "stack change-secrets-provider")
+    return;
+  const named = /^stack (init|select)$/.test(command) ? name : undefined;
+  refuseEmptyPassphrase(named ?? (await stackOf(args, env)), env);
+}
+
 /** The stack that the arguments name, or else the selected one; empty if there is none. */
 async function stackOf(args: readonly string[], env: NodeJS.ProcessEnv): Promise<string> {
   const selected = () => runPulumi(["stack", "--show-name"], env).catch(() => "");
@@ -90,6 +104,7 @@ export function parse(args: readonly string[]) {
     cwd: { type: "string", short: "C" },
     type: { type: "string" },
     color: { type: "string" },
+    "secrets-provider": { type: "string" },
     secret: { type: "boolean" },
     help: { type: "boolean", short: "h" },
   } as const;

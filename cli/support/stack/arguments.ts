@@ -18,6 +18,7 @@ import { main } from "../../setup/main.ts";
 import { rejectOptionsConsumedByNpm } from "../../setup/npmOptions.ts";
 import { findCluster } from "./clusters.ts";
 import { enginesOf, imageNeeds, namesEngineOrImages, pulumiEnvironment } from "./engineOfStack.ts";
+import { refuseEmptyPassphrase } from "./passphrase.ts";
 import { followSelection, knownStacksHint } from "./selection.ts";
 import { refuseLargeConfig, StackSettings } from "./settings.ts";
 import {
@@ -130,8 +131,9 @@ async function explainingFailure(
     throw error;
   } finally {
     // Pulumi checks the passphrase before it changes anything, but does not say what to do.
-    const isUnchecked =
-      target.exists && line.state === "usable" && holds(line.skipsSecrets, parsed);
+    const hasDecrypted =
+      !holds(line.skipsSecrets, parsed) && readRecordedState(target.resources).hasResources;
+    const isUnchecked = target.exists && line.state === "usable" && !hasDecrypted;
     if (code !== 0 && isUnchecked) await refuseWrongPassphrase(target);
   }
 }
@@ -184,6 +186,7 @@ async function loadProjectStack(parsed: Arguments, line: CommandLine): Promise<C
         `Pulumi Cloud, or use --stack ${stack}.`,
     );
   }
+  refuseEmptyPassphrase(stack, env);
   const configured = await readStack(stack, env, {
     needsState: line.state !== undefined,
     decrypts: !holds(line.skipsSecrets, parsed),

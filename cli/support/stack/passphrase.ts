@@ -1,9 +1,9 @@
 /** The passphrase that encrypts the states, and what to do when it is missing or wrong. */
 import { existsSync } from "node:fs";
+import { scriptLine } from "../../../lib/host/advice.ts";
+import { emptyPassphraseError, passphraseVariable } from "../../../lib/host/emptyPassphrase.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { hasEmbeddedBackend } from "./stateFiles.ts";
-
-const passphraseVariable = "PULUMI_CONFIG_PASSPHRASE";
 
 /** The variable, or the path of the file, that has the passphrase. */
 export function passphraseSource(env: NodeJS.ProcessEnv): string {
@@ -49,4 +49,23 @@ export function requirePassphrase(env: NodeJS.ProcessEnv): void {
     `A new stack is encrypted with a passphrase, but ${source} is missing, and other stacks here are encrypted with one. ` +
       `Set ${passphraseVariable}, if it was set when they were created; else put back that file, from a backup.`,
   );
+}
+
+export function refuseEmptyPassphrase(stack: string, env: NodeJS.ProcessEnv): void {
+  const error = emptyPassphraseError(stack, env);
+  if (error !== undefined) throw new UserError(error);
+}
+
+/** The way out for a stack that was created with an empty passphrase, in a backend that others may read. */
+export function exposedStateError(stack: string): string {
+  const change = scriptLine("pulumi", `stack change-secrets-provider passphrase --stack ${stack}`);
+  return [
+    `The state of stack ${stack} is encrypted with an empty passphrase, as when CI has created it without the secret ${passphraseVariable}.`,
+    `Nothing was changed. In a shell with this backend, and with the new passphrase in ${passphraseVariable}:`,
+    `  1. encrypt the state again: printenv ${passphraseVariable} | ${passphraseVariable}= ${change}`,
+    "If the stack was ever deployed, whoever could read the backend may have its keys and secrets, also from old copies of the state:",
+    `  2. replace the gossip key: ${scriptLine("rotate-key", `--stack ${stack}`)}`,
+    "  3. change every value in secrets, registryPassword, and the passwords and keys in envFile and files, and deploy them",
+    "Commit the stack's file if it has changed.",
+  ].join("\n");
 }

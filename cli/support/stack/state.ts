@@ -1,4 +1,7 @@
 /** Reads a stack's state through Pulumi. If that fails, says why and what the user can do. */
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { isDataVolume } from "../../../lib/cluster/observe/leftovers.ts";
 import { labelledResources } from "../../../lib/cluster/state/ownResources.ts";
 import {
@@ -8,6 +11,7 @@ import {
 } from "../../../lib/cluster/state/recorded.ts";
 import type { Engine, Engines } from "../../../lib/docker/engine.ts";
 import { ownCommand, scriptLine, stackTitle, upCommand } from "../../../lib/host/advice.ts";
+import { passphraseVariable } from "../../../lib/host/emptyPassphrase.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { withoutProject } from "../../../lib/host/organization.ts";
 import { projectName } from "../../../lib/host/projectFiles.ts";
@@ -22,7 +26,7 @@ import {
   volumesOn,
 } from "../../../lib/naming/names.ts";
 import { type RecordedResource, volumeType } from "../../../lib/naming/resourceTypes.ts";
-import { passphraseError, passphraseSource } from "./passphrase.ts";
+import { exposedStateError, passphraseError, passphraseSource } from "./passphrase.ts";
 import { readSettings, type StackSettings } from "./settings.ts";
 import { isNoStack, reasonIn, runPulumi } from "./stack.ts";
 import { hasEmbeddedBackend, intactDeployment, newestBackup, stateFile } from "./stateFiles.ts";
@@ -117,11 +121,25 @@ function stateOf({ resources = [], pending_operations: pending = [] }: Deploymen
   return { resources, exists: true, isInterrupted: pending.length > 0 };
 }
 
+/**
+ * Encrypts a value with the state's secrets provider, into a temporary file. An export would accept any passphrase for a
+ * state that has no secrets yet.
+ *
+ * @returns Pulumi's error; empty if there is none.
+ */
+async function tryPassphrase(stack: string, env: NodeJS.ProcessEnv): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), "serf-passphrase-"));
+  const file = ["--config-file", join(folder, "config.yaml")];
+  return await runPulumi(
+    ["config", "set", "--secret", "any:key", "value", ...file, "--stack", stack],
+    env,
+  )
+    .then(() => "", reasonIn)
+    .finally(() => rm(folder, { recursive: true, force: true }));
+}
+
 export async function refuseWrongPassphrase({ stack, env }: ConfiguredStack): Promise<void> {
-  const reason = await exportState(env, "--stack", stack, "--show-secrets").then(
-    () => "",
-    reasonIn,
-  );
+  const reason = await tryPassphrase(stack, env);
   if (passphraseError(reason, passphraseSource(env)) === undefined) return;
   throw new UserError(await explainStateError(stack, reason, env));
 }
@@ -136,6 +154,8 @@ async function explainStateError(
   if (passphraseProblem === undefined && (!isEmbedded || reason.includes("permission denied"))) {
     return `The state of stack ${stack} cannot be read: ${reason}`;
   }
+  if (!isEmbedded && (await tryPassphrase(stack, { ...env, [passphraseVariable]: "" })) === "")
+    return exposedStateError(stack);
   const { what, way: advice } = passphraseProblem ?? (await describeDamage(stack, reason));
   return [
     `The state of stack ${stack} ${what}.`,

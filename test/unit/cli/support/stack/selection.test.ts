@@ -48,7 +48,7 @@ beforeEach(() => {
   vi.stubEnv("PULUMI_STACK", undefined);
   vi.spyOn(console, "error").mockImplementation((line: string) => notes.push(line));
   vi.mocked(runPulumi).mockImplementation((args) => {
-    if (pulumi.isPassphraseWrong && args.includes("--show-secrets"))
+    if (pulumi.isPassphraseWrong && args.some((arg) => /^--(show-secrets|secret)$/.test(arg)))
       return Promise.reject(new CommandError("pulumi", "", "incorrect passphrase", new Error()));
     const stacks = pulumi.listed.map((name) => ({ name, current: name === pulumi.selected }));
     return Promise.resolve(JSON.stringify(args[1] === "ls" ? stacks : {}));
