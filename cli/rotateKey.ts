@@ -12,12 +12,11 @@ import { UserError } from "../lib/host/errors.ts";
 import { print } from "../lib/host/printable.ts";
 import { stackFileOf } from "../lib/host/projectFiles.ts";
 import { firstAnswer } from "../lib/host/run.ts";
-import { namesOf, project } from "../lib/naming/names.ts";
 import { keyringPath } from "../lib/serf/config.ts";
 import { newKey } from "../lib/serf/keyring.ts";
 import { readAgentFile } from "../lib/serf/open.ts";
-import { runsInAnotherFolder } from "../lib/serf/process.ts";
 import { serfCommands } from "./commandLines/cluster.ts";
+import { refuseOtherChanges } from "./support/otherChanges.ts";
 import { command } from "./support/stack/arguments.ts";
 import { recover, unfinishedMark } from "./support/stack/recovery.ts";
 import { replaceFile, withoutSalts } from "./support/stack/salt.ts";
@@ -42,12 +41,9 @@ await command(serfCommands.rotateKey, async (initial) => {
   const target = await initial.withTools();
   await refuseLargeConfig(stack, target.env);
   await recover(target);
-  // A rotation needs a converged cluster, which a failed `up` may not have left. Also, if the project folder was moved,
-  // the host agent cannot write its keyring.
-  const isConverged =
-    !existsSync(unfinishedMark(stack)) &&
-    !runsInAnotherFolder(namesOf(project, stack).hostAgentDir);
-  if (!isConverged) {
+  await refuseOtherChanges(target);
+  // A rotation needs a converged cluster, which a failed `up` may not have left.
+  if (existsSync(unfinishedMark(stack))) {
     const code = await bringUp(target);
     if (code !== 0) return code;
     // The failed `up` may have been in the middle of a rotation, which is complete now.

@@ -14,33 +14,39 @@ import { withoutSalts } from "./stack/salt.ts";
 import { runPulumi } from "./stack/stack.ts";
 import type { Stack } from "./stack/state.ts";
 
-/**
- * Runs the preview with the policies. Returns its output, its standard error on failure, the violations, and the program's facts.
- */
-export async function previewWithPolicies({ stack, env }: Stack, ...options: readonly string[]) {
-  const folder = await mkdtemp(join(tmpdir(), "serf-preview-"));
-  try {
-    const [log, facts] = [join(folder, "events.json"), join(folder, "facts.json")];
-    // Violations appear only in the event log, and --event-log requires this variable. Pulumi's Automation API uses
-    // both.
-    const target = {
-      stack,
-      env: { ...policyEnvironment(env), PULUMI_DEBUG_COMMANDS: "true", [factsVariable]: facts },
-    };
-    const flags = ["--show-sames", ...policyFlags(stack), "--event-log", log, ...options];
-    const result = await previewJson(target, ...flags).then(
+/** Runs a preview. Returns its output, its standard error on failure, and the program's facts. */
+export async function previewWithFacts(
+  { stack, env }: Pick<Stack, "stack" | "env">,
+  ...options: readonly string[]
+) {
+  const [result, facts] = await withOutputFile((file) =>
+    previewJson({ stack, env: { ...env, [factsVariable]: file } }, "--show-sames", ...options).then(
       (output) => ({ isWhole: true, output, stderr: "" }),
       (error: unknown) => {
         if (!(error instanceof CommandError)) throw error;
         return { isWhole: false, output: error.stdout, stderr: error.stderr };
       },
-    );
-    const read = (file: string) => readFile(file, "utf8").catch(() => "");
-    return {
-      ...result,
-      violations: violationsIn(await read(log)),
-      facts: parseFacts(await read(facts)),
-    };
+    ),
+  );
+  return { ...result, facts: parseFacts(facts) };
+}
+
+/** Like {@link previewWithFacts}, with the policies and their violations. */
+export async function previewWithPolicies({ stack, env }: Stack, ...options: readonly string[]) {
+  // Violations appear only in the event log, and --event-log requires this variable. Pulumi's Automation API uses both.
+  const target = { stack, env: { ...policyEnvironment(env), PULUMI_DEBUG_COMMANDS: "true" } };
+  const [result, log] = await withOutputFile((file) =>
+    previewWithFacts(target, ...policyFlags(stack), "--event-log", file, ...options),
+  );
+  return { ...result, violations: violationsIn(log) };
+}
+
+/** Returns the result of the work, and what it has written into a temporary file. */
+async function withOutputFile<T>(work: (file: string) => Promise<T>): Promise<[T, string]> {
+  const folder = await mkdtemp(join(tmpdir(), "serf-preview-"));
+  const file = join(folder, "output.json");
+  try {
+    return [await work(file), await readFile(file, "utf8").catch(() => "")];
   } finally {
     await rm(folder, { recursive: true, force: true });
   }

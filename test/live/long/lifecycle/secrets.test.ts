@@ -150,7 +150,7 @@ async function expectKey(keys: readonly string[]): Promise<void> {
   expect(JSON.parse(host)).toEqual(keys);
 }
 
-test("a rotation that a member has held up is continued by the next run", async () => {
+test("a rotation waits for a member that hangs", async () => {
   const [oldKey] = await keyring();
   const hung = named("joiner-1");
   await signalAgent(hung, "STOP");

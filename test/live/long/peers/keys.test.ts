@@ -136,11 +136,11 @@ describeUnless(whyHostsUnavailable(), "a stack for each machine, deployed from a
     expect(await keysOf(south, "web-1")).toEqual(await keysOf(north));
   });
 
-  test("a rotation that `up` refuses for another reason is withdrawn", async () => {
+  test("a rotation that `up` refuses for another reason changes nothing", async () => {
     const valid = laptop.read("Pulumi.north.yaml");
     edit("north", "config:\n", "config:\n  serf:maxUnavailable: -1\n");
     const invalid = laptop.read("Pulumi.north.yaml");
-    expect(await laptop.refuse("rotateKey", "--stack", "north")).toContain("is as it was before");
+    expect(await laptop.refuse("rotateKey", "--stack", "north")).toContain("maxUnavailable");
     expect(laptop.read("Pulumi.north.yaml")).toBe(invalid);
     laptop.write("Pulumi.north.yaml", valid);
   });
@@ -148,6 +148,7 @@ describeUnless(whyHostsUnavailable(), "a stack for each machine, deployed from a
   test("a workload keeps another stack's new key through a restart, and the refusal's command prints it", async () => {
     // Afterwards north does not list south, for the next test.
     edit("north", /peers:[^]*?:25000[^]*?:25000.*/, `peers: ["${north.peer}"]`);
+    await laptop.succeed("start", "--stack", "north");
     await laptop.succeed("rotateKey", "--stack", "north");
     const [key] = await keysOf(north);
     await south.docker("restart", "serf-south-web-1");

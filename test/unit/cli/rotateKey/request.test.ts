@@ -4,10 +4,11 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { invoke } from "../../../support/invoke.ts";
 import "../../../../cli/rotateKey.ts";
+import { previewWithFacts } from "../../../../cli/support/preview.ts";
 import { unfinishedMark } from "../../../../cli/support/stack/recovery.ts";
 import { runPulumi } from "../../../../cli/support/stack/stack.ts";
 import { readState } from "../../../../cli/support/stack/state.ts";
-import { bringUp } from "../../../../cli/support/up.ts";
+import { bringUp, planRefreshOptions } from "../../../../cli/support/up.ts";
 import { stackFileOf } from "../../../../lib/host/projectFiles.ts";
 import { gossipKeyError } from "../../../../lib/serf/keyring.ts";
 import { clusterSecretsType } from "../../../../lib/naming/resourceTypes.ts";
@@ -20,6 +21,7 @@ import { temporaryFolder } from "../../support/temporaryFolder.ts";
 vi.mock(import("../../../../cli/support/stack/recovery.ts"));
 vi.mock(import("../../../../cli/support/stack/stack.ts"));
 vi.mock(import("../../../../cli/support/up.ts"));
+vi.mock(import("../../../../cli/support/preview.ts"));
 vi.mock(import("../../../../cli/support/stack/salt.ts"), async (original) => ({
   ...(await original()),
   withoutSalts: <T>(work: () => Promise<T>) => work(),
@@ -48,7 +50,15 @@ beforeEach(() => {
   vi.spyOn(console, "log").mockImplementation((line: string) => printed.push(line));
   vi.mocked(unfinishedMark).mockReturnValue("/nonexistent");
   vi.mocked(bringUp).mockResolvedValue(0);
+  vi.mocked(planRefreshOptions).mockResolvedValue([]);
+  previewIs("none");
 });
+
+/** @param name a recorded preview. */
+function previewIs(name: string, isWhole = true): void {
+  const output = readFileSync(`test/unit/lib/review/previews/${name}.json`, "utf8");
+  vi.mocked(previewWithFacts).mockResolvedValue({ isWhole, output, stderr: "", facts: [] });
+}
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -137,5 +147,25 @@ test("no further key is requested while a failed `up` cannot be completed", asyn
 
 test("a stack without encryption is refused", async () => {
   await expect(rotateKey({ encryptGossip: false })).rejects.toThrow("has no key to rotate");
+  expect(bringUp).not.toHaveBeenCalled();
+});
+
+test.each([
+  ["a finished", "/nonexistent"],
+  ["a failed", import.meta.filename],
+])("after %s `up`, other changes are named, and nothing is changed", async (_, mark) => {
+  vi.mocked(unfinishedMark).mockReturnValue(mark);
+  previewIs("grow");
+  await expect(rotateKey({})).rejects.toThrow(
+    /members? joins?[^]*git stash[^]*npm start -- --stack test/,
+  );
+  expect(existsSync(file)).toBe(false);
+  expect(bringUp).not.toHaveBeenCalled();
+});
+
+test("a failed preview does not count as one without changes", async () => {
+  previewIs("fault", false);
+  await expect(rotateKey({})).rejects.toThrow("the preview has failed");
+  expect(existsSync(file)).toBe(false);
   expect(bringUp).not.toHaveBeenCalled();
 });

@@ -51,7 +51,10 @@ export class Operator {
     }
     const [, forget] = /(?:gone for good|give up those members) with `(.*?)`/.exec(output) ?? [];
     if (forget !== undefined) await this.#type(stack, forget);
-    else expect(await this.#follow(stack, output), output).toBe(true);
+    else if (output.includes("would also deploy")) {
+      await this.up(stack);
+      if (stack.isUnfinished) return;
+    } else expect(await this.#follow(stack, output), output).toBe(true);
     await this.rotate(stack);
   }
 
