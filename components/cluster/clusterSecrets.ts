@@ -8,6 +8,8 @@ export interface ClusterSecretsArgs {
   readonly keyRotation: number;
   /** The gossip key in base64; empty for no encryption. Default: one is generated. */
   readonly gossipKey?: pulumi.Input<string> | undefined;
+  /** The hashes of the keys that the stack has had, for the next run. Default: none. */
+  readonly usedKeys?: readonly string[];
 }
 
 /** The gossip key and the RPC token of the agents, both as Pulumi secrets. */
@@ -16,7 +18,7 @@ export class ClusterSecrets extends pulumi.ComponentResource {
   readonly rpcToken: pulumi.Output<string>;
 
   constructor(name: string, args: ClusterSecretsArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { keyRotation, gossipKey } = args;
+    const { keyRotation, gossipKey, usedKeys = [] } = args;
     // For the policy `encrypted-gossip`, which cannot see the key in the preview of a new stack.
     const inputs = { keyRotation, ...(gossipKey === noKey && { encryptGossip: false }) };
     super(clusterSecretsType, name, inputs, opts);
@@ -35,5 +37,6 @@ export class ClusterSecrets extends pulumi.ComponentResource {
     this.gossipKey =
       gossipKey === undefined ? generate("gossip-key", [keyRotation]) : pulumi.secret(gossipKey);
     this.rpcToken = generate("rpc-token", []);
+    this.registerOutputs({ usedKeys: pulumi.secret(usedKeys) });
   }
 }

@@ -1,5 +1,6 @@
 /** Derives the arguments and options of the cluster's simple components from the plan. */
 import * as pulumi from "@pulumi/pulumi";
+import { usedKeys } from "../../lib/cluster/keys/retiredKeys.ts";
 import type { StoredTeardownInput } from "../../lib/cluster/teardown/teardown.ts";
 import { storedEngines } from "../../lib/docker/storedEngines.ts";
 import { noKey } from "../../lib/serf/keyring.ts";
@@ -14,10 +15,11 @@ import { ClusterSecrets } from "./clusterSecrets.ts";
 import { Ownership } from "./ownership.ts";
 import { Protection } from "./protection.ts";
 
-export function declareSecrets({ cluster, settings, nameOf }: StackPlan): ClusterSecrets {
+export function declareSecrets({ cluster, settings, nameOf, recorded }: StackPlan): ClusterSecrets {
   const args = {
     keyRotation: settings.keyRotation,
     gossipKey: settings.encryptGossip ? (cluster.gossipKey ?? settings.gossipKey) : noKey,
+    usedKeys: usedKeys(recorded),
   };
   // Without the engine's options: another address would change the commands' environment, and so generate new secrets.
   return new ClusterSecrets(nameOf("secrets"), args, cluster.options);

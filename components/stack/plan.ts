@@ -34,7 +34,14 @@ import { backendToRecord, resolveOwner, readClusterState, userToRecord } from ".
 import type { Layer, LayerFactory, LayerInput } from "./layer.ts";
 import { loadSettings } from "./loadSettings.ts";
 import { claimGossipPort, claimPorts } from "./portClaims.ts";
-import { checkEngines, checkReplacements, checkSharedCluster, refuse, warn } from "./preflight.ts";
+import {
+  checkEngines,
+  checkKeysAndPeers,
+  checkPassphrase,
+  checkReplacements,
+  refuse,
+  warn,
+} from "./preflight.ts";
 import { reconcile, reserveAddresses, settleKilledRestore } from "./reconcile.ts";
 import { describeChange } from "./review.ts";
 import { isUnitTest, savedPlan } from "./runMode.ts";
@@ -57,6 +64,7 @@ export async function planStack<Plan, Chosen extends Topology>(
 ): Promise<{ readonly plan: Plan; readonly topology: Chosen }> {
   const unsupported = isUnitTest() ? undefined : platformError();
   if (unsupported !== undefined) throw new pulumi.RunError(unsupported);
+  checkPassphrase();
   const { engines } = cluster;
   const recorded = await readClusterState(cluster);
   await checkReplacements(cluster);
@@ -101,6 +109,7 @@ export async function planStack<Plan, Chosen extends Topology>(
   const observed = isReachable
     ? await reconcileAndObserve(cluster, wanted, choice, layer, topology)
     : undefined;
+  await checkKeysAndPeers(cluster, wanted, observed);
   await lock.releaseIfInline();
 
   const plan = completePlan(cluster, wanted, choice, observed, lock);
@@ -151,9 +160,7 @@ async function reconcileAndObserve(
   refuse(
     volumeConflicts(wanted.settings.groups, wanted.agents.joiners, wanted.names.prefix, inventory),
   );
-  const observed = await topology.observe(wanted, inventory);
-  await checkSharedCluster(wanted, observed);
-  return { table, ...observed };
+  return { table, ...(await topology.observe(wanted, inventory)) };
 }
 
 function completePlan(

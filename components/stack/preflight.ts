@@ -1,6 +1,6 @@
 /** Refuses what would fail halfway, before any resource is declared. */
 import * as pulumi from "@pulumi/pulumi";
-import { retiredKeyWarnings } from "../../lib/cluster/keys/retiredKeys.ts";
+import { retiredKeyErrors } from "../../lib/cluster/keys/retiredKeys.ts";
 import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import { sharedClusterErrors } from "../../lib/cluster/preflight/advertised.ts";
 import { checkAdvertisingHost } from "../../lib/cluster/preflight/advertisingHost.ts";
@@ -14,6 +14,7 @@ import { clientError } from "../../lib/docker/client.ts";
 import { answerTime, type Engine, pingEngine } from "../../lib/docker/engine.ts";
 import { removedEngines, storedEngine } from "../../lib/docker/storedEngines.ts";
 import { byUsage, scriptLine } from "../../lib/host/advice.ts";
+import { emptyPassphraseError } from "../../lib/host/emptyPassphrase.ts";
 import { withoutProject } from "../../lib/host/organization.ts";
 import { printable } from "../../lib/host/printable.ts";
 import { matchesUrn } from "../../lib/host/pulumiCommand.ts";
@@ -22,11 +23,17 @@ import type { ImageBuilder } from "../../lib/serf/image.ts";
 import { newKey } from "../../lib/serf/keyring.ts";
 import type { Cluster } from "./cluster.ts";
 import { readResources } from "./identity.ts";
-import { qualifiedStackName } from "./runMode.ts";
 import type { Layer } from "./layer.ts";
 import { knownValue } from "./outputValues.ts";
 import { pulumiCommand } from "./pulumiInternals.ts";
-import { isRefreshOrDestroy } from "./runMode.ts";
+import { isRefreshOrDestroy, isUnitTest, qualifiedStackName } from "./runMode.ts";
+
+/** Refuses an empty passphrase on a CI runner, before any secret reaches the state or a plan. */
+export function checkPassphrase(): void {
+  if (isUnitTest() || isRefreshOrDestroy()) return;
+  const error = emptyPassphraseError(pulumi.getStack(), process.env);
+  if (error !== undefined) throw new pulumi.RunError(error);
+}
 
 /** Refuses a `--replace` that would damage the cluster. No resource option forbids a replacement but allows a destroy. */
 export async function checkReplacements({ ownResources, provider }: Cluster): Promise<void> {
@@ -75,18 +82,32 @@ export async function checkEngines(
   refuse((await Promise.all(removals)).flat());
 }
 
-/** Refuses what would split a cluster that the stack shares with others, and warns of a first contact or a retired key. */
-export async function checkSharedCluster(
-  { settings, recorded }: DesiredStack,
-  observed: ObservedCluster,
+/**
+ * Refuses a retired key, and what would split a cluster that the stack shares with others. Warns of a first contact.
+ *
+ * @param observed undefined in an offline preview.
+ */
+export async function checkKeysAndPeers(
+  cluster: Cluster,
+  wanted: DesiredStack,
+  observed: ObservedCluster | undefined,
 ): Promise<void> {
   if (isRefreshOrDestroy()) return;
+  const { settings, recorded } = wanted;
   const generator = recorded.resources.find(({ name }) => name === "secrets-gossip-key");
-  const [rotation = settings.keyRotation] = (generator?.outputs["triggers"] ?? []) as unknown[];
+  const { triggers = [], stdout } = (generator?.outputs ?? {}) as {
+    triggers?: unknown[];
+    stdout?: string;
+  };
+  const [rotation = settings.keyRotation] = triggers;
   // Any new key gets the same answer as the one that this `up` would generate.
   const key = settings.gossipKey ?? (rotation === settings.keyRotation ? undefined : newKey());
+  // The generated key stays in the state if the `up` that brings a configured key fails at a later step.
+  const generated = settings.encryptGossip && cluster.gossipKey === undefined ? stdout : undefined;
+  refuse(await retiredKeyErrors(key ?? generated, wanted, observed));
+  if (observed === undefined) return;
   refuse(await sharedClusterErrors(settings, observed, key));
-  warn([...firstContactWarnings(settings, observed), ...retiredKeyWarnings(key, observed.files)]);
+  warn(firstContactWarnings(settings, observed));
 }
 
 export function refuse(errors: readonly string[]): void {

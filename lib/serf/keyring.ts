@@ -11,7 +11,7 @@ export function newKey(): string {
 }
 
 /** Passes the key on standard input: other users can see the arguments of a process, and npm logs them. */
-function setKeyCommand(): string {
+export function setKeyCommand(): string {
   return `\`openssl rand -base64 32 | ${configCommand("set", "--secret gossipKey")}\``;
 }
 

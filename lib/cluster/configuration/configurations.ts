@@ -40,7 +40,6 @@ import { checkKeyChange } from "../keys/keyChange.ts";
 import { namedAgent, suffixesOf } from "../membership/own.ts";
 import { pointerTo, provideEdition, unusedEditions, volumeFilesOf } from "../editions/volume.ts";
 import { awaitTagRemoval } from "./removedTags.ts";
-import { retiredKeyFiles } from "../keys/retiredKeys.ts";
 import { rosterFiles } from "./roster.ts";
 import { notRotated, rotateTo } from "../keys/rotation.ts";
 
@@ -143,8 +142,7 @@ export async function updateConfigurations(
     const keyring = existingFiles.get(keyringName);
     if (hasKeys) files.set(tokenName, rpcToken);
     if (hasKeys && keyring !== undefined) files.set(keyringName, keyring);
-    const retired = hasKeys ? retiredKeyFiles(existingFiles, gossipKey) : [];
-    await writeConfigVolume(engine, writer, outdatedFiles([...files, ...retired], entries));
+    await writeConfigVolume(engine, writer, outdatedFiles(files, entries));
     const running = await runningAgents(engine, labels);
     const affected = running.filter((agent) => changed.includes(configFileOf(agent)));
     await Promise.all(affected.map(reloadAgent));

@@ -20,7 +20,6 @@ import {
 } from "../membership/agentView.ts";
 import { forgetArguments, namesIn, probeKeys } from "../membership/failedMembers.ts";
 import { namedAgent, otherMembers, suffixesOf } from "../membership/own.ts";
-import { isRetired, retiredKeyText } from "./retiredKeys.ts";
 import { cutOffError } from "./rotation.ts";
 
 export interface KeyChange {
@@ -70,8 +69,7 @@ async function sharedClusterRefusal(
   const isStale = foreign.length > 0 && !foreign.includes(key);
   if (isStale && declared.includes(key)) return staleKeyError(view);
   const failed = others.filter(({ status }) => status === "failed");
-  const isReturn = !keys.includes(key) && isRetired(key, view.files);
-  if (!isReturn && failed.length === 0 && (!isStale || others.length === 0)) return undefined;
+  if (failed.length === 0 && (!isStale || others.length === 0)) return undefined;
   // A peer may be a live member, which proves nothing about a key that this side has too.
   const answers = await probeKeys(view, failed, keys.includes(key) ? [] : peers);
   // The other side has rotated without this one, so waiting for more of its members would protect nobody.
@@ -88,8 +86,6 @@ async function sharedClusterRefusal(
     );
   }
   if (isStale) return staleKeyError(view);
-  if (isReturn)
-    return `${retiredKeyText}, and no peer uses it; set a new key, or the present key, which ${listKeysCommand(view)} prints`;
   const meanwhile =
     keys.length === 1 && isDeepStrictEqual(declared, keys)
       ? `; until then, \`up\` works with the present key, which ${listKeysCommand(view)} prints`

@@ -1,40 +1,84 @@
-/** A key is often rotated because it has leaked, and a reverted stack file would bring it back. So a stack remembers their hashes. */
+/** A key is often rotated because it has leaked, and a reverted stack file would bring it back. So the state remembers their hashes. */
 import { createHash } from "node:crypto";
-import { basename } from "node:path";
-import { keyringPath } from "../../serf/config.ts";
-import { parseKeyring } from "../../serf/keyring.ts";
+import { runningAgentContainers } from "../../docker/found.ts";
+import { byUsage, setAdvice } from "../../host/advice.ts";
+import { isMap, parseJson } from "../../host/json.ts";
+import { perEngineName } from "../../naming/names.ts";
+import { clusterSecretsType, commandType } from "../../naming/resourceTypes.ts";
+import { noKey, setKeyCommand } from "../../serf/keyring.ts";
+import type { DesiredStack } from "../desiredStack.ts";
+import { readLeadingView } from "../membership/agentView.ts";
+import { probeKeys } from "../membership/failedMembers.ts";
+import type { ObservedCluster } from "../observe/observedCluster.ts";
+import type { RecordedState } from "../state/recorded.ts";
+import { listKeysCommand } from "./keyChange.ts";
 
-/** The files in the configuration volume, by name. */
-type Files = ReadonlyMap<string, string>;
+type KeyedStack = Pick<DesiredStack, "settings" | "recorded" | "engines">;
 
+/** The file of the configuration volume in which versions up to 0.6.0 listed the hashes. */
 const retiredFile = "retired-keys";
 
 const fingerprintOf = (key: string): string => createHash("sha256").update(key).digest("hex");
 
-const declaredIn = (files: Files): readonly string[] =>
-  parseKeyring(files.get(basename(keyringPath)));
-
-/** The name and content of the file to write before a key is deployed; empty if that retires no other. */
-export function retiredKeyFiles(files: Files, key: string): [string, string][] {
-  const added = declaredIn(files)
-    .filter((other) => other !== key)
-    .map(fingerprintOf);
-  const all = new Set([...(files.get(retiredFile)?.split("\n") ?? []), ...added]);
-  return added.length === 0 ? [] : [[retiredFile, [...all].join("\n")]];
+/** The keys that the commands which rotate them have completed, by the command's name. */
+function deployedKeys({ resources }: RecordedState): Map<string, string> {
+  const commands = resources.filter(
+    ({ type, name }) => type === commandType && /^(storage(-.+)?|key-rotation)$/.test(name),
+  );
+  return new Map(
+    commands.flatMap(({ name, outputs }) => {
+      const input = parseJson(String(outputs["stdin"]));
+      const key = isMap(input) ? input["gossipKey"] : input;
+      return typeof key === "string" && key !== noKey ? [[name, key] as const] : [];
+    }),
+  );
 }
 
-/** False while a rotation is incomplete, so that it can be taken back. */
-export function isRetired(key: string, files: Files): boolean {
-  const isListed = files.get(retiredFile)?.includes(fingerprintOf(key)) ?? false;
-  return isListed && !declaredIn(files).includes(key);
+/** The hashes of all keys that the stack has had. They depend on the state alone, so that a saved plan applies. */
+export function usedKeys(recorded: RecordedState): string[] {
+  const { outputs } = recorded.resources.find(({ type }) => type === clusterSecretsType) ?? {};
+  const earlier = (outputs?.["usedKeys"] ?? []) as readonly string[];
+  return [...new Set([...earlier, ...[...deployedKeys(recorded).values()].map(fingerprintOf)])];
 }
 
-export const retiredKeyText =
-  "gossipKey is a key that an earlier rotation has retired, as after a revert of the stack's configuration";
+/** A key stays the present one until its rotation is complete, so that an interrupted rotation can be taken back. */
+function isRetired(key: string, { recorded, engines }: KeyedStack, listed = ""): boolean {
+  const deployed = deployedKeys(recorded);
+  // The first engine rotates the key. The others only write it afterwards.
+  const rotated = deployed.get(perEngineName(engines[0], "storage"));
+  const present = rotated === undefined ? [...deployed.values()] : [rotated];
+  const hashes = [...usedKeys(recorded), ...listed.split("\n")];
+  return !present.includes(key) && hashes.includes(fingerprintOf(key));
+}
 
-export function retiredKeyWarnings(key: string | undefined, files: Files = new Map()): string[] {
-  if (key === undefined || !isRetired(key, files)) return [];
+/**
+ * Refuses a key that the stack has replaced, unless the cluster that it shares with other stacks uses that key.
+ *
+ * @param observed undefined in an offline preview.
+ */
+export async function retiredKeyErrors(
+  key: string | undefined,
+  stack: KeyedStack,
+  observed: ObservedCluster | undefined,
+): Promise<string[]> {
+  const { advertise, peers, gossipKey, keyRotation } = stack.settings;
+  if (key === undefined || !isRetired(key, stack, observed?.files?.get(retiredFile))) return [];
+  const running = observed?.members ? runningAgentContainers(observed.inventory.containers) : [];
+  const { leader } = (await readLeadingView(running)) ?? {};
+  if (advertise !== undefined) {
+    // Only the `up` can ask the peers.
+    if (observed === undefined || leader?.keys.includes(key)) return [];
+    const failed = observed.others?.filter(({ status }) => status === "failed") ?? [];
+    const answers = leader ? [...(await probeKeys(leader, failed, peers)).values()] : [];
+    if (answers.some((usesKey) => usesKey(key))) return [];
+  }
+  const newKeyAdvice =
+    gossipKey === undefined
+      ? `${setAdvice("keyRotation", keyRotation + 1)} for a new key`
+      : `set a new key${byUsage(` with ${setKeyCommand()}`, "")}`;
   return [
-    `${retiredKeyText}. The members return to it, and whoever has it can join again. If it may have leaked, set a new key.`,
+    "the gossip key is one that an earlier rotation has retired, as after a revert of the stack's configuration, and whoever " +
+      `has it could join again; ${newKeyAdvice}, or set gossipKey to the present key, ` +
+      (leader ? `which ${listKeysCommand(leader)} prints` : "that of the last `up`"),
   ];
 }

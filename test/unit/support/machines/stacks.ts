@@ -10,12 +10,18 @@ import { runPulumi } from "../../../../cli/support/stack/stack.ts";
 import { readState } from "../../../../cli/support/stack/state.ts";
 import { bringUp } from "../../../../cli/support/up.ts";
 import { updateConfigurations } from "../../../../lib/cluster/configuration/configurations.ts";
+import { retiredKeyErrors, usedKeys } from "../../../../lib/cluster/keys/retiredKeys.ts";
 import { observeCluster } from "../../../../lib/cluster/observe/observe.ts";
 import { sharedClusterErrors } from "../../../../lib/cluster/preflight/advertised.ts";
+import { readRecordedState } from "../../../../lib/cluster/state/recorded.ts";
 import { listContainers } from "../../../../lib/docker/inventory.ts";
 import { UserError } from "../../../../lib/host/errors.ts";
 import { stackFileOf } from "../../../../lib/host/projectFiles.ts";
-import { commandType, type RecordedResource } from "../../../../lib/naming/resourceTypes.ts";
+import {
+  clusterSecretsType,
+  commandType,
+  type RecordedResource,
+} from "../../../../lib/naming/resourceTypes.ts";
 import { newKey } from "../../../../lib/serf/keyring.ts";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
 import { emptyInventory } from "../inventory.ts";
@@ -26,6 +32,7 @@ import { Cluster, type Machine } from "./cluster.ts";
 vi.mock(import("../../../../cli/support/stack/recovery.ts"));
 vi.mock(import("../../../../cli/support/stack/stack.ts"));
 vi.mock(import("../../../../cli/support/up.ts"));
+vi.mock(import("../../../../cli/support/otherChanges.ts"));
 vi.mock(import("../../../../cli/support/stack/state.ts"), async (original) => ({
   ...(await original()),
   readState: vi.fn(),
@@ -59,6 +66,7 @@ export class Stack {
   /** Runs between the preflight and the first resource. */
   afterPreflight: () => void = () => undefined;
   #lastUp: Outcome | undefined;
+  #usedKeys: readonly string[] = [];
 
   constructor(machine: Machine) {
     this.machine = machine;
@@ -76,7 +84,14 @@ export class Stack {
   get resources(): RecordedResource[] {
     const environment = { SERF_CONFIGURATIONS: JSON.stringify({ fleets: [] }) };
     const inputs = { environment, stdin: JSON.stringify({ gossipKey: this.recordedKey }) };
-    return [{ urn: `urn:pulumi:test::serf::${commandType}::storage`, type: commandType, inputs }];
+    const named = (type: string, name: string) => ({
+      urn: `urn:pulumi:test::serf::${type}::${name}`,
+      type,
+    });
+    return [
+      { ...named(commandType, "storage"), inputs, outputs: inputs },
+      { ...named(clusterSecretsType, "secrets"), outputs: { usedKeys: this.#usedKeys } },
+    ];
   }
 
   get #config() {
@@ -116,8 +131,13 @@ export class Stack {
     const inventory = { ...emptyInventory, containers: await listContainers(engine, labels) };
     const host = { kind: "host", name: "host", dir: "/nonexistent", rpcPort: 0 } as const;
     const observed = await observeCluster(inventory, { host, expectedFor: () => undefined });
-    const [refusal] = await sharedClusterErrors(settings, observed);
+    const recorded = readRecordedState(this.resources);
+    const [refusal] = [
+      ...(await retiredKeyErrors(this.key, { settings, recorded, engines: [engine] }, observed)),
+      ...(await sharedClusterErrors(settings, observed)),
+    ];
     if (refusal !== undefined) return { result: "refused", message: refusal };
+    this.#usedKeys = usedKeys(recorded);
     this.afterPreflight();
     const volumes = { config: "config", data: "data" };
     const fleets = [{ group: "seed", tags: {}, join: [], peers: settings.peers }];

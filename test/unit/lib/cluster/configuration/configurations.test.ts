@@ -1,7 +1,6 @@
 import { beforeEach, expect, test } from "vitest";
 import { sealedGeneration } from "../../../../../lib/serf/keyring.ts";
 import { updateConfigurations } from "../../../../../lib/cluster/configuration/configurations.ts";
-import { retiredKeyWarnings } from "../../../../../lib/cluster/keys/retiredKeys.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 
 const place = {
@@ -137,17 +136,14 @@ test("the members of an upgraded stack keep the positions that they have without
   expect(await declare("a", "b")).toEqual({ a: "", b: expect.stringMatching(/./) as string });
 });
 
-test("only a return to a retired key gets a warning, and the volume does not keep that key", async () => {
-  const warnings = [];
+test("the volume does not keep a retired key", async () => {
   for (const gossipKey of ["first", "second", "third", "first", "first"]) {
-    warnings.push(retiredKeyWarnings(gossipKey, files()).length);
     await updateConfigurations(
       engine,
       { ...place, part: "members", fleets: [] },
       { ...secrets, gossipKey },
     );
   }
-  expect(warnings).toEqual([0, 0, 0, 1, 0]);
   expect([...files().values()].join()).not.toContain("second");
 });
 

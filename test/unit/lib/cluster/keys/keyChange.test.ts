@@ -189,7 +189,7 @@ test("no stack takes the cluster back to a retired key", async () => {
   for (const stack of [a, b]) {
     stack.key = retired;
     expect(await refusalOf(stack, "up")).toMatch(
-      /^gossipKey is a key that an earlier rotation has retired/,
+      /^the gossip key is one that an earlier rotation has retired/,
     );
     stack.key = present;
     expect(await stack.up()).toMatchObject(done);

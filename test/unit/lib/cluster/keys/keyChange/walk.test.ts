@@ -168,6 +168,7 @@ class Walk {
       [`the new key, ${printer}`]: (name) =>
         (stack.key = keysIn(name).findLast((key) => !declared.includes(key))!),
       [`the present key, ${printer}`]: (name) => (stack.key = keysIn(name)[0]!),
+      "that of the last `up`": () => (stack.key = stack.recordedKey),
       [String.raw`another gossip key keeps serf-(\w)`]: (name) =>
         (stack.key = this.#all.find(
           ({ machine }) => machine.stack === name,
