@@ -1,7 +1,7 @@
 /** Finds the secrets that `logs` masks. */
 import { decodeSecret } from "../../lib/cluster/state/secrets.ts";
 import type { FoundContainer } from "../../lib/docker/found.ts";
-import { secretsIn } from "../../lib/docker/secrets.ts";
+import { maskedValuesIn, secretsIn } from "../../lib/docker/secrets.ts";
 import { type Mask, maskOf } from "../../lib/host/masking.ts";
 import { printNote } from "../../lib/host/printable.ts";
 import { isInOtherProgram } from "../../lib/host/usage.ts";
@@ -14,13 +14,13 @@ import { readProgramState, readState, type Stack } from "./stack/state.ts";
  * something is broken, and the user could read them with `docker logs`.
  */
 export function masksOf(target: Stack, containers: readonly FoundContainer[]): Promise<Mask[]> {
-  let ofTasks: Promise<Mask> | undefined;
+  let ofServices: Promise<string[]> | undefined;
+  const secretsOf = async ({ id, engine, labels }: FoundContainer) =>
+    taskLabel in labels
+      ? [...(await (ofServices ??= swarmSecrets(target))), ...(await maskedValuesIn(engine, id))]
+      : await secretsIn(engine, id);
   return Promise.all(
-    containers.map(({ id, name, engine, labels }) =>
-      taskLabel in labels
-        ? (ofTasks ??= maskOrWarn("services", swarmSecrets(target)))
-        : maskOrWarn(name, secretsIn(engine, id)),
-    ),
+    containers.map((container) => maskOrWarn(container.name, secretsOf(container))),
   );
 }
 

@@ -1,5 +1,6 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
+import { mayPassSecrets } from "../../lib/apps/entrypoint.ts";
 import { checkOf } from "../../lib/apps/instances.ts";
 import type { JobRemovalInput } from "../../lib/apps/jobs.ts";
 import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/plan/app.ts";
@@ -10,7 +11,7 @@ import { type Stored, storedEngine, storedVariables } from "../../lib/docker/sto
 import { appType } from "../../lib/naming/resourceTypes.ts";
 import { declareDataVolume, volumeRecord } from "../cluster/dataVolumes.ts";
 import type { StackEngine, StackEngines } from "../cluster/engines.ts";
-import { encryptedUploads } from "../cluster/userContainer.ts";
+import { encryptedOutputs } from "../cluster/userContainer.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import { isUnitTest } from "../stack/runMode.ts";
 import { runScript } from "../stack/runScript.ts";
@@ -151,7 +152,15 @@ export class App extends pulumi.ComponentResource {
   ): Map<PlannedContainer, docker.Container> {
     const { app, instances, releaseCommand } = base.plan;
     const options = this.#optionsOn(engine);
-    const common = { ...options, ...(Object.keys(app.files).length > 0 && encryptedUploads) };
+    const common = {
+      ...options,
+      ...encryptedOutputs({
+        uploads: Object.keys(app.files).length > 0,
+        envs: Boolean(app.fileVariables?.length),
+        entrypoints: mayPassSecrets(app),
+        command: mayPassSecrets(app),
+      }),
+    };
     const isHere = (container: PlannedContainer) => container.engine === engine.name;
     const prepared = instances.filter(isHere).map((instance) => ({
       instance,

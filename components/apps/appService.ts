@@ -1,14 +1,13 @@
 import type { local } from "@pulumi/command";
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { programBehind, secretsEntrypoint } from "../../lib/apps/entrypoint.ts";
+import { mayPassSecrets, programBehind, secretsEntrypoint } from "../../lib/apps/entrypoint.ts";
 import { readUploads } from "../../lib/cluster/files/uploads.ts";
 import { checkOf } from "../../lib/apps/instances.ts";
 import type { AppImagePlan } from "../../lib/apps/plan/images.ts";
 import type { PlannedAppService } from "../../lib/apps/plan/services.ts";
-import { describeAppTask } from "../../lib/apps/plan/task.ts";
+import { describeAppTask, serviceSpec } from "../../lib/apps/plan/task.ts";
 import type { ServiceTraffic } from "../../lib/apps/serviceTraffic.ts";
-import { hashOf } from "../../lib/cluster/containers/description.ts";
 import { assignments } from "../../lib/cluster/containers/userContainer.ts";
 import { imageVolumePaths } from "../../lib/cluster/data/imageFolders.ts";
 import { EngineError } from "../../lib/docker/api.ts";
@@ -17,6 +16,7 @@ import { labelList, type Labels, specLabel } from "../../lib/naming/labels.ts";
 import { appServiceType } from "../../lib/naming/resourceTypes.ts";
 import { secretsOf } from "../../lib/settings/program/usedSecrets.ts";
 import type { ImageEngine } from "../cluster/pulledImage.ts";
+import { encryptedOutputs, secretIf } from "../cluster/userContainer.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import { isUnitTest } from "../stack/runMode.ts";
 import { runScript } from "../stack/runScript.ts";
@@ -92,13 +92,15 @@ export class AppService extends pulumi.ComponentResource {
       fileName: secretPath(name),
       fileMode: 0o444,
     }));
-    const spec = pulumi
+    const version = pulumi
       .all([
         image.reference,
         ...secrets.map(({ secretId }) => secretId),
         ...configs.map(({ configId }) => configId),
       ])
-      .apply((read) => hashOf({ read, task }));
+      .apply((read) => serviceSpec(read, task, app, args.recordedWaits));
+    const { spec } = version;
+    const hasEnvFile = Boolean(app.fileVariables?.length);
     const entry = task.secretEnvironment && secretsEntrypoint(task.secretEnvironment);
     const commands = entry ?? task.entrypoint;
     const wrappedCommand = async () => {
@@ -141,8 +143,10 @@ export class AppService extends pulumi.ComponentResource {
           containerSpec: {
             image: image.reference,
             ...(commands && { commands: [...commands] }),
-            args: entry ? image.reference.apply(wrappedCommand) : [...task.arguments],
-            env: task.environment,
+            args: entry
+              ? secretIf(mayPassSecrets(app), image.reference.apply(wrappedCommand))
+              : [...task.arguments],
+            env: hasEnvFile ? pulumi.secret(version.environment) : task.environment,
             ...(task.user !== undefined && { user: task.user }),
             ...(task.init && { init: true }),
             hostname: task.hostname,
@@ -164,6 +168,7 @@ export class AppService extends pulumi.ComponentResource {
         parent: this,
         ignoreChanges: ["taskSpec.placement.platforms", "taskSpec.forceUpdate"],
         replaceOnChanges: ["*"],
+        ...encryptedOutputs({ taskSpec: hasEnvFile }),
       },
     );
 

@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import {
   imageConfig,
   isWaitEntrypoint,
+  mayPassSecrets,
   programBehind,
   secretsEntrypoint,
   waitEntrypoint,
@@ -14,6 +15,7 @@ import { EngineError } from "../../lib/docker/api.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { specLabel } from "../../lib/naming/labels.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
+import { secretIf } from "../cluster/userContainer.ts";
 import { runError } from "../stack/inputError.ts";
 import { isUnitTest } from "../stack/runMode.ts";
 
@@ -70,7 +72,7 @@ export function commandArgs(
       return recorded ? [...recorded.entry.slice(wrappers.length), ...recorded.command] : command;
     }
   };
-  const args = image.apply(async (image) => {
+  const args = secretIf(mayPassSecrets(app), image).apply(async (image) => {
     const wrappers = await wrappersFor(image);
     return wrappers.length === 0 && !needsImage
       ? programArgs(app.entrypoint, command)

@@ -2,9 +2,12 @@ import { certificateFile } from "../../lib/apps/balancer/config.ts";
 import { planAppImage } from "../../lib/apps/plan/images.ts";
 import { planAppServices } from "../../lib/apps/plan/services.ts";
 import { usedSecrets } from "../../lib/apps/plan/swarmObjects.ts";
+import { assignments } from "../../lib/cluster/containers/userContainer.ts";
 import { taskFile } from "../../lib/cluster/swarm/description.ts";
+import { maskedValues } from "../../lib/docker/secrets.ts";
 import { appServiceName } from "../../lib/naming/names.ts";
 import { secretsOf } from "../../lib/settings/program/usedSecrets.ts";
+import type { App } from "../../lib/settings/apps/app.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { optionsAfter } from "../stack/stackPlan.ts";
 import type { SwarmBase, SwarmLayer } from "../swarm/declareServices.ts";
@@ -34,7 +37,10 @@ export function declareAppServices(
       resource,
       network: { id: network.id, name: names.network },
       secrets,
-      secretValues: secretsOf(app).map((name) => settings.secrets[name]!),
+      secretValues: [
+        ...secretsOf(app).map((name) => settings.secrets[name]!),
+        ...maskedValuesOf(app),
+      ],
       recordedWaits: recordedApps.serviceWaits,
       auth: serviceAuth(plan, resource, app.image),
       recordedArguments: recordedApps.appArguments.get(resource),
@@ -67,10 +73,17 @@ export function declareAppServices(
         engines[0],
         services.map((app) => app.serve(formation)),
         formation.printed,
-        Object.values(settings.secrets),
+        [
+          ...Object.values(settings.secrets),
+          ...settings.groups.flatMap(({ app }) => (app ? maskedValuesOf(app) : [])),
+        ],
       ),
     }),
   };
+}
+
+function maskedValuesOf({ environment }: App): string[] {
+  return maskedValues(assignments(environment));
 }
 
 function declareUserSecrets(plan: AppsPlan): UserSecrets | undefined {

@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { dataFolders } from "../../lib/apps/dataFolders.ts";
 import { readUploads, withMode } from "../../lib/cluster/files/uploads.ts";
 import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/plan/app.ts";
+import { withKeptVariables } from "../../lib/apps/plan/instanceSpec.ts";
 import { isUnchangedLegacy } from "../../lib/apps/recorded.ts";
 import { isInFolder, stagedPath } from "../../lib/apps/volumeFiles.ts";
 import { commonArgs } from "../../lib/cluster/containers/args.ts";
@@ -27,7 +28,7 @@ import {
   timeoutLabel,
 } from "../../lib/naming/labels.ts";
 import { hostFoldersOf } from "../../lib/settings/apps/mounts.ts";
-import { uploadArgs } from "../cluster/userContainer.ts";
+import { envArgs, uploadArgs } from "../cluster/userContainer.ts";
 import { refuseLosses } from "../stack/dataChecks.ts";
 import { warn } from "../stack/preflight.ts";
 import { isUnitTest } from "../stack/runMode.ts";
@@ -110,7 +111,7 @@ export function instanceArgs(
       mounts.some(({ path }) => isInFolder(file, path)) && !skipsStaging(file),
   );
   return {
-    ...appArgs(context),
+    ...appArgs(context, instance),
     ...uploadsOf(context, instance, isStaged),
     ...commandArgs(context, instance, app.command),
     ...healthCheckArgs(context, instance),
@@ -145,7 +146,7 @@ export function releaseArgs(
   const { plan, network } = context;
   const isStaged = (file: string) => shared.some(({ path }) => isInFolder(file, path));
   return {
-    ...appArgs(context),
+    ...appArgs(context, container),
     ...uploadsOf(context, container, isStaged),
     ...(shared.length > 0 && {
       volumes: shared.map(({ path, name }) => ({ containerPath: path, volumeName: name })),
@@ -182,8 +183,9 @@ function uploadsOf(
   return { uploads };
 }
 
-function appArgs({ plan, image }: ContainerContext) {
-  const { app } = plan;
+function appArgs({ plan, image }: ContainerContext, { spec }: PlannedContainer) {
+  const app = withKeptVariables(plan.app, spec);
+  const description = describeUserContainer(app, app.stopTimeout);
   const mounts = hostFoldersOf(app).map(({ path: target, source, isReadOnly: readOnly }) => ({
     type: "bind",
     source,
@@ -192,7 +194,8 @@ function appArgs({ plan, image }: ContainerContext) {
   }));
   return {
     image,
-    ...commonArgs(describeUserContainer(app, app.stopTimeout), app.user),
+    ...commonArgs(description, app.user),
+    ...envArgs(description, app),
     ...(app.init && { init: true }),
     ...(mounts.length > 0 && { mounts }),
     // If omitted, the provider reads back the network's name and replaces the container.

@@ -13,7 +13,7 @@ import type { Handover } from "../../lib/cluster/rollout/graph.ts";
 import type { Slot } from "../stack/change.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import type { StackEngine } from "./engines.ts";
-import { encryptedUploads, uploadArgs } from "./userContainer.ts";
+import { encryptedOutputs, envArgs, uploadArgs } from "./userContainer.ts";
 
 /** One member that runs in a container. */
 export interface MemberArgs extends MemberLifecycle {
@@ -87,6 +87,7 @@ export function declareMember(
   const uploads = uploadArgs(secretFiles, container.workload?.uploads);
   const args = {
     ...containerArgs(name, description, allLabels, engine.network.networkName),
+    ...envArgs(description, container.workload),
     ...(uploads.length > 0 && { uploads }),
   };
   const resource = new docker.Container(
@@ -97,7 +98,7 @@ export function declareMember(
       provider: engine.link.providers.docker,
       ...(!container.workload?.after.length && { deletedWith: engine.gracefulLeave }),
       ignoreChanges: settledPorts(args.ports, recordedPorts),
-      ...(uploads.length > 0 && encryptedUploads),
+      ...encryptedOutputs({ uploads: uploads.length > 0 }),
       ...deleteTimeoutFor(description.stopGrace),
       ...opts,
       deleteBeforeReplace: true,

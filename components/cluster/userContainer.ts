@@ -6,6 +6,11 @@ import { ignoreEngineError } from "../../lib/docker/api.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { currentImage } from "../../lib/docker/images/currentImage.ts";
 import type { Labels } from "../../lib/naming/labels.ts";
+import {
+  type CommonDescription,
+  type Variables,
+  withSecretValues,
+} from "../../lib/cluster/containers/userContainer.ts";
 import { runError } from "../stack/inputError.ts";
 import { isRefreshOrDestroy, isUnitTest } from "../stack/runMode.ts";
 
@@ -34,13 +39,29 @@ export function uploadArgs(
   ];
 }
 
+export function secretIf<T>(isSecret: boolean, value: pulumi.Output<T>): pulumi.Output<T> {
+  return isSecret ? (pulumi.secret(value) as pulumi.Output<T>) : value;
+}
+
+/** If a program has an env file, its container's variables get the values, and are a secret. */
+export function envArgs(
+  { environment }: CommonDescription,
+  program: Variables | undefined,
+): { readonly envs?: pulumi.Output<string[]> } {
+  if (!program?.fileVariables?.length) return {};
+  return { envs: pulumi.secret(withSecretValues(environment, program)) };
+}
+
 /**
- * Earlier versions stored `files` in plain text. Pulumi keeps the outputs of a container that does not change, so making
- * the input a secret does not encrypt those.
+ * Pulumi keeps the outputs of a container that does not change, so making an input a secret does not encrypt what an
+ * older state has in plain text.
  */
-export const encryptedUploads: pulumi.CustomResourceOptions = {
-  additionalSecretOutputs: ["uploads"],
-};
+export function encryptedOutputs(
+  inputs: Readonly<Record<string, boolean>>,
+): pulumi.CustomResourceOptions {
+  const names = Object.keys(inputs).filter((name) => inputs[name]);
+  return names.length > 0 ? { additionalSecretOutputs: names } : {};
+}
 
 /**
  * Refuses a container that the Docker engine would not start. Whatever replaces the previous container must wait for

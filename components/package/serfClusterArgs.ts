@@ -290,8 +290,8 @@ export interface SerfWorkloadArgs {
    */
   readonly entrypoint?: readonly string[];
   /**
-   * A local file with lines of NAME=value to add to environment, in plain text. Of several files the last one wins:
-   * the path of a file, for example .env.production, or a list of them. Default: none.
+   * A local file with lines of NAME=value to add to environment, encrypted in the state. Of several files the last
+   * one wins: the path of a file, for example .env.production, or a list of them. Default: none.
    */
   readonly envFile?: string | readonly string[];
   /** Entries of the top-level secrets setting to provide as files in /run/secrets: a list of names. Default: none. */
@@ -457,8 +457,8 @@ export interface SerfAppArgs {
   /** Environment variables, in plain text: a map from names to strings. Default: none. */
   readonly environment?: pulumi.Input<Readonly<Record<string, pulumi.Input<string>>>>;
   /**
-   * A local file with lines of NAME=value to add to environment, in plain text. Of several files the last one wins:
-   * the path of a file, for example .env.production, or a list of them. Default: none.
+   * A local file with lines of NAME=value to add to environment, encrypted in the state. Of several files the last
+   * one wins: the path of a file, for example .env.production, or a list of them. Default: none.
    */
   readonly envFile?: string | readonly string[];
   /**

@@ -2,11 +2,12 @@
  * Entrypoint wrappers that run before the image's own command: a shell that waits for other apps, and a shell that
  * turns secrets into environment variables. Each one replaces itself with the next command.
  */
-import { commandLine } from "../cluster/containers/userContainer.ts";
+import { commandLine, secretAssignments } from "../cluster/containers/userContainer.ts";
 import { type Dependency, waitTimeout } from "../cluster/containers/dependencies.ts";
 import type { Engine } from "../docker/engine.ts";
 import type { EngineImage } from "../docker/images/pull.ts";
 import { secretPath } from "../docker/secrets.ts";
+import type { Program } from "../settings/program/program.ts";
 
 /** The shell that the image must have. */
 export const shell = "/bin/sh";
@@ -63,6 +64,12 @@ export function secretsEntrypointIn(entry: readonly string[] | null): readonly s
 export function restoreEnvCommand(variables: readonly string[]): string[] {
   const dropped = variables.filter((variable) => !/^[a-zA-Z_]\w*=/.test(variable));
   return dropped.length > 0 ? ["env", "--", ...dropped] : [];
+}
+
+/** Whether {@link restoreEnvCommand} may put a value from an env file into the command line. */
+export function mayPassSecrets(app: Program): boolean {
+  const hasWrapper = app.after.length + Object.keys(app.secretEnvironment).length > 0;
+  return hasWrapper && restoreEnvCommand(secretAssignments(app)).length > 0;
 }
 
 export function isWaitEntrypoint(entry: readonly string[]): boolean {

@@ -1,6 +1,6 @@
 /** What apps had after the last `up`, as the state describes it. */
 import { isDeepStrictEqual } from "node:util";
-import { recordedUploads } from "../cluster/containers/userContainer.ts";
+import { recordedUploads, recordedVariables } from "../cluster/containers/userContainer.ts";
 import { recordedData, recordedVolumes } from "../cluster/containers/volumes.ts";
 import { commandInputs } from "../cluster/state/recorded.ts";
 import { type RecordedImage, recordedImage } from "../docker/images/tags.ts";
@@ -130,6 +130,8 @@ export interface RecordedInstance {
   readonly entry: readonly string[];
   /** The arguments of its entry point. */
   readonly command: readonly string[];
+  /** As `NAME=value`. */
+  readonly variables: readonly string[];
   /** Also one that is the image's. Default: it has none. */
   readonly healthcheck?: DeclaredCheck | undefined;
   /** Its names on the cluster's network. */
@@ -160,6 +162,7 @@ export function recordedInstance(outputs: Readonly<Record<string, unknown>>): Re
     labels,
     entry: (outputs["entrypoints"] ?? []) as readonly string[],
     command: (outputs["command"] ?? []) as readonly string[],
+    variables: recordedVariables(outputs),
     healthcheck: (outputs["healthcheck"] ?? undefined) as DeclaredCheck | undefined,
     aliases: (list("networksAdvanced")[0]?.["aliases"] ?? []) as readonly string[],
     files: recordedUploads(outputs),

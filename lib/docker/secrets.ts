@@ -3,12 +3,24 @@ import { type Mask, maskOf } from "../host/masking.ts";
 import { EngineError } from "./api.ts";
 import { filesOfArchive, getArchive } from "./archive.ts";
 import type { Engine } from "./engine.ts";
+import { inspectIfExists } from "./requests.ts";
 
 /** Where the secrets of a container are, as with Docker Compose and Swarm. */
 export const secretsFolder = "/run/secrets";
 
 export function secretPath(name: string): string {
   return `${secretsFolder}/${name}`;
+}
+
+/** The variable of a container that lists, with spaces, the variables from env files whose values are masked. */
+export const maskedVariables = "SERF_SECRET_VARIABLES";
+
+/** @param variables a container's, as `NAME=value`. */
+export function maskedValues(variables: readonly string[]): string[] {
+  const values = new Map(
+    variables.map((variable) => variable.split(/=(.*)/s, 2) as [string, string]),
+  );
+  return (values.get(maskedVariables)?.split(" ") ?? []).flatMap((name) => values.get(name) ?? []);
 }
 
 /** Has the gossip keys and the RPC token in a member's container, where a workload or a handler may print them. */
@@ -21,11 +33,20 @@ const agentFolder = "/etc/serf/config";
 export async function secretsIn(engine: Engine, container: string): Promise<string[]> {
   const read = async (folder: string) =>
     await filesOfArchive(await getArchive(engine, container, folder));
-  const [own, ofAgent] = await Promise.all([read(secretsFolder), read(agentFolder)]);
+  const [own, ofAgent, variables] = await Promise.all([
+    read(secretsFolder),
+    read(agentFolder),
+    maskedValuesIn(engine, container),
+  ]);
   const keys = ofAgent
     .filter(({ path }) => /\/(keyring|rpc-token)$/.test(path))
     .flatMap(({ content }) => content.toString().match(/[\w+/=-]+/g) ?? []);
-  return [...own.map(({ content }) => content.toString()), ...keys];
+  return [...own.map(({ content }) => content.toString()), ...keys, ...variables];
+}
+
+/** Unlike its files, the engine also returns these for a Swarm's task. */
+export async function maskedValuesIn(engine: Engine, container: string): Promise<string[]> {
+  return maskedValues((await inspectIfExists(engine, container))?.Config.Env ?? []);
 }
 
 /** Masks the secrets of a container. If they cannot be read, any output could be one, so the reason replaces it. */

@@ -15,7 +15,7 @@ import { projectFolder } from "../host/projectFiles.ts";
 import { isWithin, realPath, secretFileDetector, secretPlaceWithin } from "../host/secretFiles.ts";
 import type { AppGroup } from "./apps/groups.ts";
 import { hostFoldersOf } from "./apps/mounts.ts";
-import { envFileWarnings, overriddenWarnings } from "./program/envFiles.ts";
+import { overriddenWarnings } from "./program/envFiles.ts";
 import { filesWarnings } from "./program/fileRules.ts";
 import { programsOf } from "./program/program.ts";
 
@@ -165,7 +165,6 @@ function readPaths({ path, kind, dockerfile = "Dockerfile" }: LocalSource): stri
 export function localFileWarnings({ groups, secrets = {} }: Reading): string[] {
   return programsOf(groups).flatMap((found) => [
     ...filesWarnings(found.setting, found.program.files, { sizeOf, filesBelow }),
-    ...envFileWarnings(found, readText),
     ...overriddenWarnings(found, secrets, readText),
   ]);
 }

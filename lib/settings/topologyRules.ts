@@ -166,12 +166,12 @@ const emptyApp = readAll(appSettings, new SettingsReader({}));
 
 /** Errors for app settings that the topology does not support, without the app's key prefix. */
 export function appTopologyErrors(app: App, settings: Settings): string[] {
-  const unsupported: Partial<Record<keyof App, string>> = {
+  const unsupported: Partial<Record<keyof typeof emptyApp, string>> = {
     ...(isMultiHost(settings) && unsupportedOnSeveralHosts),
     ...(settings.swarm === "services" && unsupportedAsServices),
   };
   // Without a balancer the HAProxy configuration lines are unused.
-  return (Object.keys(unsupported) as (keyof App)[])
+  return (Object.keys(unsupported) as (keyof typeof emptyApp)[])
     .filter((key) => key !== "haproxy" || settings.balancer)
     .filter((key) => !isDeepStrictEqual(app[key], emptyApp[key]))
     .map((key) => {

@@ -41,7 +41,7 @@ export const plainSecrets: ResourceRule = {
   name: "no-secret-in-environment",
   description:
     "No secret is in the environment or in the command line of a container or a command, or in the configuration of a " +
-    "service. What apps have there in plain text is their users' choice, and an image build gets its secrets there.",
+    "service. What apps have there is their users' choice, and an image build gets its secrets there.",
   types: Object.keys(exposed),
   check: (declared) => {
     const resource = withoutBuildSecrets(declared);
@@ -73,10 +73,16 @@ export const unknownEnvironment: ResourceRule = {
   },
 };
 
-/** Whether an input or an output is the content of the setting `files`, which is encrypted whatever it is. */
+/** Where the content of `files` and the values of `envFile` go, by type. */
+const fromUserFiles: Readonly<Record<string, readonly string[]>> = {
+  [containerType]: ["uploads", "envs", "command", "entrypoints"],
+  [serviceType]: ["taskSpec"],
+  [serviceConfigType]: ["data"],
+};
+
+/** Whether an input or an output may have the content of a user's file, which is encrypted whatever it is. */
 function isUserFile(resource: Declared, property: string): boolean {
-  const content = { [containerType]: "uploads", [serviceConfigType]: "data" }[resource.type];
-  return property === content && belongsToApp(resource);
+  return (fromUserFiles[resource.type]?.includes(property) ?? false) && belongsToApp(resource);
 }
 
 /** Whether an output is a helper script's plain input, which is marked as secret only to shorten diffs. */

@@ -1,4 +1,6 @@
-/** Random env files. They have nothing that Docker Compose would expand, and no name with a colon. */
+/** Random env files. They refer only to their own variables, and have no name with a colon. */
+import { parseEnvFile } from "../../lib/settings/program/envFormat.ts";
+import { expand } from "../../lib/settings/program/expansion.ts";
 import { randomNumbers } from "./random.ts";
 
 const words = [
@@ -11,7 +13,26 @@ const words = [
   "\\0101",
   "$ ",
   "$1",
+  "$$",
+  "$SET ",
+  "${SET}",
+  "${EMPTY:-x}",
+  "${EMPTY-x}",
+  "${SET:+y}",
 ];
+
+/** The values in a file; undefined for one that cannot be expanded. */
+export function variablesOf(text: string): Record<string, string | undefined> {
+  const variables = new Map<string, string | undefined>();
+  for (const { name, template } of parseEnvFile(text)) {
+    if (template !== undefined)
+      variables.set(
+        name,
+        expand(template, (other) => variables.get(other)),
+      );
+  }
+  return Object.fromEntries(variables);
+}
 
 /** Returns a function that makes the next file. Some files have a line that is not valid. */
 export function randomEnvFiles(seed: number): () => string {
@@ -39,5 +60,6 @@ export function randomEnvFiles(seed: number): () => string {
     if (random() < 0.01) return pick(["two words", "A B=1", "{}"]);
     return random() < 0.8 ? assignment() : pick(others);
   };
-  return () => [...several(8, line), assignment()].join("\n") + pick(["", "\n"]);
+  return () =>
+    ["SET=s$$1", "EMPTY=", ...several(8, line), assignment()].join("\n") + pick(["", "\n"]);
 }

@@ -9,6 +9,7 @@ import { isMap } from "../../host/json.ts";
 import { expandHome, readText } from "../../host/localFiles.ts";
 import { realPath } from "../../host/secretFiles.ts";
 import { EnvFormatError, parseEnvFile } from "../../settings/program/envFormat.ts";
+import { expand } from "../../settings/program/expansion.ts";
 
 export interface Input {
   /** The file that refers to it. */
@@ -155,10 +156,13 @@ function defaultFiles(folder: string): string[] {
   return [file, ...existing(overrides, folder)];
 }
 
-/** Empty if the file is missing, or in a format that only Compose reads. */
+/** A value with a reference stays as it is written. Empty if the file is missing, or in a format that only Compose reads. */
 export function variablesIn(file: string): Record<string, string> {
   try {
-    return Object.fromEntries(parseEnvFile(readText(file) ?? "").variables);
+    const entries = parseEnvFile(readText(file) ?? "").map(
+      ({ name, template = "" }) => [name, expand(template, () => undefined) ?? template] as const,
+    );
+    return Object.fromEntries(entries);
   } catch (error) {
     if (error instanceof EnvFormatError) return {};
     throw error;

@@ -2,7 +2,8 @@
 import { basename } from "node:path/posix";
 import type { Literals, PrivateSpan } from "./literals.ts";
 import type { ComposeService } from "./model.ts";
-import { isNamedSecret, passwordSpans, passwordSpansInCommand } from "./passwords.ts";
+import { isNamedSecret } from "../../settings/program/secretNames.ts";
+import { passwordSpans, passwordSpansInCommand } from "./passwords.ts";
 import { type Span, spansOfWords } from "./shellWords.ts";
 
 /** The variables whose values name something, such as a user or a database. */

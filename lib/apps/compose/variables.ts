@@ -74,9 +74,7 @@ export function convertVariables({ secrets, literals }: Conversion, service: Ser
     );
   const envFile = kept.length > 0 ? files.map(({ path }) => projectPath(path)) : [];
   if (envFile.length > 0)
-    service.note(
-      "env_file: stays, as envFile, and the state has its values unencrypted. Variables that are secrets now override it.",
-    );
+    service.note("env_file: stays, as envFile. Variables that are secrets now override it.");
   const unencrypted = [...kept, ...environment].map((variable) => variable.join("="));
   return { environment: Object.fromEntries(environment), envFile, unencrypted, secretEnvironment };
 }

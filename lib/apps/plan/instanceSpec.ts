@@ -2,12 +2,18 @@
 import { isDeepStrictEqual } from "node:util";
 import { readUploads } from "../../cluster/files/uploads.ts";
 import { hashOf } from "../../cluster/containers/description.ts";
-import { secretFilesAmong, secretFilesOf } from "../../cluster/containers/userContainer.ts";
+import {
+  hasSecretValues,
+  secretFilesAmong,
+  secretFilesOf,
+  withoutSecretValues,
+} from "../../cluster/containers/userContainer.ts";
 import { dependenciesOf, type Dependency } from "../../cluster/containers/dependencies.ts";
 import type { PlacedMember } from "../../cluster/plan/members.ts";
 import { hasUnknownLabel } from "../../docker/images/savedPlan.ts";
+import { maskedVariables } from "../../docker/secrets.ts";
 import { appLabel, engineLabel, generationLabel, specLabel } from "../../naming/labels.ts";
-import { containsUnknown, unknownString } from "../../naming/resourceTypes.ts";
+import { containsUnknown, orUnknown, unknownString } from "../../naming/resourceTypes.ts";
 import type { App } from "../../settings/apps/app.ts";
 import type { RecordedInstance } from "../recorded.ts";
 import type { AppContext } from "./context.ts";
@@ -15,15 +21,51 @@ import type { GroupApp } from "./groupApps.ts";
 import { imageRefOf } from "./images.ts";
 
 /**
- * The provider does not notice when some container settings, such as the user, are removed.
+ * The provider does not notice when some container settings, such as the user, are removed. With an env file, the spec
+ * ends with a number that counts the changes of its values.
  *
  * @param recorded the state's container; undefined if there is none.
  */
 export function instanceSpec(
-  { group, app }: GroupApp,
+  groupApp: GroupApp,
   id: string,
   recorded: RecordedInstance | undefined,
   others: readonly Dependency[] = [],
+): string {
+  const { app } = groupApp;
+  const hashWith = (environment: App["environment"]) =>
+    settingsHash({ ...groupApp, app: { ...app, environment } }, id, recorded, others);
+  if (!app.fileVariables?.length) return hashWith(app.environment);
+  const [hash, revision] = recorded?.labels.get(specLabel)?.split(".") ?? [];
+  // Up to state format 8, the hash covers the values. Such a container keeps running.
+  const isUncounted = hash !== undefined && revision === undefined;
+  if (isUncounted && hash === hashWith(withoutMaskList(app).environment)) return hash;
+  const step = hasSecretValues(recorded?.variables ?? [], app) ? 0 : 1;
+  return orUnknown(`${hashWith(withoutSecretValues(app))}.${Number(revision ?? 0) + step}`);
+}
+
+/** The app with the variables of a container that has this spec. */
+export function withKeptVariables(app: App, spec: string): App {
+  return spec === unknownString || spec.includes(".") ? app : withoutMaskList(app);
+}
+
+/** The app as in state format 8, which has no list of the variables to mask. */
+export function withoutMaskList(app: App): App {
+  if (!app.fileVariables?.includes(maskedVariables)) return app;
+  const isOther = (name: string) => name !== maskedVariables;
+  const entries = Object.entries(app.environment).filter(([name]) => isOther(name));
+  return {
+    ...app,
+    environment: Object.fromEntries(entries),
+    fileVariables: app.fileVariables.filter(isOther),
+  };
+}
+
+function settingsHash(
+  { group, app }: GroupApp,
+  id: string,
+  recorded: RecordedInstance | undefined,
+  others: readonly Dependency[],
 ): string {
   const { command, environment, limits, user, init, secrets, volumes } = app;
   const { stopFirst, release, secretEnvironment, sharedVolumes } = app;
@@ -50,7 +92,8 @@ export function instanceSpec(
   // keep running when the group gets its first one, or loses its last.
   const needsProxy = app.ports.length > 0 || app.aliases.length > 0;
   const keepsSpec =
-    recorded?.labels.get(specLabel) === hashWith(!needsProxy) && !recorded.aliases.includes(group);
+    recorded?.labels.get(specLabel)?.split(".")[0] === hashWith(!needsProxy) &&
+    !recorded.aliases.includes(group);
   return hashWith(keepsSpec ? !needsProxy : needsProxy);
 }
 

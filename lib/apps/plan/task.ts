@@ -1,6 +1,11 @@
+import { hashOf } from "../../cluster/containers/description.ts";
+import { withoutSecretValues } from "../../cluster/containers/userContainer.ts";
 import { constraintsOf } from "../../cluster/swarm/plan.ts";
 import { appLabel, appRole, groupLabel, type Labels, roleLabel } from "../../naming/labels.ts";
 import { logging } from "../../serf/config.ts";
+import type { App } from "../../settings/apps/app.ts";
+import type { ServiceTraffic } from "../serviceTraffic.ts";
+import { withoutMaskList } from "./instanceSpec.ts";
 import { type PlannedAppService, sharedHost } from "./services.ts";
 
 /** Seconds that Swarm has to remove a container. */
@@ -34,5 +39,36 @@ export function describeAppTask(
     },
     logDriver: { name: logging.driver, options: logging.options },
     constraints: constraintsOf({ on }),
+  };
+}
+
+/**
+ * The hash by which a service is recognized, and its variables. Other values in an env file replace the service too,
+ * since the provider compares them.
+ *
+ * @param read the image and the IDs of the secrets and files that the tasks get.
+ */
+export function serviceSpec(
+  read: readonly string[],
+  task: ReturnType<typeof describeAppTask>,
+  app: App,
+  recordedWaits: readonly ServiceTraffic[],
+): { readonly spec: string; readonly environment: App["environment"] } {
+  const hashWith = (environment: App["environment"]) =>
+    hashOf({ read, task: { ...task, environment } });
+  // Up to state format 8, the hash covers the values. Such a service keeps running.
+  const unlisted = withoutMaskList(app).environment;
+  const isKept = recordedWaits
+    .flatMap(({ services }) => services)
+    .some(({ spec }) => spec === hashWith(unlisted));
+  if (isKept && app.fileVariables?.length)
+    return { spec: hashWith(unlisted), environment: unlisted };
+  // Swarm expands Go templates in variables.
+  const literals = (app.fileVariables ?? []).map(
+    (name) => [name, app.environment[name]!.replaceAll("{{", '{{"{{"}}')] as const,
+  );
+  return {
+    spec: hashWith(withoutSecretValues(app)),
+    environment: { ...app.environment, ...Object.fromEntries(literals) },
   };
 }

@@ -5,6 +5,7 @@ import { inspectIfExists } from "../../docker/requests.ts";
 import { mapParallel } from "../../host/run.ts";
 import type { ContainerInputs } from "./args.ts";
 import { isAgentVariable, processLimit } from "./description.ts";
+import { recordedVariables } from "./userContainer.ts";
 
 export interface Edit {
   readonly what: string;
@@ -64,18 +65,15 @@ export function findContainerDrift(
   const hasAnyAddress = (network: string) =>
     networks.some(({ name, ipv4Address }) => name === network && !ipv4Address);
   const hasWorkload = inputs.groupAdds !== undefined;
-  const {
-    command = [],
-    envs = [],
-    memory = 0,
-    memorySwap = 0,
-    cpuQuota = 0,
-    cpuPeriod = 0,
-  } = inputs;
+  const { command = [], memory = 0, memorySwap = 0, cpuQuota = 0, cpuPeriod = 0 } = inputs;
+  const envs = recordedVariables({ ...inputs });
   const nameOf = (variable: string) => variable.split("=")[0]!;
   // The image sets other variables, and that of a workload may declare volumes.
   const isDeclared = (variable: string) =>
     hasWorkload ? envs.map(nameOf).includes(nameOf(variable)) : isAgentVariable(variable);
+  // A workload's values may be secrets.
+  const changed = [...new Set(envs).symmetricDifference(new Set(Config.Env?.filter(isDeclared)))];
+  const variables = sortedList([...new Set(changed.map(nameOf))]);
   const mounts = Mounts.filter(
     ({ Type, Name = "" }) => Type !== "tmpfs" && !(hasWorkload && /^[\da-f]{64}$/.test(Name)),
   );
@@ -83,7 +81,11 @@ export function findContainerDrift(
   const comparisons: [what: string, expected: string, actual: string][] = [
     ["image", inputs.image, Config.Image],
     ["command", command.join(" "), (Config.Cmd ?? []).join(" ")],
-    ["environment", sortedList(envs), sortedList((Config.Env ?? []).filter(isDeclared))],
+    [
+      "environment",
+      "as declared",
+      changed.length === 0 ? "as declared" : `changed in ${variables}`,
+    ],
     ["memory", memoryText(memory * 2 ** 20), memoryText(HostConfig.Memory)],
     ["memory with swap", memoryText(memorySwap * 2 ** 20), memoryText(HostConfig.MemorySwap)],
     [

@@ -27,13 +27,17 @@ export interface CommonDescription {
   readonly stopGrace: number;
 }
 
-/** Everything else has Docker's defaults: ordinary images expect to start as root, with a writable root file system. */
+/**
+ * Everything else has Docker's defaults: ordinary images expect to start as root, with a writable root file system. A
+ * description is hashed and printed, so the variables of env files are empty in it.
+ */
 export function describeUserContainer(
-  { environment, limits: { memory = 0, cpus = 0 } }: Pick<Program, "environment" | "limits">,
+  program: Variables & Pick<Program, "limits">,
   stopGrace: number,
 ): CommonDescription {
+  const { memory = 0, cpus = 0 } = program.limits;
   return {
-    environment: assignments(environment).map(orUnknown),
+    environment: assignments(withoutSecretValues(program)).map(orUnknown),
     securityOptions: ["no-new-privileges=true"],
     memory,
     memoryWithSwap: memory,
@@ -48,6 +52,39 @@ export function describeUserContainer(
 /** Variables as `NAME=value`. */
 export function assignments(environment: Program["environment"]): string[] {
   return Object.entries(environment).map(([name, value]) => `${name}=${value}`);
+}
+
+export type Variables = Pick<Program, "environment" | "fileVariables">;
+
+/** The variables whose values come from env files, as `NAME=value`. */
+export function secretAssignments({ environment, fileVariables = [] }: Variables): string[] {
+  return fileVariables.map((name) => `${name}=${environment[name]!}`);
+}
+
+/** What a spec may have of the variables. A spec is a label, from which anybody could try to guess a password. */
+export function withoutSecretValues({
+  environment,
+  fileVariables = [],
+}: Variables): Program["environment"] {
+  return { ...environment, ...Object.fromEntries(fileVariables.map((name) => [name, ""])) };
+}
+
+/** Puts the values from env files into the variables of a description. */
+export function withSecretValues(variables: readonly string[], program: Variables): string[] {
+  const values = new Map(
+    program.fileVariables?.map((name) => [`${name}=`, program.environment[name]!]),
+  );
+  return variables.map((variable) => orUnknown(variable + (values.get(variable) ?? "")));
+}
+
+/** Whether a container in the state has these values from env files. */
+export function hasSecretValues(recorded: readonly string[], program: Variables): boolean {
+  return new Set(secretAssignments(program)).isSubsetOf(new Set(recorded));
+}
+
+/** The variables in a container's outputs, as `NAME=value`. Commands, which decrypt no secret, may get none. */
+export function recordedVariables({ envs }: Outputs): readonly string[] {
+  return Array.isArray(envs) ? (envs as string[]) : [];
 }
 
 /** Whether an entrypoint is Docker's way to say that there is none. */

@@ -66,6 +66,6 @@ export function planWorkload(
     dependencies: dependenciesOf(member, workload.after, joiners, portOf),
     secretsRevision: containsUnknown([workload, ...files.values()])
       ? unknownString
-      : secretsRevision(name, files, resources, isPlanned),
+      : secretsRevision(name, workload, files, resources, isPlanned),
   };
 }

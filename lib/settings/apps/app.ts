@@ -4,7 +4,7 @@ import { haproxyLines } from "./balancer.ts";
 import { flag, integer, json, optionalText, type Values, type Setting } from "../values/kinds.ts";
 import { type Form, matching } from "../values/reader.ts";
 import { shortName } from "../groups.ts";
-import { programSettings } from "../program/program.ts";
+import { type FromEnvFiles, programSettings } from "../program/program.ts";
 import { scheduleSettings } from "./schedule.ts";
 import { argumentList } from "../program/commands.ts";
 import { containerOptionsSetting } from "./containerOptions.ts";
@@ -147,7 +147,7 @@ export const appSettings = {
   stopTimeout: programSettings.stopTimeout,
 };
 
-export type App = Values<typeof appSettings>;
+export type App = Values<typeof appSettings> & FromEnvFiles;
 
 /** Whether the app's containers are managed by the cluster rather than by the user. */
 export function hasInstances({ container }: App): boolean {

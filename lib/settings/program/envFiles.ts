@@ -1,64 +1,171 @@
-/** Reads the files in the setting `envFile` of apps and workloads. */
+/** Reads the files in the setting `envFile` of apps and workloads. Their values are secrets. */
+import { maskedVariables } from "../../docker/secrets.ts";
 import { onOneLine } from "../../host/printable.ts";
 import { unknownString } from "../../naming/resourceTypes.ts";
 import type { Report } from "../values/reader.ts";
-import { type EnvFile, EnvFormatError, parseEnvFile } from "./envFormat.ts";
-import { type GroupProgram, type ProgramGroup, type ProgramKind, programsOf } from "./program.ts";
+import { type Assignment, EnvFormatError, parseEnvFile } from "./envFormat.ts";
+import { expand } from "./expansion.ts";
+import {
+  type GroupProgram,
+  maxExecBytes,
+  type Program,
+  type ProgramGroup,
+  type ProgramKind,
+  programsOf,
+} from "./program.ts";
+import { isNamedSecret } from "./secretNames.ts";
 import { managedVariableErrors } from "./workload.ts";
 
 /** Returns undefined if there is no such file, or if it is not text. */
 type TextReader = (path: string) => string | undefined;
 
+type Secrets = Readonly<Record<string, string>>;
+
 /** In MB. Linux passes no more to a program with the default stack size; see execve(2). */
 const maxFileSize = 2;
-
-/** In kB, for a variable with its name; see MAX_ARG_STRLEN in execve(2). */
-const maxVariableSize = 128;
 
 /** Pulumi's preview of many more takes minutes. */
 const maxVariables = 10_000;
 
+/** A file that is meant for a shell may have an error in every line. */
+const maxErrors = 5;
+
 /** Adds the variables in each program's `envFile` to its `environment`. Variables in the settings take precedence. */
 export function withEnvFiles<Group extends ProgramGroup>(
-  groups: readonly Group[],
+  { groups, secrets }: { readonly groups: readonly Group[]; readonly secrets: Secrets },
   readText: TextReader,
   report: Report,
 ): Group[] {
   return groups.map((group) =>
     programsOf([group]).reduce((result, found) => {
-      const environment = environmentOf(found, readText, report);
-      return { ...result, [found.kind]: { ...found.program, environment } };
+      const variables = readVariables(found, secrets, readText, report);
+      return { ...result, [found.kind]: withVariables(found.program, variables, report) };
     }, group),
   );
 }
 
-function environmentOf(
+/** What the last line with a name has set. */
+interface FileVariable {
+  /** The beginning of a message about its file. */
+  readonly subject: string;
+  /** Undefined if there is an error. */
+  readonly value?: string;
+  /** It counts only if no setting overrides the variable. */
+  readonly error?: string;
+}
+
+interface Overrides extends Pick<Program, "environment" | "secretEnvironment"> {
+  readonly secrets: Secrets;
+}
+
+function withVariables(
+  program: Program,
+  variables: ReadonlyMap<string, FileVariable>,
+  report: Report,
+): Program {
+  const plain = [...variables].filter(([name]) => !Object.hasOwn(program.secretEnvironment, name));
+  const effective = plain.filter(([name]) => !Object.hasOwn(program.environment, name));
+  const errors = new Set(effective.flatMap(([, { error }]) => error ?? []));
+  for (const error of [...errors].slice(0, maxErrors)) report(error);
+  const masked = effective.filter(([name, { value = "" }]) => isMasked(name, value));
+  const list = masked.length > 0 && { [maskedVariables]: masked.map(([name]) => name).join(" ") };
+  const values = Object.fromEntries(plain.map(([name, { value = "" }]) => [name, value]));
+  return {
+    ...program,
+    environment: { ...values, ...program.environment, ...list },
+    fileVariables: [...effective.map(([name]) => name), ...Object.keys(list)],
+  };
+}
+
+/** Masking `info`, `production` or `3000` would garble every log. */
+function isMasked(name: string, value: string): boolean {
+  return (
+    isNamedSecret(name, value) || !/^([a-z]{0,11}|[A-Z]{0,11}|True|False|\d{0,5})$/.test(value)
+  );
+}
+
+/** A reference sees the lines before it, also those of earlier files, and never the shell. */
+function readVariables(
   { kind, setting, program }: GroupProgram,
+  secrets: Secrets,
   readText: TextReader,
   report: Report,
-): Record<string, string> {
-  const fromFiles = program.envFile.flatMap((path) => {
+): Map<string, FileVariable> {
+  const variables = new Map<string, FileVariable>();
+  const names: string[] = [];
+  for (const path of program.envFile) {
     const subject = `${setting}.envFile has ${path}`;
-    const file = readEnvFile(path, kind, readText);
-    if (typeof file === "string") {
-      report(`${subject}, ${file}`);
-      return [];
+    const assignments = readEnvFile(path, kind, readText);
+    if (typeof assignments === "string") {
+      report(`${subject}, ${assignments}`);
+      continue;
     }
-    const names = kind === "workload" ? [...file.variables.keys()] : [];
-    for (const error of managedVariableErrors(`${subject}, and that file`, names)) report(error);
-    return byName(file.variables);
+    for (const assignment of assignments) {
+      const { name, template } = assignment;
+      if (template === undefined && variables.has(name)) continue;
+      variables.set(name, evaluate(subject, assignment, variables, { ...program, secrets }));
+    }
+    const assigned = assignments.flatMap(({ name, template }) =>
+      template === undefined ? [] : name,
+    );
+    const checked = kind === "workload" ? [...new Set(assigned)] : [];
+    for (const error of managedVariableErrors(`${subject}, and that file`, checked)) report(error);
+    // The order is part of the spec that running containers have.
+    names.push(...assigned.sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b))));
+  }
+  return new Map([...names.map((name) => [name, variables.get(name)!] as const), ...variables]);
+}
+
+/** An error never quotes the value: what looks like a reference may be the end of a password. */
+function evaluate(
+  subject: string,
+  { name, line, template }: Assignment,
+  earlier: ReadonlyMap<string, FileVariable>,
+  { environment, secretEnvironment, secrets }: Overrides,
+): FileVariable {
+  const start = `${subject}, in which line ${line}`;
+  if (template === undefined) {
+    const error = `${start} has a name without a value, and nothing is taken from the shell; write NAME=value, or remove the line`;
+    return { subject, error };
+  }
+  let error =
+    `${start} sets ${shown(name)} with a $ that names no variable of an earlier line, and nothing is taken from the shell; set ` +
+    "that variable above, or put the value in single quotes if the $ belongs to it";
+  let length = 0;
+  const value = expand(template, (other) => {
+    const variable = earlier.get(other);
+    if (variable === undefined) return undefined;
+    if (isOverridden(other, variable, { secretEnvironment, secrets })) {
+      error = `${start} takes ${other} from the file, but secretEnvironment overrides it; make ${shown(name)} a secret too`;
+      return undefined;
+    }
+    const found = Object.hasOwn(environment, other) ? environment[other] : variable.value;
+    if (found === undefined) error = variable.error!;
+    // One line can have many references to a large value.
+    length += found?.length ?? 0;
+    return length > maxExecBytes ? "" : found;
   });
-  const plain = fromFiles.filter(([name]) => !Object.hasOwn(program.secretEnvironment, name));
-  return { ...Object.fromEntries(plain), ...program.environment };
+  if (value === undefined) return { subject, error };
+  if (Math.max(length, Buffer.byteLength(`${name}=${value}`)) <= maxExecBytes)
+    return { subject, value };
+  return {
+    subject,
+    error: `${start} sets ${shown(name)}, which must be smaller than 128 kB; pass large data with files`,
+  };
 }
 
-/** The order is part of a container's spec: another one would replace those that are running. */
-function byName(variables: EnvFile["variables"]): [string, string][] {
-  return [...variables].sort(([a], [b]) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
+/** Whether a secret gives a variable another value than the file does. */
+function isOverridden(
+  name: string,
+  { value }: FileVariable,
+  { secretEnvironment, secrets }: Omit<Overrides, "environment">,
+): boolean {
+  if (!Object.hasOwn(secretEnvironment, name)) return false;
+  return ![value, unknownString].includes(secrets[secretEnvironment[name]!]);
 }
 
-/** Returns the file, or the end of an error message. */
-function readEnvFile(path: string, kind: ProgramKind, readText: TextReader): EnvFile | string {
+/** Returns the file's lines, or the end of an error message. */
+function readEnvFile(path: string, kind: ProgramKind, readText: TextReader): Assignment[] | string {
   const text = readText(path);
   if (text === undefined)
     return "but that file is missing or is not in UTF-8; correct the path, or save it in UTF-8";
@@ -68,70 +175,36 @@ function readEnvFile(path: string, kind: ProgramKind, readText: TextReader): Env
     return `which has ${Math.ceil(megabytes)} MB, but must have at most ${maxFileSize} MB; ${advice}`;
   }
   try {
-    const file = parseEnvFile(text);
-    const { size } = file.variables;
-    if (size > maxVariables) {
-      return `which has ${size} variables, but must have at most ${maxVariables}; ${advice}`;
-    }
-    const [tooLarge] =
-      [...file.variables].find(
-        (variable) => Buffer.byteLength(variable.join("=")) >= maxVariableSize * 1024,
-      ) ?? [];
-    return tooLarge === undefined
-      ? file
-      : `in which ${shown(tooLarge)} must be smaller than ${maxVariableSize} kB; ${advice}`;
+    const assignments = parseEnvFile(text);
+    const { size } = new Set(assignments.map(({ name }) => name));
+    return size > maxVariables
+      ? `which has ${size} variables, but must have at most ${maxVariables}; ${advice}`
+      : assignments;
   } catch (error) {
     if (error instanceof EnvFormatError) return `in which ${error.message}`;
     throw error;
   }
 }
 
-/** Variables beyond this number are counted instead of named. */
-const maxNamed = 5;
-
-/** Warns of the variables to which Docker Compose would give another value. */
-export function envFileWarnings(
-  { kind, setting, program }: GroupProgram,
-  readText: TextReader,
-): string[] {
-  return program.envFile.flatMap((path) => {
-    const file = readEnvFile(path, kind, readText);
-    if (typeof file === "string") return [];
-    const subject = `${setting}.envFile has ${path}`;
-    const names = file.unexpanded.filter(
-      (name) => program.environment[name] === file.variables.get(name),
-    );
-    const more = names.length > maxNamed ? ` and ${names.length - maxNamed} more` : "";
-    return [
-      names.length > 0 &&
-        `${subject}, in which Docker Compose would expand the $ in ${names.slice(0, maxNamed).map(shown).join(", ")}${more}. ` +
-          "Here nothing is expanded. Write the value out, or put it in single quotes if the $ belongs to it.",
-      file.hasNameAlone &&
-        `${subject}, in which a line has a name without a value. Docker Compose would take the value from your shell, but ` +
-          "here the line sets nothing. Write NAME=value, or remove the line.",
-    ].filter((warning) => warning !== false);
-  });
-}
-
 /** Warns of the variables that a secret overrides with another value, as after a password was changed only in the file. */
 export function overriddenWarnings(
-  { kind, setting, program }: GroupProgram,
-  secrets: Readonly<Record<string, string>>,
+  found: GroupProgram,
+  secrets: Secrets,
   readText: TextReader,
 ): string[] {
-  const files = program.envFile.flatMap((path) => {
-    const file = readEnvFile(path, kind, readText);
-    return typeof file === "string" ? [] : { path, ...file };
-  });
-  return Object.entries(program.secretEnvironment).flatMap(([name, secret]) => {
-    const file = files.findLast(({ variables }) => variables.has(name));
-    if (file === undefined || file.unexpanded.includes(name)) return [];
-    if ([file.variables.get(name), unknownString].includes(secrets[secret])) return [];
-    return (
-      `${setting}.envFile has ${file.path}, whose ${name} has no effect: the secret ${secret} overrides it with another value. ` +
-      `Change secrets.${secret}, or remove the line.`
-    );
-  });
+  const { secretEnvironment } = found.program;
+  return [...readVariables(found, secrets, readText, () => undefined)]
+    .filter(
+      ([name, variable]) =>
+        !variable.error && isOverridden(name, variable, { secretEnvironment, secrets }),
+    )
+    .map(([name, { subject }]) => {
+      const secret = secretEnvironment[name]!;
+      return (
+        `${subject}, whose ${name} has no effect: the secret ${secret} overrides it with another value. ` +
+        `Change secrets.${secret}, or remove the line.`
+      );
+    });
 }
 
 function shown(name: string): string {

@@ -1,17 +1,14 @@
 /**
  * Docker Compose's format of env files: https://docs.docker.com/reference/compose-file/services/#env_file-format.
  *
- * Unlike Compose, this reader expands nothing and never reads the shell's variables, so a file means the same on every
- * machine. `test/live/engine/data/envFormat.test.ts` compares everything else with Compose.
+ * `test/live/engine/data/envFormat.test.ts` compares this reader with Compose.
  */
 
-export interface EnvFile {
-  /** Of two variables with the same name, the later one counts. */
-  readonly variables: ReadonlyMap<string, string>;
-  /** The variables whose value Compose would expand. */
-  readonly unexpanded: readonly string[];
-  /** Whether a line has a name without a value, which Compose would take from the shell. */
-  readonly hasNameAlone: boolean;
+export interface Assignment {
+  readonly name: string;
+  readonly line: number;
+  /** The value as `expand` takes it, with `$$` for a literal `$`. Undefined if the line has only a name. */
+  readonly template: string | undefined;
 }
 
 /** The message names a line and never quotes it, because the file may have passwords. */
@@ -35,43 +32,34 @@ const restOfLine = /[^\n]*/y;
 /** After a closing quote there may be a comment or another variable. */
 const afterQuote = /(?=$|#|[^\S\n]*(\n|$)|[^\S\n]+(#|[^\s=:]+[^\S\n]*[=:]))/y;
 
-const reference = /\$[${a-zA-Z_]/;
-
 /** @throws EnvFormatError */
-export function parseEnvFile(content: string): EnvFile {
+export function parseEnvFile(content: string): Assignment[] {
   const scanner = new Scanner(content.replace(/^\uFEFF/, "").replaceAll(/\r\n?/g, "\n"));
-  const variables = new Map<string, string>();
-  const unexpanded = new Set<string>();
-  let hasNameAlone = false;
+  const assignments: Assignment[] = [];
   while (!scanner.isAtEnd) {
     if (scanner.take(blankOrComment)) continue;
     scanner.take(exportPrefix);
-    const [, name] = scanner.take(assignmentWithColons) ?? scanner.take(assignment) ?? [];
-    if (name === undefined) {
-      if (!scanner.take(nameAlone)) scanner.fail("must be NAME=value, a comment or empty");
-      hasNameAlone = true;
-      continue;
-    }
-    const { value, hasReference } = readValue(scanner);
-    if (`${name}${value}`.includes("\0")) scanner.fail("must not have a NUL character");
-    variables.set(name, value);
-    if (hasReference) unexpanded.add(name);
+    const { line } = scanner;
+    const [, assigned] = scanner.take(assignmentWithColons) ?? scanner.take(assignment) ?? [];
+    const name =
+      assigned ??
+      scanner.take(nameAlone)?.[0] ??
+      scanner.fail("must be NAME=value, a comment or empty");
+    const template = assigned === undefined ? undefined : readValue(scanner);
+    if (`${name}${template ?? ""}`.includes("\0")) scanner.fail("must not have a NUL character");
+    assignments.push({ name, line, template });
   }
-  return { variables, unexpanded: [...unexpanded], hasNameAlone };
+  return assignments;
 }
 
-function readValue(scanner: Scanner): { value: string; hasReference: boolean } {
+function readValue(scanner: Scanner): string {
   const [quote] = scanner.take(/["']/y) ?? [];
-  if (quote === undefined) {
-    const value = scanner.take(restOfLine)![0].split(" #", 1)[0]!.trimEnd();
-    return { value, hasReference: reference.test(value) };
-  }
+  if (quote === undefined) return scanner.take(restOfLine)![0].split(" #", 1)[0]!.trimEnd();
   const text = scanner.takeQuoted(quote) ?? scanner.fail(`must close its quote ${quote}`);
   if (!scanner.take(afterQuote)) {
     scanner.fail(`must end at its closing quote; write a quote inside a value as \\${quote}`);
   }
-  if (quote === "'") return { value: text.replaceAll("\\'", "'"), hasReference: false };
-  return { value: unescape(text), hasReference: reference.test(text.replaceAll(/\\./gs, "\\")) };
+  return quote === "'" ? text.replaceAll("\\'", "'").replaceAll("$", "$$$$") : unescape(text);
 }
 
 const escapes: Readonly<Record<string, string>> = {
@@ -83,7 +71,7 @@ const escapes: Readonly<Record<string, string>> = {
   t: "\t",
   v: "\v",
   '"': '"',
-  $: "$",
+  $: "$$",
   "\\": "\\",
 };
 
@@ -100,6 +88,7 @@ function unescape(text: string): string {
 class Scanner {
   readonly #text: string;
   #position = 0;
+  line = 1;
 
   constructor(text: string) {
     this.#text = text;
@@ -113,7 +102,7 @@ class Scanner {
   take(pattern: RegExp): RegExpExecArray | undefined {
     pattern.lastIndex = this.#position;
     const match = pattern.exec(this.#text);
-    if (match !== null) this.#position = pattern.lastIndex;
+    if (match !== null) this.#advanceTo(pattern.lastIndex);
     return match ?? undefined;
   }
 
@@ -122,14 +111,19 @@ class Scanner {
     const start = this.#position;
     for (let end = start; end < this.#text.length; end += this.#text[end] === "\\" ? 2 : 1) {
       if (this.#text[end] !== quote) continue;
-      this.#position = end + 1;
+      this.#advanceTo(end + 1);
       return this.#text.slice(start, end);
     }
     return undefined;
   }
 
   fail(requirement: string): never {
-    const line = this.#text.slice(0, this.#position).split("\n").length;
-    throw new EnvFormatError(`line ${line} ${requirement}`);
+    throw new EnvFormatError(`line ${this.line} ${requirement}`);
+  }
+
+  #advanceTo(position: number): void {
+    for (; this.#position < position; this.#position++) {
+      if (this.#text[this.#position] === "\n") this.line++;
+    }
   }
 }

@@ -14,7 +14,7 @@ const envFile = {
 export const envFileSetting = json<readonly string[]>("array", {
   argument: "string | readonly string[]",
   description:
-    "A local file with lines of NAME=value to add to environment, in plain text. Of several files the last one wins",
+    "A local file with lines of NAME=value to add to environment, encrypted in the state. Of several files the last one wins",
   allowed: `${envFile.allowed}, or a list of them`,
   change: newInstances,
   read: (reader, key) => {

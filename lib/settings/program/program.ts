@@ -114,7 +114,13 @@ export const programSettings = {
   ...volumeSettings,
 };
 
-export type Program = Values<typeof programSettings>;
+/** What `envFiles.ts` adds to the settings. */
+export interface FromEnvFiles {
+  /** The names in `environment` whose values come from `envFile`, and so are secrets. Default: none. */
+  readonly fileVariables?: readonly string[];
+}
+
+export type Program = Values<typeof programSettings> & FromEnvFiles;
 
 export type ProgramKind = "app" | "workload";
 

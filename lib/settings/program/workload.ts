@@ -9,6 +9,7 @@ import {
   programConflicts,
   programErrors,
   programSettings,
+  type FromEnvFiles,
 } from "./program.ts";
 import { templatesSetting } from "./templates.ts";
 import {
@@ -112,7 +113,7 @@ export const workloadSettings = {
   }),
 };
 
-export type Workload = Values<typeof workloadSettings>;
+export type Workload = Values<typeof workloadSettings> & FromEnvFiles;
 
 /** Whether its members have the tag `ready`. */
 export function hasReadyTag({ check, checkCommand, joinFirst }: Workload): boolean {

@@ -34,6 +34,10 @@ func Secrets() []string {
 		content, _ := os.ReadFile(path)
 		secrets = append(secrets, string(content))
 	}
+	// Those from env files; see lib/docker/secrets.ts.
+	for name := range strings.FieldsSeq(os.Getenv("SERF_SECRET_VARIABLES")) {
+		secrets = append(secrets, os.Getenv(name))
+	}
 	return secrets
 }
 

@@ -2,8 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { findCompose, readCompose } from "../../../../lib/apps/compose/read.ts";
-import { parseEnvFile } from "../../../../lib/settings/program/envFormat.ts";
-import { randomEnvFiles } from "../../../support/envFiles.ts";
+import { randomEnvFiles, variablesOf } from "../../../support/envFiles.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { temporaryFolder } from "../../support/stack.ts";
 
@@ -14,7 +13,7 @@ describeUnless(await findCompose().then(() => undefined, String), "an env file",
   const files = Array.from({ length: 1000 }, randomEnvFiles(seed));
   const isValid = (text: string) => {
     try {
-      return Boolean(parseEnvFile(text));
+      return !Object.values(variablesOf(text)).includes(undefined);
     } catch {
       return false;
     }
@@ -37,7 +36,7 @@ describeUnless(await findCompose().then(() => undefined, String), "an env file",
     expect(valid.length).toBeGreaterThan(900);
     for (const [index, expected] of (await readByCompose(valid)).entries()) {
       const text = valid[index]!;
-      expect(Object.fromEntries(parseEnvFile(text).variables), text).toEqual(expected);
+      expect(variablesOf(text), text).toEqual(expected);
     }
   });
 

@@ -53,8 +53,10 @@ describe("a value that is named like a secret", () => {
     const envs = ["POSTGRES_PASSWORD=hunter2"];
     const urn = "urn:pulumi:dev::serf::serf:cluster:App$docker:index/container:Container::db-1-app";
     expect(broken(container({ envs }, { urn }))).toEqual([]);
-    expect(broken(container({ envs }, { urn, secretInputs: ["envs"] }))).toEqual([
-      `no-secret-in-environment: envs is a secret, which must be passed as ${where}`,
+    // With an env file, its variables are a secret.
+    expect(broken(container({ envs }, { urn, secretInputs: ["envs"] }))).toEqual([]);
+    expect(broken(container({ envs }, { urn, secretInputs: ["healthcheck"] }))).toEqual([
+      `no-secret-in-environment: healthcheck is a secret, which must be passed as ${where}`,
     ]);
   });
 

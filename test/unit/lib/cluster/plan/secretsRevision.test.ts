@@ -19,13 +19,13 @@ function revisionOf(files: Files, uploaded: Files = secrets): string {
     recorded("web-2", "4", files),
     recorded("web-1", "9", uploaded),
   ];
-  return secretsRevision("web-1", new Map(Object.entries(files)), resources);
+  return secretsRevision("web-1", { environment: {} }, new Map(Object.entries(files)), resources);
 }
 
 test("a member that is new, or had no workload, starts at the first revision", () => {
   const plain = { urn: "web-1", type: containerType, outputs: { name: "web-1", labels: [] } };
-  expect(secretsRevision("web-1", new Map(), [])).toBe("1");
-  expect(secretsRevision("web-1", new Map(), [plain])).toBe("1");
+  expect(secretsRevision("web-1", { environment: {} }, new Map(), [])).toBe("1");
+  expect(secretsRevision("web-1", { environment: {} }, new Map(), [plain])).toBe("1");
 });
 
 test("the same secrets keep the revision, in any order", () => {

@@ -1,9 +1,11 @@
 import { parseEnv } from "node:util";
 import { expect, test } from "vitest";
+import { overriddenWarnings } from "../../../../../lib/settings/program/envFiles.ts";
 import {
-  envFileWarnings,
-  overriddenWarnings,
-} from "../../../../../lib/settings/program/envFiles.ts";
+  assignments,
+  secretAssignments,
+} from "../../../../../lib/cluster/containers/userContainer.ts";
+import { maskedValues } from "../../../../../lib/docker/secrets.ts";
 import { programsOf } from "../../../../../lib/settings/program/program.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { place, settingsErrorsOf } from "../../../support/settings.ts";
@@ -16,9 +18,6 @@ const groupWith = (text: string, app?: object) =>
   parseSettings(valuesOf(app), { ...place, readText: () => text }).groups[1]!;
 
 const errorsWith = (text: string) => settingsErrorsOf(valuesOf(), { readText: () => text });
-
-const warningsWith = (text: string, app?: object) =>
-  envFileWarnings(programsOf([groupWith(text, app)])[0]!, () => text);
 
 test("variables keep the order of Node.js's parser, with which running apps were deployed", () => {
   const text = "b=1\nZ=2\né=3\nA_B=4\n10=5\nAB=6\n9=7\nA=8\n";
@@ -34,7 +33,7 @@ test("an error names the setting, the file and the line", () => {
 test("the file and each variable must fit into a process", () => {
   expect(errorsWith(`A=${"a".repeat(2 ** 17 - 3)}`)).toEqual([]);
   expect(errorsWith(`A=${"a".repeat(2 ** 17 - 2)}`)).toEqual([
-    expect.stringMatching(/envFile has .env, .* A must be smaller than 128 kB.*files/),
+    expect.stringMatching(/envFile has .env, .* A, which must be smaller than 128 kB.*files/),
   ]);
   expect(errorsWith("A=1\n".repeat(5 * 2 ** 20))).toEqual([
     expect.stringMatching(/envFile has .env, .*20 MB.*at most 2 MB.*files/),
@@ -49,14 +48,51 @@ test("a file has at most 10,000 variables", () => {
   ]);
 });
 
-test("a warning names the variables that Compose would expand, unless the settings override them", () => {
-  const text = "URL=http://${HOST}\nQUOTED='$B'\nTOKEN\nSET=$B\n";
-  const warnings = warningsWith(text, { environment: { SET: "1" } });
-  expect(warnings).toEqual([
-    expect.stringMatching(/envFile has .env.* URL\. .*single quotes/),
-    expect.stringMatching(/envFile has .env.*name without a value/),
+test("a reference sees earlier lines and files, with the value that the container gets", () => {
+  const files: Record<string, string> = {
+    a: "PASS=pw\nHOST=db",
+    b: "URL=pg://u:${PASS}@$HOST\nPASS=other",
+  };
+  const values = valuesOf({ envFile: ["a", "b"], environment: { HOST: "replica" } });
+  const { app } = parseSettings(values, { ...place, readText: (path) => files[path] }).groups[1]!;
+  expect(app!.environment).toMatchObject({ URL: "pg://u:pw@replica", PASS: "other" });
+});
+
+test("any other reference is refused with its line, which is not quoted", () => {
+  expect(errorsWith("A=1\nPW=hun$ter2\nURL=x:${PW}@db\nHOME=$HOME\nPATH")).toEqual([
+    expect.stringMatching(/envFile has .env, .*line 4 sets HOME .*single quotes/),
+    expect.stringMatching(/^(?!.*ter2).*envFile has .env, .*line 2 sets PW .*single quotes/),
+    expect.stringMatching(/envFile has .env, .*line 5 has a name without a value/),
   ]);
-  expect(warningsWith("A=1")).toEqual([]);
+  expect(errorsWith("PW='hun$ter2'")).toEqual([]);
+});
+
+test("a line that a setting overrides needs no value", () => {
+  const { app } = groupWith("A=$SHELL\nB\nC=$A", { environment: { A: "1", B: "2" } });
+  expect(app!.environment).toEqual({ A: "1", B: "2", C: "1" });
+});
+
+test("a reference is refused if a secret has replaced its value", () => {
+  const errorsIf = (pw: string) =>
+    settingsErrorsOf(
+      { ...valuesOf({ secretEnvironment: { PW: "pw" } }), secrets: JSON.stringify({ pw }) },
+      { readText: () => "PW=old\nURL=x:$PW@db", isSecret: (key: string) => key === "secrets" },
+    );
+  expect(errorsIf("old")).toEqual([]);
+  expect(errorsIf("new")).toEqual([expect.stringMatching(/line 2 takes PW .*make URL a secret/)]);
+});
+
+test("references cannot blow a small file up", () => {
+  const lines = ["A=12345678", ...Array.from({ length: 40 }, () => "A=$A$A$A$A")];
+  expect(errorsWith(lines.join("\n"))).toEqual([expect.stringContaining("128 kB")]);
+});
+
+test("all values of a file are secrets, and all but plain words and numbers are masked", () => {
+  const text = "LEVEL=info\nPORT=3000\nDB_PASSWORD=word\nSTRIPE=sk_1\nSET=a/b";
+  const { app } = groupWith(text, { environment: { SET: "c/d" } });
+  expect(secretAssignments(app!)).toEqual(expect.arrayContaining(text.split("\n").slice(0, 4)));
+  expect(secretAssignments(app!).join()).not.toContain("SET");
+  expect(maskedValues(assignments(app!.environment))).toEqual(["word", "sk_1"]);
 });
 
 test("only a workload's file must not have the variables of the agent", () => {
@@ -73,7 +109,7 @@ test.for([
   ["PW=${OTHER}", 0],
   ["A=1", 0],
 ] as const)("%s beside a secret for PW gives %i warnings", ([text, count]) => {
-  const found = programsOf([groupWith(text)])[0]!;
+  const found = programsOf([groupWith("")])[0]!;
   const program = { ...found.program, secretEnvironment: { PW: "pw" } };
   const warnings = overriddenWarnings({ ...found, program }, { pw: "stored" }, () => text);
   expect(warnings).toHaveLength(count);

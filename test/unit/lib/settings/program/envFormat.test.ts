@@ -1,9 +1,7 @@
 import { expect, test } from "vitest";
-import { EnvFormatError, parseEnvFile } from "../../../../../lib/settings/program/envFormat.ts";
-import { randomEnvFiles } from "../../../../support/envFiles.ts";
+import { EnvFormatError } from "../../../../../lib/settings/program/envFormat.ts";
+import { randomEnvFiles, variablesOf } from "../../../../support/envFiles.ts";
 import { randomNumbers } from "../../../../support/random.ts";
-
-const variablesOf = (text: string) => Object.fromEntries(parseEnvFile(text).variables);
 
 /** The variables, or the error message. */
 function outcomeOf(text: string) {
@@ -33,17 +31,28 @@ test.each([
   ["A=`a`", "`a`"],
   ["A=1\nA=2", "2"],
 ])("%j gives %j, as in Compose", (text, value) => {
-  expect(parseEnvFile(text)).toEqual({
-    variables: new Map([["A", value]]),
-    unexpanded: [],
-    hasNameAlone: false,
-  });
+  expect(variablesOf(text)).toEqual({ A: value });
 });
 
-test("nothing is expanded or taken from the shell, and those variables are named", () => {
-  const text = 'A=pa$word\nB="${A}"\nC=$$\nD=5$\nPATH\n';
-  expect(variablesOf(text)).toEqual({ A: "pa$word", B: "${A}", C: "$$", D: "5$" });
-  expect(parseEnvFile(text)).toMatchObject({ unexpanded: ["A", "B", "C"], hasNameAlone: true });
+test.each([
+  ["$B/${B}x", "b/bx"],
+  ['"${B}" # note', "b"],
+  ["'${B}'", "${B}"],
+  ["pa$$word", "pa$word"],
+  ["5$ {$1}", "5$ {$1}"],
+  ["${B:-x}${E:-y}${E-z}", "by"],
+  ["${B:+x}${E:+y}${E+z}", "xz"],
+  ["${E:-(${B})}}", "(b)}"],
+  ["${B:?}${E?}", "b"],
+  ["$D", "$B"],
+  ["$PATH", undefined],
+  ["${LATER:-x}", undefined],
+  ["${E:?needed}", undefined],
+  ["${B", undefined],
+  ["${B:-x", undefined],
+  ["${1}", undefined],
+])("%s expands to %s", (text, value) => {
+  expect(variablesOf(`B=b\nE=\nD='$B'\nA=${text}\nLATER=1`)["A"]).toBe(value);
 });
 
 test("a name may have characters that Compose does not allow", () => {
@@ -84,7 +93,7 @@ test("any value comes back from double quotes, and any text is read or refused",
   }
 });
 
-test.each([" ", "a", "\\", "a ", "#", "a:", '"', "a='' ", "a:''#\n", "a:'' "])(
+test.each([" ", "a", "\\", "a ", "#", "a:", '"', "a='' ", "a:''#\n", "a:'' ", "${A:-", "$A"])(
   "a long run of %j does not take quadratic time",
   (part) => {
     const text = part.repeat(2 ** 19 / part.length);

@@ -81,6 +81,7 @@ describe("envFile", () => {
       B: "two words",
       C: "second",
       D: "set",
+      SERF_SECRET_VARIABLES: "B",
     });
   });
 
