@@ -108,11 +108,11 @@ export class AppService extends pulumi.ComponentResource {
       const variables = assignments(app.environment);
       try {
         // The manager also has the image, under its original name unless its tag has moved since a plan was saved.
-        const reviewed =
-          args.image.kind === "pulled" ? args.image.tagOn(engine.name).reviewed : undefined;
+        const selected =
+          args.image.kind === "pulled" ? args.image.tagOn(engine.name).selected : undefined;
         return await programBehind(
           engine,
-          reviewed?.id ?? image.ref,
+          selected?.id ?? image.ref,
           task.arguments,
           variables,
           app.entrypoint,

@@ -1,12 +1,11 @@
 import type { ComposeContainer } from "../../lib/apps/compose/containers.ts";
 import type { AppContext, ImageContext } from "../../lib/apps/plan/context.ts";
 import { planApps } from "../../lib/apps/plan/groupApps.ts";
-import { deployedInstance, imageResource, imageToPull } from "../../lib/apps/plan/images.ts";
+import { imageResource, imageToPull, runningWithData } from "../../lib/apps/plan/images.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import { findImage } from "../../lib/docker/images/pull.ts";
 import { ignoredTagWarning, type ResolvedTag } from "../../lib/docker/images/tags.ts";
 import type { Agents } from "../../lib/cluster/plan/agents.ts";
-import { appLabel } from "../../lib/naming/labels.ts";
 import { refreshTag } from "../stack/refreshTag.ts";
 
 /**
@@ -19,15 +18,15 @@ export async function refreshTags(
   agents: Agents,
   mayPull: boolean,
 ): Promise<Map<string, ResolvedTag>> {
-  const lookups = imagesOnEngines(context, agents).map(async ({ group, engine, wanted }) => {
-    const resource = imageResource(group, engine.name);
-    const recorded = context.recordedApps.appImages.get(resource);
+  const lookups = imagesOnEngines(context, agents).map(async ({ groupApp, engine, wanted }) => {
+    const resource = imageResource(groupApp.group, engine.name);
+    const withData = runningWithData(context, groupApp, engine.name);
+    const recorded =
+      context.recordedApps.appImages.get(resource) ??
+      (withData && { ...withData, name: wanted.image, triggers: [] });
     // A new image is pulled by its resource.
     if (recorded === undefined) return [];
     const lookup = { ...wanted, recorded, mayPull };
-    const deployed = deployedInstance(context, group, engine.name);
-    const hasData = deployed?.labels.get(appLabel) === wanted.ref && deployed.data.length > 0;
-    const withData = hasData ? { group, id: deployed.image } : undefined;
     const tag = await refreshTag(engine, context.nameOf(resource), lookup, withData);
     return [[resource, tag] as const];
   });
@@ -61,7 +60,7 @@ function imagesOnEngines(context: ImageContext, { joiners }: Agents) {
     const wanted = imageToPull(context, groupApp);
     if (wanted === undefined) return [];
     return [...new Set(groupApp.instances.map(({ engine }) => engine))].map((name) => ({
-      group: groupApp.group,
+      groupApp,
       engine: engineNamed(context.engines, name),
       wanted,
     }));

@@ -46,7 +46,7 @@ export function declarePulledImage(
 ): PulledImage {
   const resourceName = perEngineName(engine, name);
   const { image } = input;
-  const { triggers, reviewed, deployedId } = tagOn(engine.name);
+  const { triggers, selected, deployedId } = tagOn(engine.name);
   const environment = {
     ...storedVariables(engine),
     ...(login && { [loginVariable]: pulumi.secret(JSON.stringify(login)) }),
@@ -62,10 +62,12 @@ export function declarePulledImage(
     { name: image, keepLocally: true, ...(pullTriggers && { pullTriggers }) },
     { parent, provider: engine.link.providers.docker, dependsOn: puller },
   );
+  // A preview knows the URN even if the resource is to be created.
+  const id = selected ? resource.urn.apply(() => selected.id) : resource.imageId;
   return {
     resource,
-    id: resource.imageId.apply((imageId) => stableId(engine, reviewed?.id ?? imageId, deployedId)),
-    repoDigest: resource.repoDigest.apply((digest) => reviewed?.repoDigest ?? digest),
+    id: id.apply((imageId) => stableId(engine, imageId, deployedId)),
+    repoDigest: resource.repoDigest.apply((digest) => selected?.repoDigest ?? digest),
     // In older states the command's output is empty.
     isPulled: puller.stdout.apply((printed) =>
       triggers.length > 0 ? triggers.includes(pulledMark) : printed === "true",

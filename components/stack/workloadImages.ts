@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { isDeepStrictEqual } from "node:util";
-import { ownMounts } from "../../lib/cluster/containers/volumes.ts";
+import { dataMountsIn } from "../../lib/cluster/data/groupVolumes.ts";
+import { imageVolumePaths } from "../../lib/cluster/data/imageFolders.ts";
 import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
 import type { UsedImage } from "../../lib/cluster/workloads/build.ts";
 import {
@@ -16,12 +17,16 @@ import {
 } from "../../lib/docker/images/tags.ts";
 import { dataAmong } from "../../lib/docker/mounts.ts";
 import { parseJson } from "../../lib/host/json.ts";
+import { groupLabel } from "../../lib/naming/labels.ts";
 import {
   commandType,
+  containerType,
   imageType,
+  labelIn,
   nameFromUrn,
   workloadImageType,
 } from "../../lib/naming/resourceTypes.ts";
+import type { Program } from "../../lib/settings/program/program.ts";
 import type { LayerInput } from "./layer.ts";
 import { refreshTag } from "./refreshTag.ts";
 import { isReadOnlyRun } from "./runMode.ts";
@@ -32,7 +37,7 @@ export function baseImageResource(group: string): string {
 }
 
 /**
- * Plans the images of the groups with a workload, by group. A tag that has moved is a new version, as for an app. Members
+ * Plans the images of the groups with a workload, by group. A tag that has moved is treated as for an app. Members
  * are planned from the names of their images, so this comes before them.
  */
 export async function planWorkloadImages(input: LayerInput): Promise<Map<string, WorkloadImage>> {
@@ -40,8 +45,7 @@ export async function planWorkloadImages(input: LayerInput): Promise<Map<string,
   const entries = groups.map(async (group) => {
     const { name, workload } = group;
     const { image } = workload!;
-    const hasData = dataAmong(ownMounts(input.names.prefix, name, workload!)).length > 0;
-    const pulled = image === undefined ? undefined : await planPull(input, name, image, hasData);
+    const pulled = image === undefined ? undefined : await planPull(input, name, image, workload!);
     return [name, planWorkloadImage(input, group, pulled)] as const;
   });
   return new Map(await Promise.all(entries));
@@ -51,7 +55,7 @@ async function planPull(
   input: LayerInput,
   group: string,
   image: string,
-  hasData: boolean,
+  workload: Program,
 ): Promise<PulledBase> {
   const { cluster, isReachable, nameOf } = input;
   const resource = baseImageResource(group);
@@ -60,7 +64,9 @@ async function planPull(
   const recorded = findRecordedImage(input.recorded, group);
   const warning = ignoredTagWarning(pull, recorded?.name);
   if (warning !== undefined) void pulumi.log.warn(warning);
-  const withData = hasData && image === recorded?.name ? { group, id: recorded.id } : undefined;
+  const isSameName = isReachable && image === recorded?.name;
+  const withData =
+    isSameName && (await hasData(input, group, workload, recorded.id)) ? recorded : undefined;
   const lookup = { ...pull, login, followsTag: true, mayPull: !isReadOnlyRun() };
   // A new image is pulled by its resource.
   const tag =
@@ -69,6 +75,21 @@ async function planPull(
       : await refreshTag(input.engines[0], nameOf(resource), { ...lookup, recorded }, withData);
   const isKept = image === recorded?.name && isDeepStrictEqual(tag.triggers, recorded.triggers);
   return { kind: "pulled", pull, login, tag, keptId: isKept ? recorded.id : undefined };
+}
+
+/** Up to state format 8, a member's volumes for the folders of its image are not in the state. */
+async function hasData(
+  { engines, recorded }: LayerInput,
+  group: string,
+  { detachedVolumes }: Program,
+  image: string,
+): Promise<boolean> {
+  const members = recorded.resources.filter(
+    ({ type, outputs }) => type === containerType && labelIn(outputs, groupLabel) === group,
+  );
+  if (members.some(({ outputs }) => dataAmong(dataMountsIn(outputs)).length > 0)) return true;
+  const folders = (await imageVolumePaths(engines[0], image)) ?? [];
+  return folders.some((folder) => !Object.values(detachedVolumes).includes(folder));
 }
 
 /**
@@ -82,11 +103,13 @@ function findRecordedImage({ resources }: RecordedState, group: string): Recorde
         type === wanted && urn.includes(`${workloadImageType}$`) && nameFromUrn(urn) === resource,
     )?.outputs;
   const pulled = outputsOf(imageType, baseImageResource(group));
-  if (pulled === undefined) return undefined;
-  const recorded = recordedImage(pulled);
+  const recorded = pulled && recordedImage(pulled);
   const printed = outputsOf(commandType, `${group}-workload-build`)?.["stdout"];
   const used = (typeof printed === "string" ? parseJson(printed) : undefined) as
     UsedImage | undefined;
+  // A refresh drops the resource once the engine has lost the tag.
+  if (recorded === undefined)
+    return used?.digest ? { ...used, digest: used.digest, triggers: [] } : undefined;
   if (used?.name !== recorded.name || used.id === recorded.id) return recorded;
-  return { ...recorded, id: used.id, digest: undefined };
+  return { ...recorded, id: used.id, digest: used.digest };
 }

@@ -1,8 +1,9 @@
-// Nobody has asked for the version that a moved tag brings, so its effect on data is announced.
+// A group with data keeps its image when a registry moves the tag.
 import * as pulumi from "@pulumi/pulumi";
 import { writeFileSync } from "node:fs";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { appType, workloadImageType } from "../../lib/naming/resourceTypes.ts";
+import { randomNumbers } from "../support/random.ts";
 import { FakeEngine, startable } from "./support/fakeEngine.ts";
 import { ofType, stateOf, types } from "./support/mocks.ts";
 import { deploy, downEngine } from "./support/program.ts";
@@ -12,30 +13,35 @@ afterEach(() => vi.restoreAllMocks());
 
 const volumes = { data: "/data" };
 
+const digests = { old: `sha256:${"1".repeat(64)}`, new: `sha256:${"2".repeat(64)}` };
+
 interface Change {
-  /** The ID of the image that has the tag now. Default: a new one. */
-  readonly tagged?: string;
-  /** The ID that the image's resource has. Default: that of the running image. */
-  readonly recorded?: string;
-  /** The image in the settings. Default: the deployed name. */
-  readonly image?: string;
+  /** What the engine's tag names: the running image, one that was pulled since, or one that was built there. */
+  readonly tagged?: "old" | "pulled" | "built";
+  /** Whether a refresh has given the image's resource what the tag names. */
+  readonly isRefreshed?: boolean;
   readonly preview?: boolean;
+  readonly isOffline?: boolean;
+  readonly count?: number;
 }
 
-/** Deploys `db:latest`, and returns what a second run says about tags. */
-async function warningsAfter(kind: "app" | "workload", settings: object, change: Change = {}) {
-  const { tagged = "sha256:new", recorded = "sha256:old", image = "db:latest" } = change;
-  const configOf = (image: string) => ({
-    groups: JSON.stringify({ db: { count: 1, [kind]: { image, ...settings } } }),
+/** Deploys `db:latest`, moves the tag in the registry, and returns what a second run does. */
+async function afterMove(kind: "app" | "workload", settings: object, change: Change = {}) {
+  const { tagged = "old", isRefreshed = false, preview = false, count = 1 } = change;
+  const configOf = (count: number) => ({
+    groups: JSON.stringify({ db: { count, [kind]: { image: "db:latest", ...settings } } }),
   });
-  const first = ofType((await deploy({ config: configOf("db:latest") })).declared, types.container);
+  const first = ofType((await deploy({ config: configOf(1) })).declared, types.container);
   const parent = kind === "app" ? appType : workloadImageType;
   const resource = (type: string, name: string, outputs: Record<string, unknown>) => ({
     urn: `urn:pulumi:test::serf::${parent}$${type}::${name}`,
     type,
     outputs,
   });
-  const pulled = { name: "db:latest", imageId: recorded };
+  const taggedId = tagged === "old" ? "sha256:old" : "sha256:new";
+  const pulled = isRefreshed
+    ? { name: "db:latest", imageId: taggedId }
+    : { name: "db:latest", imageId: "sha256:old", repoDigest: `db@${digests.old}` };
   const state =
     kind === "app"
       ? [
@@ -47,59 +53,94 @@ async function warningsAfter(kind: "app" | "workload", settings: object, change:
         ]
       : [
           resource(types.image, "db-workload-base", pulled),
+          resource(types.container, "db-1", first["db-1"]!.inputs),
           resource(types.command, "db-workload-build", {
             stdout: JSON.stringify({ name: "db:latest", id: "sha256:old" }),
           }),
         ];
   const engine = new FakeEngine();
-  for (const id of ["sha256:old", "sha256:new"])
+  engine.answers["GET /distribution/db:latest/json"] = () => ({
+    Descriptor: { digest: digests.new },
+  });
+  for (const version of ["old", "new"] as const) {
+    const id = `sha256:${version}`;
     engine.addImage(id, {
       ...startable,
-      names: id === tagged ? [image] : [],
+      names: id === taggedId ? ["db:latest"] : [],
+      digests: version === "new" && tagged === "built" ? [] : [`db@${digests[version]}`],
       config: { Cmd: ["serve", id] },
     });
-  const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
-  await deploy({
-    config: configOf(image),
-    engines: [engine],
-    state,
-    preview: change.preview ?? false,
+  }
+  const warn = vi.spyOn(pulumi.log, "warn").mockClear().mockResolvedValue(undefined);
+  const { declared } = await deploy({
+    config: configOf(count),
+    engines: [change.isOffline ? downEngine() : engine],
+    state: [...stateOf([[types.provider, "default-engine", {}]]), ...state],
+    preview,
+    outputsOf: ({ type, inputs }) =>
+      type === types.image && inputs["name"] === "db:latest"
+        ? ({ imageId: inputs["pullTriggers"] ? "sha256:new" : pulled.imageId } as object)
+        : undefined,
   });
-  return warn.mock.calls.map(([text]) => text).filter((text) => text.includes("has moved"));
+  const build = ofType(declared, types.command)["db-workload-build"]?.inputs["stdin"];
+  const instances = declared.filter(({ name }) => /^db-\d+-app$/.test(name));
+  return {
+    images: [
+      ...new Set(
+        kind === "app"
+          ? instances.map(({ inputs }) => inputs["image"])
+          : [(JSON.parse(build as string) as { workloadImageId: string }).workloadImageId],
+      ),
+    ],
+    notes: warn.mock.calls.map(([text]) => text).filter((text) => text.includes("The tag")),
+  };
 }
 
-describe.for([
-  ["an app with a volume", "app", { volumes }],
+test.for([
   ["an app with a shared volume", "app", { sharedVolumes: volumes }],
   ["an app with a host folder", "app", { hostFolders: { "/data": "/srv/db" } }],
   ["a job with a volume", "app", { volumes, schedule: "@daily" }],
-  ["a workload with a volume", "workload", { volumes }],
-] as const)("%s", ([, kind, settings]) => {
-  test("is named by the `up` that follows its tag", async () => {
-    expect(await warningsAfter(kind, settings)).toEqual([
-      expect.stringContaining(
-        "The tag db:latest has moved, so this `up` replaces db, which has data",
-      ),
-    ]);
-  });
+] as const)("%s keeps its image", async ([, kind, settings]) => {
+  const change = { tagged: "pulled", isRefreshed: true } as const;
+  expect((await afterMove(kind, settings, change)).images).toEqual(["sha256:old"]);
 });
 
 describe.for(["app", "workload"] as const)("%s", (kind) => {
-  test.for(["sha256:old", "sha256:new"])(
-    "a preview says how to keep the running image, if the state has %s for the tag",
-    async (recorded) => {
-      expect(await warningsAfter(kind, { volumes }, { preview: true, recorded })).toEqual([
-        expect.stringContaining(`set groups.db.${kind}.image to sha256:old.`),
-      ]);
+  test.for([false, true])(
+    "with data stays, and is told what to type (preview: %s)",
+    async (preview) => {
+      expect(await afterMove(kind, { volumes }, { preview })).toEqual({
+        images: ["sha256:old"],
+        notes: [
+          expect.stringContaining(`--path groups.db.${kind}.image db:latest@${digests.new}\``),
+        ],
+      });
     },
   );
 
-  test.for([
-    ["without data", {}, {}],
-    ["if the tag has not moved", { volumes }, { tagged: "sha256:old" }],
-    ["if the user has named another image", { volumes }, { image: "db:2" }],
-  ] as const)("nothing is said %s", async ([, settings, change]) => {
-    expect(await warningsAfter(kind, settings, change)).toEqual([]);
+  test("without data follows the tag", async () => {
+    expect(await afterMove(kind, {}, { preview: true })).toEqual({
+      images: ["sha256:new"],
+      notes: [],
+    });
+  });
+
+  test("with data gets another image only if that was built on the engine", async () => {
+    const random = randomNumbers(6);
+    const pick = <T>(...choices: T[]) => choices[Math.floor(random() * choices.length)]!;
+    for (let step = 0; step < 14; step++) {
+      const isOffline = pick(true, false, false, false);
+      const change = {
+        tagged: pick(...(["old", "pulled", "built"] as const)),
+        isRefreshed: pick(true, false),
+        preview: isOffline || pick(true, false),
+        count: pick(1, 2),
+        isOffline,
+      };
+      const expected = change.tagged === "built" && !isOffline ? "sha256:new" : "sha256:old";
+      const { images } = await afterMove(kind, { volumes }, change);
+      expect(images, JSON.stringify(change)).toEqual([expected]);
+    }
   });
 });
 

@@ -9,8 +9,9 @@ import type { ImageSource } from "../../docker/images/buildContext.ts";
 import { loginFor, type RegistryLogin } from "../../docker/images/logins.ts";
 import type { ImagePullInput } from "../../docker/images/pull.ts";
 import { type Registry, registryOf } from "../../docker/images/registry.ts";
+import type { RunningImage } from "../../docker/images/runningImage.ts";
 import { ownPath } from "../../host/packageFolder.ts";
-import { engineLabel, groupLabel } from "../../naming/labels.ts";
+import { appLabel, engineLabel, groupLabel } from "../../naming/labels.ts";
 import { perEngineName } from "../../naming/names.ts";
 import type { App } from "../../settings/apps/app.ts";
 import { builtImage, userBuild } from "../../cluster/builds/builtImage.ts";
@@ -71,7 +72,8 @@ export function planAppImage(context: AppContext, source: AppSource): AppImagePl
   const tagOn = (engine: string | undefined): TagOnEngine => {
     const resource = imageResource(group, engine);
     const recorded = recordedApps.appImages.get(resource)?.triggers ?? [];
-    const tag = tags.get(resource) ?? { triggers: recorded };
+    const running = runningWithData(context, source, engine);
+    const tag = tags.get(resource) ?? { triggers: recorded, ...(running && { selected: running }) };
     const deployed = deployedInstance(context, group, engine);
     const deployedId = generations.isOffline ? undefined : deployed?.image;
     return { ...tag, hasMoved: !isDeepStrictEqual(tag.triggers, recorded), deployedId };
@@ -79,8 +81,31 @@ export function planAppImage(context: AppContext, source: AppSource): AppImagePl
   return { kind: "pulled", ref, pull: { image, setting }, login, tagOn };
 }
 
+/**
+ * The image of an app with data, preferably that on this engine. Undefined if the app has no data yet, or if its settings
+ * or a rollback name another image.
+ */
+export function runningWithData(
+  context: ImageContext,
+  { group, app }: AppSource,
+  engine: string | undefined,
+): RunningImage | undefined {
+  const { apps, appImages, releaseRecord } = context.recordedApps;
+  const instance =
+    deployedInstance(context, group, engine) ??
+    [...apps.values()].find(({ labels }) => labels.get(groupLabel) === group);
+  if (!instance?.data.length || instance.labels.get(appLabel) !== app.image) return undefined;
+  if (context.rollback?.[group] !== undefined) return undefined;
+  // After a refresh, only the release has the digest.
+  const released = releaseRecord.versions[0]?.[group];
+  const digest =
+    [...appImages.values()].find(({ id }) => id === instance.image)?.digest ??
+    (released?.name === app.image ? released?.reference.split("@")[1] : undefined);
+  return { id: instance.image, digest };
+}
+
 /** One of the containers that a group has on an engine, according to the state. */
-export function deployedInstance(
+function deployedInstance(
   { recordedApps }: ImageContext,
   group: string,
   engine: string | undefined,

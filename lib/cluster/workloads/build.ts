@@ -2,7 +2,7 @@ import { query } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { engineArchitecture } from "../../docker/images/architecture.ts";
 import { buildImage, type ImageBuild } from "../../docker/images/build.ts";
-import { findImage } from "../../docker/images/pull.ts";
+import { digestsOf, findImage } from "../../docker/images/pull.ts";
 import { requestIgnoringGone, withContainer } from "../../docker/requests.ts";
 import { memberProgram } from "../../naming/names.ts";
 
@@ -17,6 +17,8 @@ export interface MemberImageBuild extends ImageBuild {
 export interface UsedImage {
   readonly name: string;
   readonly id: string;
+  /** Default: no registry is known to have it. */
+  readonly digest?: string | undefined;
 }
 
 /** Builds any image. A Dockerfile cannot read what its base image runs, so that of a workload is told. */
@@ -49,7 +51,7 @@ export async function buildMemberImage(
   };
   if (OnBuild?.length || image.Id !== named?.Id) await withCopy(engine, image.Id, build, buildFrom);
   else await buildFrom(workloadImage);
-  return { name: workloadImage, id: image.Id };
+  return { name: workloadImage, id: image.Id, digest: digestsOf(image, workloadImage)[0] };
 }
 
 /**

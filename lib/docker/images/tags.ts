@@ -31,9 +31,9 @@ export interface TagLookup extends ImagePullInput {
 export interface ResolvedTag {
   /** The `pullTriggers` of the image's resource. */
   readonly triggers: readonly string[];
-  /** The image of a saved plan, if the tag has moved on since. Default: the one that the resource finds. */
-  readonly reviewed?: { readonly id: string; readonly repoDigest: string };
-  /** Why the tag may have moved unnoticed. Default: it has not. */
+  /** The image of a saved plan or of a group with data, which the tag may have left. Default: the one that the resource finds. */
+  readonly selected?: { readonly id: string; readonly repoDigest?: string };
+  /** Why this may not be the tag's newest image. Default: it is. */
   readonly warning?: string;
 }
 
@@ -45,8 +45,7 @@ export async function resolveTag(engine: Engine, lookup: TagLookup): Promise<Res
   // Somebody may have removed the image since, and Pulumi would keep using its ID.
   if (mayPull && (await findImage(engine, recorded.id)) === undefined)
     await pullImage(engine, lookup, login);
-  const isImmutable = /@|^sha256:/.test(image);
-  if (isImmutable || !followsTag) return unchanged;
+  if (isImmutable(image) || !followsTag) return unchanged;
   if (planned === undefined) {
     const current = await currentImage(engine, image, mayPull, login);
     const warning = current?.failure && warnOrRefuse(lookup, current.failure);
@@ -55,6 +54,11 @@ export async function resolveTag(engine: Engine, lookup: TagLookup): Promise<Res
     return { triggers, ...(warning !== undefined && { warning }) };
   }
   return mayPull ? await pullAsPlanned(engine, lookup, planned) : { triggers: planned };
+}
+
+/** Whether a name has a digest or is an ID. */
+export function isImmutable(image: string): boolean {
+  return /@|^sha256:/.test(image);
 }
 
 /**
@@ -95,7 +99,7 @@ async function pullAsPlanned(
   const local = await findImage(engine, digest);
   if (local === undefined) await pullReviewed(engine, lookup, digest);
   const { Id: id } = local ?? (await findImage(engine, repoDigest))!;
-  return { triggers, reviewed: { id, repoDigest } };
+  return { triggers, selected: { id, repoDigest } };
 }
 
 /** @param digest undefined if no registry is known to have the image. */

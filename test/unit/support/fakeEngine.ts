@@ -73,6 +73,8 @@ export interface FakeVolume {
 export interface FakeImage {
   readonly id: string;
   names: readonly string[];
+  /** As `repository@digest`. Default: no registry has it. */
+  readonly digests?: readonly string[];
   readonly config: EngineImage["Config"];
   /** The contents of its files, by path. Default: none. */
   readonly files?: Readonly<Record<string, string>>;

@@ -16,8 +16,8 @@ import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
 import { packedPackage, programFor } from "../../support/installedProgram.ts";
-import { PlainPulumi } from "../../support/plainPulumi.ts";
-import { addressesOf, containersWith, remainsOf } from "../../support/inspect.ts";
+import { atOnce, PlainPulumi } from "../../support/plainPulumi.ts";
+import { addressesOf, containersWith, fieldOf, remainsOf } from "../../support/inspect.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 import { registryConfig, registryProgram } from "../../swarm/bed/registry.ts";
 
@@ -229,6 +229,53 @@ test("an image that was removed with its container is pulled again", async () =>
   expect(await greeting()).toBe("later\n");
 });
 
+test("groups with data keep their image until the advised command is typed", async () => {
+  const pulumi = new PlainPulumi(project, stack);
+  await pulumi.select();
+  const program = { image, port: 80, stopTimeout: 1, minUptime: 0, volumes: { data: "/data" } };
+  const declare = (count: number) => {
+    const groups = { db: { count, app: program }, store: { count, workload: program } };
+    project.configure(stack, { ...config, groups: { ...config.groups, ...groups } });
+  };
+  const containersIn = (group: string) =>
+    containersWith(stack, { group, role: group === "store" ? "joiner" : "app" });
+  const greetingsOf = async (...groups: string[]) => {
+    const containers = (await Promise.all(groups.map(containersIn))).flat();
+    const greet = async (name: string) => text(connect(80, (await addressesOf(name))[0]));
+    return (await Promise.all(containers.map(greet))).map((line) => line.trim());
+  };
+  declare(1);
+  await pulumi.succeed("up", ...atOnce);
+  await push("moved");
+
+  // The group without data pulls the tag, and the refresh records that for the others too.
+  await pulumi.succeed("up", ...atOnce);
+  declare(2);
+  await pulumi.succeed("preview", "--refresh", "--save-plan", "plan.json");
+  await pulumi.succeed("up", "--refresh", "--plan", "plan.json", ...atOnce);
+  expect(await greetingsOf("greeters")).toEqual(["moved"]);
+  expect(await greetingsOf("db", "store")).toEqual(Array(4).fill("later"));
+
+  // A repair, after the image has gone with its containers.
+  const lost = [...(await containersIn("db")), ...(await containersIn("store"))];
+  const images = await Promise.all(lost.map((name) => fieldOf(name, "Image")));
+  await docker(["rm", "--force", ...lost]);
+  await docker(["rmi", "--force", ...new Set(images.toReversed())]).catch(() => undefined);
+  expect(await findImage(clientEngine(), images[0]!)).toBeUndefined();
+  await pulumi.succeed("up", "--refresh", ...atOnce);
+  expect(await greetingsOf("db", "store")).toEqual(Array(4).fill("later"));
+
+  const preview = await pulumi.succeed("preview", "--expect-no-changes");
+  const advice = [...preview.matchAll(/`pulumi (config set [^`]+)`/g)].map(([, line]) => line!);
+  expect(new Set(advice).size).toBe(2);
+  for (const line of new Set(advice)) await pulumi.succeed(...line.split(" "));
+  await pulumi.succeed("up", ...atOnce);
+  expect(await greetingsOf("db", "store")).toEqual(Array(4).fill("moved"));
+
+  project.configure(stack, config);
+  await release("later");
+});
+
 /** What a preview and an `up` learn about the tag with a configuration of the client: a warning or an error each. */
 async function lookUpTag(config: string): Promise<string[]> {
   vi.stubEnv("DOCKER_CONFIG", config);
@@ -283,6 +330,6 @@ test("one that limits the rate is an error", async () => {
 });
 
 test("a stop leaves nothing", async () => {
-  await project.succeed("stop", "--stack", stack);
+  await project.succeed("stop", "--yes", "--volumes", "--stack", stack);
   expect(await remainsOf(stack)).toEqual([]);
 });

@@ -108,6 +108,6 @@ export function network({ id, name, labels, subnet }: FakeNetwork) {
   return { Id: id, Name: name, Labels: labels, Created: longAgo, IPAM };
 }
 
-export function image({ id, names, config }: FakeImage) {
-  return { Id: id, RepoTags: names, RepoDigests: [], Labels: config.Labels, Config: config };
+export function image({ id, names, digests = [], config }: FakeImage) {
+  return { Id: id, RepoTags: names, RepoDigests: digests, Labels: config.Labels, Config: config };
 }
