@@ -119,7 +119,8 @@ async function filesOf(
   containers: readonly FoundContainer[],
   view: AgentView | undefined,
 ): Promise<ReadonlyMap<string, string> | undefined> {
-  const byEngine = Map.groupBy(containers, ({ engine }) => engine.name);
+  // Only agents mount that volume. One that is stopped can still be read.
+  const byEngine = Map.groupBy(agentsAmong(containers), ({ engine }) => engine.name);
   const found = await Promise.all(
     [...byEngine].map(async ([name, engineContainers]) =>
       view !== undefined && view.engine.name === name && !hasEditions(view.files)

@@ -33,12 +33,13 @@ function addMember(name: string, key: string, status: Member["status"] = "alive"
   return container;
 }
 
-async function drifted() {
+async function observe() {
   const inventory = await readInventories([engine], { labels, recorded: new Set() });
   const host = { kind: "host", name: "host", dir: temporaryFolder(), rpcPort: 0 } as const;
-  const observed = await observeCluster(inventory, { host, expectedFor: () => undefined });
-  return Object.fromEntries(observed.drifted!);
+  return await observeCluster(inventory, { host, expectedFor: () => undefined });
 }
+
+const drifted = async () => Object.fromEntries((await observe()).drifted!);
 
 test("a member that the others do not see has drifted only if it is silent or has another key", async () => {
   addMember("a", "key");
@@ -82,6 +83,20 @@ test("a container in which a second agent runs has drifted", async () => {
   addMember("a", "key");
   members.push({ ...memberIn(addMember("b", "key")), name: "second" });
   expect(await drifted()).toEqual({ b: [agentDrift.extraAgent] });
+});
+
+test("the files are read from a member, however many other containers the stack has", async () => {
+  const addApps = (...names: string[]) => {
+    for (const name of names)
+      engine.addContainer(name, { labels: { ...labels, "serf.role": "app" } });
+  };
+  // With an edition, the files of an agent's view are incomplete.
+  shared[`${configFolder}/seed.edition`] = "editions/1\n";
+  engine.addVolume("config").files.set("rpc-token", { content: "token", mode: 0o440 });
+  addApps("app-1", "app-2", "app-3");
+  addMember("a", "key").volumes = { [configFolder]: "config" };
+  addApps("app-4", "app-5", "app-6");
+  expect((await observe()).files?.get("rpc-token")).toBe("token");
 });
 
 test("the observation changes nothing", async () => {
