@@ -1,11 +1,15 @@
 import * as pulumi from "@pulumi/pulumi";
+import { hostNetwork } from "../../lib/cluster/containers/description.ts";
 import { readyTimeouts } from "../../lib/cluster/containers/readiness.ts";
+import type { HandlingMember } from "../../lib/cluster/events/send.ts";
 import { guestPatternsOf } from "../../lib/cluster/membership/own.ts";
 import { storedView } from "../../lib/cluster/membership/views.ts";
 import { type Agents, withJoiners } from "../../lib/cluster/plan/agents.ts";
 import { agentsCheck, finalCheck, hasStartOrder } from "../../lib/cluster/rollout/plan.ts";
-import { storedEngines } from "../../lib/docker/storedEngines.ts";
+import { engineNamed } from "../../lib/docker/engine.ts";
+import { storedEngine, storedEngines } from "../../lib/docker/storedEngines.ts";
 import { perEngineName } from "../../lib/naming/names.ts";
+import { gossipPort, rpcPort } from "../../lib/serf/config.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
@@ -13,7 +17,7 @@ import { Convergence, type ConvergenceArgs } from "./convergence.ts";
 import { EngineRoster } from "./engineRoster.ts";
 import type { StackEngines } from "./engines.ts";
 import type { MemberContainer, Members } from "./member.ts";
-import { MemberEvents, type MemberEventsArgs } from "./memberEvents.ts";
+import { declareEvents } from "./memberEvents.ts";
 import { ProcessLimits } from "./processLimits.ts";
 
 export interface FormedCluster {
@@ -104,12 +108,12 @@ export function declareConvergence(
   };
   const early = first === all ? undefined : declareCheck("agents-convergence", first, agentsCheck);
   const whole = declareCheck("convergence", all, early ? finalCheck : agentsCheck);
-  const eventArgs = {
-    sender: storedView(agents.views[0]),
-    members: whole.members,
-    incarnations: incarnationsOf(all),
-  };
-  const events = declareEvents(plan, eventArgs, whole);
+  const membership = [
+    agents.expected,
+    containers.map(({ resource }) => resource.id),
+    host?.incarnation,
+  ];
+  const events = declareEvents(plan, { ...eventRoute(plan), membership }, whole);
   return { whole, agents: early ?? whole, resources: [...limits, early, whole, events] };
 }
 
@@ -129,13 +133,25 @@ function withoutWorkloads({ engines }: StackPlan, all: Checked, joiners: Members
   };
 }
 
-/** Undefined if the stack has no events. */
-export function declareEvents(
-  plan: StackPlan,
-  args: Omit<MemberEventsArgs, "events">,
-  formed: pulumi.Resource,
-): MemberEvents | undefined {
-  const { events } = plan.settings;
-  if (events.length === 0) return undefined;
-  return new MemberEvents(plan.nameOf("events"), { events, ...args }, optionsAfter(plan, formed));
+/** The host agent's container is the only one that reaches all members, since its results are on loopback. */
+function eventRoute({ agents, engines }: StackPlan) {
+  const { seed, joiners, hosts, isHostProcess } = agents;
+  const planned = [seed, ...joiners, ...(isHostProcess ? [] : hosts)];
+  const onHost = planned.find(({ container }) => container.network === hostNetwork);
+  const { name, engine } = onHost ?? seed;
+  const members = planned.map(({ name, group, container }): HandlingMember => {
+    const { advertised, address, port = gossipPort } = container;
+    return {
+      name: advertised?.memberName ?? name,
+      group,
+      address: container.network === hostNetwork ? "" : `${address}:${rpcPort}`,
+      gossip: { address: advertised?.address ?? address, port },
+    };
+  });
+  const sender = {
+    kind: "container",
+    name,
+    engine: storedEngine(engineNamed(engines, engine)),
+  } as const;
+  return { sender, members, groups: planned.map(({ group }) => group) };
 }

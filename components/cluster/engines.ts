@@ -7,7 +7,7 @@ import type { DissolveInput } from "../../lib/cluster/teardown/teardown.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { registryOf } from "../../lib/docker/images/registry.ts";
 import { storedVariables } from "../../lib/docker/storedEngines.ts";
-import { eventsVolume, perEngineName, volumesOn } from "../../lib/naming/names.ts";
+import { perEngineName, volumesOn } from "../../lib/naming/names.ts";
 import { type GroupSettings, withJoinAddress } from "../../lib/serf/config.ts";
 import type { SealedPart } from "../../lib/serf/keyring.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
@@ -76,7 +76,6 @@ export function declareEngines(
       perEngineName(engine, plan.nameOf("storage")),
       {
         names: volumesOn(plan.names.volumes, engine.name),
-        eventsVolume: settings.advertise && eventsVolume(plan.names.prefix),
         retainData: settings.retainData,
         image: images.refs[0]!,
         secrets,

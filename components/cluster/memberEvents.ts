@@ -1,31 +1,75 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { MemberEventsInput } from "../../lib/cluster/membership/events.ts";
+import { hashOf } from "../../lib/cluster/containers/description.ts";
+import {
+  type EventsRecord,
+  planEvents,
+  readEventsState,
+  reasonToSend,
+  recordedEvents,
+} from "../../lib/cluster/events/record.ts";
+import type { MemberEventsInput } from "../../lib/cluster/events/send.ts";
+import { memberEventsType } from "../../lib/naming/resourceTypes.ts";
+import { isReviewed, recordFact } from "../../lib/review/facts.ts";
+import { eventNote } from "../../lib/review/effects.ts";
+import { knownValue } from "../stack/outputValues.ts";
+import { isRefreshOrDestroy } from "../stack/runMode.ts";
 import { type ScriptInput, ScriptComponent } from "../stack/runScript.ts";
+import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
 
-export interface MemberEventsArgs {
-  /** The events to send. */
-  readonly events: MemberEventsInput["events"];
-  /** The agent that sends them. */
-  readonly sender: pulumi.Input<MemberEventsInput["sender"]>;
-  /** The members of the formed cluster. */
-  readonly members: pulumi.Input<MemberEventsInput["members"]>;
-  /** Changes whenever a member restarts. */
-  readonly incarnations: pulumi.Input<MemberEventsInput["incarnations"]>;
-}
-
-/** Sends events after each deployment that has changed the members. */
-export class MemberEvents extends ScriptComponent {
-  constructor(name: string, args: MemberEventsArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { events, sender, members, incarnations } = args;
-    const input: ScriptInput<MemberEventsInput> = { events, sender, members, incarnations };
-    // The previous output tells the script which members it last ran for.
+/** Sends the events that are due, and fails unless their handlers succeed. */
+class MemberEvents extends ScriptComponent {
+  constructor(
+    name: string,
+    input: ScriptInput<MemberEventsInput>,
+    inputs: pulumi.Inputs,
+    opts: pulumi.ComponentResourceOptions,
+  ) {
     const run = {
-      inputs: { events },
+      inputs,
       create: "memberEvents",
       input,
       foldsInput: true,
       remembers: true,
+      // Not from what the command prints, so that the state has it after a failure too.
+      outputs: () => ({ attempted: input.record }),
     };
-    super("serf:cluster:MemberEvents", name, run, opts);
+    super(memberEventsType, name, run, opts);
+  }
+}
+
+interface EventsArgs extends Pick<ScriptInput<MemberEventsInput>, "sender" | "members"> {
+  /** The groups of those members. */
+  readonly groups: readonly string[];
+  /** Changes whenever a member is added, replaced or removed, or gets other tags. */
+  readonly membership: pulumi.Input<object>;
+}
+
+/** Undefined if the stack has no events. */
+export function declareEvents(
+  plan: StackPlan,
+  { sender, members, groups, membership }: EventsArgs,
+  formed: pulumi.Resource,
+): pulumi.Resource | undefined {
+  const { nameOf, recorded, settings } = plan;
+  if (settings.events.length === 0) return undefined;
+  const events = planEvents(settings, groups);
+  const { sent, generation } = readEventsState(recorded);
+  const known = { generation, events: recordedEvents(events) };
+  const hash = pulumi.output(membership).apply(hashOf);
+  if (pulumi.runtime.isDryRun() && !isRefreshOrDestroy())
+    void knownValue(hash).then((members = "unknown") => announce(sent, { ...known, members }));
+  const record = hash.apply((members) => ({ ...known, members }));
+  const input = { events, sender, members, record };
+  const inputs = { events: settings.events };
+  return new MemberEvents(nameOf("events"), input, inputs, optionsAfter(plan, formed));
+}
+
+function announce(sent: Partial<EventsRecord>, wanted: EventsRecord): void {
+  for (const { name, handlers } of wanted.events) {
+    const reason = reasonToSend(name, sent, wanted);
+    if (reason === undefined) continue;
+    const event = { name, reason, isHandled: handlers.length > 0 };
+    if (isReviewed()) recordFact({ kind: "event", ...event });
+    else void pulumi.log.info(eventNote(event));
   }
 }

@@ -15,8 +15,6 @@ import type { ClusterSecrets } from "./clusterSecrets.ts";
 export interface StorageArgs {
   /** The names of the volumes on the engine. */
   readonly names: VolumeNames;
-  /** The name of one more volume, for advertised members. Default: none. */
-  readonly eventsVolume?: string | undefined;
   /** Whether the volume with the agents' data outlives the stack. */
   readonly retainData: boolean;
   /** The image of the temporary container through which files are written. */
@@ -56,7 +54,7 @@ export class Storage extends pulumi.ComponentResource {
     const { names, retainData, image, secrets, seedConfig, needed, labels } = args;
     super(storageType, name, { names }, opts);
 
-    const volume = (kind: keyof VolumeNames | "events", volumeName: string) => {
+    const volume = (kind: keyof VolumeNames, volumeName: string) => {
       const generation = args.volumeGeneration(volumeName);
       return new docker.Volume(
         `${name}-${kind}`,
@@ -80,7 +78,6 @@ export class Storage extends pulumi.ComponentResource {
       config: volume("config", names.config).name,
       data: volume("data", names.data).name,
     });
-    if (args.eventsVolume !== undefined) volume("events", args.eventsVolume);
     const { gossipKey, rpcToken } = secrets;
     const input = pulumi.secret({ gossipKey, rpcToken });
     const generation = pulumi.unsecret(input.apply(args.filesGeneration));

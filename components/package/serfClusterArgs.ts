@@ -117,8 +117,8 @@ export interface SerfClusterArgs {
    */
   readonly handlerFolder?: string;
   /**
-   * Events to send, in order, after each `up` that changes the members: a list of maps with name, payload and
-   * coalesce. Default: none.
+   * Events that `up` sends, in order, until every member's handlers have succeeded with them: a list of maps with
+   * name, payload and coalesce. Default: none.
    */
   readonly events?: readonly SerfEventArgs[];
   /**

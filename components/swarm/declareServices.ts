@@ -1,11 +1,12 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { SwarmFormationResult, SwarmTasksInput } from "../../lib/cluster/swarm/convergence.ts";
 import type { PlannedService } from "../../lib/cluster/swarm/plan.ts";
+import { rpcPort } from "../../lib/serf/config.ts";
 import { imageRef } from "../../lib/serf/image.ts";
 import { compareNames } from "../../lib/serf/members.ts";
 import { gossipEndpoint } from "../../lib/serf/start.ts";
-import { declareEvents } from "../cluster/declareConvergence.ts";
 import { declareImages, type Images } from "../cluster/images.ts";
+import { declareEvents } from "../cluster/memberEvents.ts";
 import { declareProtection, declareSecrets } from "../cluster/wiring.ts";
 import {
   type DeclaredCluster,
@@ -111,8 +112,7 @@ export function declareServices(
     { check, planned: services },
     optionsAfter(plan, ...all),
   );
-  const { view: sender, members } = formation.result;
-  const events = declareEvents(plan, { sender, members, incarnations }, formation);
+  const events = declareEvents(plan, eventRoute(formation.result, services), formation);
   const { resources, isDone } = layer.finish(formation);
   declareProtection(plan, [
     ...images.all,
@@ -126,6 +126,29 @@ export function declareServices(
   ]);
   const outputs = { ...outputsOf(formation.result, images), network: network.name };
   return { outputs, stableSeed: outputs.seed, isDone };
+}
+
+/** Each task is a member with a name of its own, and a change of tags replaces the tasks. */
+function eventRoute(
+  formed: pulumi.Output<SwarmFormationResult>,
+  services: readonly PlannedService[],
+) {
+  const members = formed.members.apply((all) =>
+    all.map(({ name, address, tags }) => ({
+      name,
+      group: tags["role"]!,
+      address: `${address}:${rpcPort}`,
+      gossip: { address },
+    })),
+  );
+  return {
+    sender: formed.view.name.apply(
+      (name) => ({ kind: "container", name, engine: undefined }) as const,
+    ),
+    members,
+    groups: services.map(({ group }) => group),
+    membership: members.apply((all) => all.map(({ name }) => name)),
+  };
 }
 
 function declareNetwork(plan: StackPlan, images: Images): OverlayNetwork {

@@ -4,6 +4,7 @@ import type {
   SwarmFormationResult,
 } from "../../lib/cluster/swarm/convergence.ts";
 import type { PlannedService } from "../../lib/cluster/swarm/plan.ts";
+import { formationType } from "../../lib/naming/resourceTypes.ts";
 import type { Member } from "../../lib/serf/members.ts";
 import { type ScriptOutput, type ScriptInput, ScriptComponent } from "../stack/runScript.ts";
 
@@ -32,7 +33,7 @@ export class Formation extends ScriptComponent {
       input,
       outputs,
     };
-    super("serf:swarm:Formation", name, run, opts);
+    super(formationType, name, run, opts);
     this.result = resultIn(this.printed);
   }
 }

@@ -6,6 +6,8 @@ import { clusterObjects } from "../../lib/cluster/swarm/nameLimits.ts";
 import { planServices } from "../../lib/cluster/swarm/plan.ts";
 import { registryOf } from "../../lib/docker/images/registry.ts";
 import { readInventories } from "../../lib/docker/inventory.ts";
+import { formationType } from "../../lib/naming/resourceTypes.ts";
+import type { Member } from "../../lib/serf/members.ts";
 import { refuse } from "../stack/preflight.ts";
 import type { StackPlan } from "../stack/stackPlan.ts";
 import { checkSwarmNames } from "../stack/swarmNames.ts";
@@ -41,8 +43,11 @@ export function serviceTopology<Plan extends StackPlan>(
       refuse(await findSwarmErrors(wanted, inventory));
       return {};
     },
-    async observe({ engines, recorded: { formation } }, inventory) {
-      return { inventory, hasFormed: formation && (await isFormed(engines[0], formation)) };
+    async observe({ engines, settings, recorded: { formation, resources } }, inventory) {
+      // A task that Swarm has started since the last `up` has not had the declared events.
+      const formed = resources.find(({ type }) => type === formationType)?.outputs["members"] ?? [];
+      const known = settings.events.length > 0 ? (formed as Member[]) : undefined;
+      return { inventory, hasFormed: formation && (await isFormed(engines[0], formation, known)) };
     },
     declare: (plan) => declareServices(plan, (base) => declareLayer(plan, base)),
   };

@@ -17,7 +17,7 @@ import (
 // A testStack is a seed, which comes first, and its joiners. Each notes the user events for which its handler runs.
 type testStack []*testMember
 
-const positionPath = container.EventsFolder + "/serf"
+const positionPath = container.SharedFolder + "/event-position"
 
 // newStack returns an advertising stack that has not started.
 func newStack(t *testing.T, joiners int) testStack {
@@ -28,6 +28,15 @@ func newStack(t *testing.T, joiners int) testStack {
 		stack = append(stack, stack.newJoiner())
 	}
 	return stack
+}
+
+// local turns the stack into one without advertise.
+func (s testStack) local() testStack {
+	for _, member := range s {
+		member.name, _, _ = strings.Cut(member.name, ".")
+		member.arguments = nil
+	}
+	return s
 }
 
 func (s testStack) newJoiner() *testMember {
@@ -41,7 +50,7 @@ func startPlainAgents(t *testing.T, count int, arguments ...string) (agents test
 	var first *testMember
 	for index := range count {
 		agent := newMember(t, fmt.Sprint("plain-", index), first).notingEvents()
-		agent.arguments = arguments
+		agent.arguments, agent.config["replay_on_join"] = arguments, true
 		agents = append(agents, agent)
 		first = agents[0]
 	}

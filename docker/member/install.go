@@ -46,10 +46,10 @@ func installWorkload(program string) error {
 // createFolders gives the agent's group write access, because a workload runs as any user, with that group added.
 func createFolders() error {
 	var steps []error
-	for _, folder := range []string{container.ConfigFolder, container.HandlerFolder, container.LinkFolder, "/var/lib/serf", "/run/serf", container.EventsFolder} {
+	for _, folder := range []string{container.ConfigFolder, container.HandlerFolder, container.LinkFolder, container.SharedFolder, container.WorkloadFolder, "/run/serf"} {
 		steps = append(steps, os.MkdirAll(folder, 0o755))
 	}
-	for _, folder := range []string{"/var/lib/serf", "/run/serf", container.EventsFolder} {
+	for _, folder := range []string{container.SharedFolder, container.WorkloadFolder, "/run/serf"} {
 		steps = append(steps, os.Chown(folder, container.AgentID, container.AgentID), os.Chmod(folder, 0o775))
 	}
 	// The image may have these folders already, for its owner alone.

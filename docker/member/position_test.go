@@ -22,7 +22,7 @@ func (m *testMember) declare(id string) *testMember {
 
 func TestAPositionLastsAsLongAsItsMemberIsDeclared(t *testing.T) {
 	inSandbox(t)
-	stack := newStack(t, 2)
+	stack := newStack(t, 2).local()
 	seed, addedAgain, replaced := stack[0], stack[1].declare("first"), stack[2].declare("first").withWorkload("trap 'exit 0' TERM"+idle)
 	stack.start().send(seed, "before")
 	addedAgain.stop()
@@ -30,13 +30,62 @@ func TestAPositionLastsAsLongAsItsMemberIsDeclared(t *testing.T) {
 	stack[:1].send(seed, "meanwhile")
 	// Until gossip has given up on the event.
 	time.Sleep(2 * time.Second)
-	expect.NoError(t, os.RemoveAll(replaced.root+"/var/lib/serf"))
 	replaced.start()
 	addedAgain.declare("second").start()
 	stack.settle()
 	stack.send(seed, "after")
 	testStack{seed, replaced}.expectEvents("before", "meanwhile", "after")
 	testStack{addedAgain}.expectEvents("before", "after")
+}
+
+func TestANewMemberRunsNoEarlierEventEvenIfTheSeedJoinsItFirst(t *testing.T) {
+	inSandbox(t)
+	stack := newStack(t, 1).local()
+	seed, added := stack[0], stack[1]
+	stack[:1].start().send(seed, "before")
+	added.config["retry_join"] = []string{}
+	added.start()
+	stack.settle()
+	stack.send(seed, "after")
+	stack[1:].expectEvents("after")
+}
+
+func TestAnUpgradeReplaysNothing(t *testing.T) {
+	inSandbox(t)
+	// With this key, a member leaves the event clock to Serf, as up to version 0.6.0 without advertise.
+	stack := newStack(t, 1).local()
+	for _, member := range stack {
+		member.config["replay_on_join"] = true
+	}
+	seed, joiner := stack[0], stack[1]
+	stack.start().send(seed, "before")
+	for _, member := range []*testMember{joiner, seed} {
+		member.stop()
+		// The snapshot of a member that was added after the event.
+		path := container.SharedFolder + "/snapshot"
+		member.write(path, regexp.MustCompile("event-clock: .*\\n").ReplaceAllString(member.read(path), ""), 0o644)
+		delete(member.config, "replay_on_join")
+		member.start()
+		stack.settle()
+	}
+	stack.send(seed, "after")
+	stack.expectEvents("before", "after")
+}
+
+func TestALateEventDoesNotUndoADeclaredOne(t *testing.T) {
+	inSandbox(t)
+	stack := newStack(t, 0).local()
+	seed := stack[0]
+	seed.write(container.ConfigFolder+"/events", toJSON([]string{"deploy"}), 0o444)
+	stack.start()
+	clock, env := seed.eventClock(), seed.env
+	for _, name := range []string{"deploy", "job"} {
+		for _, offset := range []int{2, 1} {
+			seed.env = append(env, "SERF_EVENT=user", "SERF_USER_EVENT="+name, fmt.Sprint("SERF_USER_LTIME=", clock+offset))
+			seed.succeed("handle", "note", "30")
+		}
+	}
+	stack.expectEvents("deploy", "job", "job")
 }
 
 func TestEventsThatWaitForTheirHandlerOutlastAStop(t *testing.T) {
@@ -77,7 +126,7 @@ func TestEventsBehindASlowHandlerOutlastACrash(t *testing.T) {
 
 func TestARestartBringsBackNoCoalescedEventAndDropsNoNewOne(t *testing.T) {
 	inSandbox(t)
-	stack := newStack(t, 1).start()
+	stack := newStack(t, 1).local().start()
 	seed, joiner := stack[0], stack[1]
 	for range 3 {
 		joiner.mustRequest("event", object{"Name": "deploy", "Coalesce": true})

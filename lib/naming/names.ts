@@ -58,9 +58,12 @@ export interface Names {
   readonly hostAgentDir: string;
 }
 
-/** The volume in which the members of a stack with `advertise` keep their positions in the events. */
-export function eventsVolume(prefix: string): string {
-  return `${prefix}-events`;
+/**
+ * The volume with the data folder of one agent beside a workload. The dots keep it from reading as a group's data,
+ * which has a number between dashes.
+ */
+export function workloadAgentVolume({ data }: VolumeNames, hostname: string): string {
+  return `${data}.${hostname.replaceAll("-", ".")}`;
 }
 
 export type VolumeNames = Readonly<Names["volumes"]>;

@@ -1,5 +1,6 @@
 /** Completes a verdict with what a preview does besides changing members. With several stacks, a reviewer sees only that line. */
-import { changedSettings } from "./facts.ts";
+import { onOneLine } from "../host/printable.ts";
+import { changedSettings, type Fact, factsOf } from "./facts.ts";
 import { changedScripts } from "./members.ts";
 import { isUsersResource, partsOf, type Preview, type PreviewStep } from "./preview.ts";
 import type { ProgramChange } from "./programs.ts";
@@ -15,6 +16,7 @@ const plurals = {
   "gets a new image": "get new images",
   "is redeployed": "are redeployed",
   "gets new templates": "get new templates",
+  "is sent": "are sent",
   "is added": "are added",
   "is created": "are created",
   "is scaled up": "are scaled up",
@@ -42,6 +44,7 @@ export function verdictOf(
     ...programs.flatMap((program) => programEffects(program, settings)),
     ...editedTemplates.map((group): Effect => ["The workload", group, "gets new templates"]),
     ...changedScripts(preview.steps ?? []).map((name): Effect => ["The handler", name, "changes"]),
+    ...factsOf(preview, "event").map(({ name }): Effect => ["The event", name, "is sent"]),
     ...changed.filter(isUsersResource).flatMap(resourceEffect),
   ];
   if (effects.length === 0 && !members.hasChanges) {
@@ -58,6 +61,17 @@ export function verdictOf(
   );
   const more = shown.length < sentences.length ? ["There are more changes."] : [];
   return [...shown, ...more, members.verdict].join(" ");
+}
+
+export function eventNote({
+  name,
+  reason,
+  isHandled,
+}: Omit<Extract<Fact, { kind: "event" }>, "kind">): string {
+  const result = isHandled
+    ? "`up` fails unless its handlers succeed"
+    : "No member has a handler for it";
+  return `The event ${onOneLine(name)} is sent, because ${reason}. ${result}.`;
 }
 
 /** Every preview repeats a read, and an offline one gives the providers another address. */

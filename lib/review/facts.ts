@@ -22,6 +22,8 @@ interface Facts {
   readonly rollout: { readonly graph: Graph };
   /** An effect that only the program can tell from the settings. */
   readonly caution: { readonly text: string };
+  /** An event of the setting `events` that the `up` sends. */
+  readonly event: { readonly name: string; readonly reason: string; readonly isHandled: boolean };
   /** A setting that reads a file or folder outside the project. */
   readonly outsideSource: { readonly note: string };
   /** Of a deployed stack: the settings that have changed. Default: the state has no record of them. */

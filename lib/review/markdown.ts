@@ -6,7 +6,7 @@ import { onOneLine, shortened } from "../host/printable.ts";
 import { formatTable, markdownTable, wrapCells } from "../host/table.ts";
 import { appReviewNotes, siteWarnings, stepsSinceRelease } from "./apps.ts";
 import { cautionsOf } from "./cautions.ts";
-import { verdictOf } from "./effects.ts";
+import { eventNote, verdictOf } from "./effects.ts";
 import { changedSettings, factsOf } from "./facts.ts";
 import {
   policySentences,
@@ -135,6 +135,7 @@ function reviewOf(
     ],
     notes: [
       ...summary.notes,
+      ...factsOf(preview, "event").map(eventNote),
       ...appReviewNotes(siteSteps),
       ...new Set(factsOf(preview, "outsideSource").map(({ note }) => note)),
       ...factsOf(preview, "settings").flatMap(({ changes }) => (changes ? [] : unknownSettings)),

@@ -14,8 +14,8 @@ export const configFolder = "/etc/serf/config";
 /** The agents' data in a container, with a folder for each agent. */
 export const dataFolder = "/var/lib/serf";
 
-/** The positions of advertised members in the events. Unlike the data, workloads have this volume too. */
-export const eventsFolder = "/var/cache/serf";
+/** The same beside a workload: a volume with that agent's folder alone. It is not the group's data. */
+export const workloadAgentFolder = "/var/cache/serf";
 
 /** The user ID and group ID of the agents in the image. */
 export const agentUser = 7946;
@@ -172,14 +172,23 @@ export interface GroupConfig extends ReloadableConfig {
   readonly place?: AgentOverrides;
   /** For a workload, which reads it without a reload. Default: the group has none. */
   readonly count?: number;
-  /** For the seed of an advertised stack: the names of all members' containers. Default: none. */
-  readonly roster?: readonly string[];
+  /** For the seed. */
+  readonly roster?: Roster;
   /** For the seed of a stack with metrics: the names of all members in Serf, by group. Default: none. */
   readonly declared?: Readonly<Record<string, readonly string[]>>;
   /** The same for all groups. Default: there is no `handlerFolder`. */
   readonly edition?: Edition;
   /** For the seed: what a review compares of that edition. */
   readonly scriptHashes?: Readonly<Record<string, string>>;
+}
+
+/** What the stack declares, for the members' positions in the events. */
+export interface Roster {
+  readonly prefix: string;
+  /** The containers' names after the prefix, by their data volumes. As one string, they take one line of a diff. */
+  readonly members: Readonly<Record<string, string>>;
+  /** The names in the setting `events`. */
+  readonly events: readonly string[];
 }
 
 /** A group's configuration before its join address is known. */

@@ -54,9 +54,9 @@ export interface FallbackImages {
 
 /**
  * Recorded with the image, so that an upgrade from an earlier image is recognized. Raise it with the first change of
- * `docker/` after a release. Version 0.5.0 has 4, 0.4.0 has 3, 0.3.0 has 2, and earlier ones have none.
+ * `docker/` after a release. Version 0.6.0 has 5, 0.5.0 has 4, 0.4.0 has 3, 0.3.0 has 2, and earlier ones have none.
  */
-export const imageLayout = 5;
+export const imageLayout = 6;
 
 export const upgradeNote =
   "This version has a new member image, so the upgrade replaces every member once, including the balancers. Apps, data, " +

@@ -4,7 +4,7 @@ import { truth } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";
 import { exactString, readString } from "./values/strings.ts";
 
-/** An event that is sent after the members have changed. */
+/** An event that every member is to have had. */
 export interface DeclaredEvent {
   readonly name: string;
   /** Default: empty. */

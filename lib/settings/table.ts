@@ -186,7 +186,9 @@ export const table = {
   }),
   events: json("array", {
     argument: "readonly SerfEventArgs[]",
-    description: "Events to send, in order, after each `up` that changes the members",
+    description:
+      "Events that `up` sends, in order, until every member's handlers have succeeded with them",
+    change: "new and changed events are sent",
     allowed: "a list of maps with name, payload and coalesce",
     read: readEvents,
   }),

@@ -101,10 +101,15 @@ test.each([
   }
 });
 
-test("a changed number of joiners does not rewrite any file", async () => {
+test("a changed number of joiners rewrites only the roster, which takes no reload", async () => {
   const filesOf = async (joiners: string) => {
     const { declared } = await deploy({ config: { joiners } });
-    return [configurationsIn(declared, "joiners"), configurationsIn(declared, "storage")];
+    const { fleets, ...storage } = configurationsIn(declared, "storage");
+    const { roster, ...seed } = fleets[0]!;
+    expect(roster!.members["serf-test-data"]).toMatch(
+      new RegExp(`^seed joiner-1 .*joiner-${joiners}$`),
+    );
+    return [configurationsIn(declared, "joiners"), storage, seed];
   };
   expect(await filesOf("5")).toEqual(await filesOf("2"));
 });

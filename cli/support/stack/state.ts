@@ -18,13 +18,7 @@ import { projectName } from "../../../lib/host/projectFiles.ts";
 import { CommandError } from "../../../lib/host/run.ts";
 import { isInOtherProgram } from "../../../lib/host/usage.ts";
 import type { Owner } from "../../../lib/naming/labels.ts";
-import {
-  eventsVolume,
-  namePart,
-  namesFromLabels,
-  project,
-  volumesOn,
-} from "../../../lib/naming/names.ts";
+import { namePart, namesFromLabels, project, volumesOn } from "../../../lib/naming/names.ts";
 import { type RecordedResource, volumeType } from "../../../lib/naming/resourceTypes.ts";
 import { exposedStateError, passphraseError, passphraseSource } from "./passphrase.ts";
 import { readSettings, type StackSettings } from "./settings.ts";
@@ -263,11 +257,10 @@ export function keptVolumes(
       ({ type, retainOnDelete, id = "" }) =>
         type === volumeType && retainOnDelete && !holdsData(id),
     );
-  const { prefix, volumes, lease: ownershipRecord } = namesFromLabels(labels);
+  const { volumes, lease: ownershipRecord } = namesFromLabels(labels);
   const engines = [undefined, ...settings.engines.map(({ name }) => name)];
   const recreated = [
     ownershipRecord,
-    eventsVolume(prefix),
     ...engines.map((engine) => volumesOn(volumes, engine).config),
   ];
   return (volume) =>

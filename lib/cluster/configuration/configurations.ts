@@ -92,7 +92,7 @@ export async function updateConfigurations(
     const templates = groupConfigs
       .filter((config) => hasTemplatesFile(config) || existingFiles.has(templatesFile(config)[0]))
       .map(templatesFile);
-    const roster = hasKeys ? rosterFiles(existingFiles, groupConfigs[0]?.roster) : [];
+    const roster = groupConfigs[0]?.roster;
     const edition = await provideEdition(engine, writer, existingFiles, groupConfigs[0]?.edition);
     const pointers = groupConfigs
       .map(({ group }) => [editionFile(group), pointerTo(edition)] as const)
@@ -105,7 +105,7 @@ export async function updateConfigurations(
       ...pointers,
       ...configs,
       ...templates,
-      ...roster,
+      ...(roster ? rosterFiles(existingFiles, roster) : []),
       ...groupConfigs.flatMap(countFiles),
     ]);
     const declared = groupConfigs[0]?.declared;

@@ -1,25 +1,50 @@
-/** The file that tells an advertised member from an earlier one with its name; see docker/member/internal/events/position.go. */
+/** The files by which a member decides which events its handlers get; see docker/member/internal/events. */
 import { randomUUID } from "node:crypto";
 import { isMap, parseJson } from "../../host/json.ts";
-import { sealFile } from "../../serf/keyring.ts";
+import type { Roster } from "../../serf/config.ts";
+import type { DeclaredEvent } from "../../settings/events.ts";
+import type { AgentContainer } from "../containers/description.ts";
 
-const rosterFile = "roster";
+export function planRoster(
+  prefix: string,
+  planned: readonly { readonly container: AgentContainer }[],
+  events: readonly DeclaredEvent[],
+): Roster {
+  const containers = planned.map(({ container }) => container);
+  const places = Map.groupBy(containers, ({ volumes, workload }) =>
+    workload ? `${volumes.data}.*` : volumes.data,
+  );
+  const shortName = ({ name }: AgentContainer) => name.slice(prefix.length + 1);
+  const members = [...places].map(([place, all]) => [place, all.map(shortName).join(" ")] as const);
+  return {
+    prefix,
+    members: Object.fromEntries(members),
+    events: [...new Set(events.map(({ name }) => name))],
+  };
+}
 
 /**
- * A member keeps its ID for exactly as long as it is declared.
+ * An ID tells a member from an earlier one with its name. A member keeps its ID for exactly as long as it is declared
+ * with the same data volume, since its position in any other volume is out of date.
  *
  * @param existing the files in the configuration volume.
- * @returns the file's name and content; empty for a stack that has never had one, and needs none.
+ * @returns the files' names and contents.
  */
 export function rosterFiles(
   existing: ReadonlyMap<string, string>,
-  members: readonly string[] = [],
+  { prefix, members, events }: Roster,
 ): [string, string][] {
-  if (members.length === 0 && !existing.has(rosterFile)) return [];
-  const parsed = parseJson(existing.get(rosterFile) ?? "");
+  const parsed = parseJson(existing.get("roster") ?? "");
   const previous = isMap(parsed) ? parsed : {};
-  // The members of version 0.4.0 have positions without an ID.
-  const isUpgrade = existing.has(sealFile("members")) && !existing.has(rosterFile);
-  const ids = members.map((name) => [name, previous[name] ?? (isUpgrade ? "" : randomUUID())]);
-  return [[rosterFile, JSON.stringify(Object.fromEntries(ids))]];
+  const ids = Object.entries(members).flatMap(([place, shortNames]) =>
+    shortNames.split(" ").map((shortName) => {
+      const name = `${prefix}-${shortName}`;
+      const id = String(previous[name]);
+      return [name, id.startsWith(`${place} `) ? id : `${place} ${randomUUID()}`];
+    }),
+  );
+  return [
+    ["roster", JSON.stringify(Object.fromEntries(ids))],
+    ["events", JSON.stringify(events)],
+  ];
 }

@@ -1,14 +1,13 @@
 /** The description of an agent's container, from which everything else about the container is derived. */
 import { createHash } from "node:crypto";
 import { type ContainerLimits, cpuPeriod, cpuQuota } from "../../docker/limits.ts";
-import type { VolumeNames } from "../../naming/names.ts";
+import { type VolumeNames, workloadAgentVolume } from "../../naming/names.ts";
 import { orUnknown, unknownString } from "../../naming/resourceTypes.ts";
 import {
   agentUser,
   configFile,
   configFolder,
   dataFolder,
-  eventsFolder,
   fixedConfig,
   gossipPort,
   logging,
@@ -84,8 +83,6 @@ export interface AgentContainer extends AgentStart {
   readonly ports?: readonly PublishedPort[];
   /** Default: the member serves none. */
   readonly metrics?: Metrics;
-  /** Default: the member is not advertised, and needs none. */
-  readonly eventsVolume?: string;
   readonly ownMounts?: readonly AgentMount[];
   /** Seconds that the container may need to stop, in addition to the agent's own. Default: 0. */
   readonly extraStopTime?: number;
@@ -121,19 +118,21 @@ export interface ContainerDescription extends CommonDescription {
 
 /** Used by the resource, the spec label, the image check and drift detection. */
 export function describeContainer(container: AgentContainer): ContainerDescription {
-  const { name, advertised, workload } = container;
+  const { workload } = container;
   const agent = describeAgent(container);
   if (workload === undefined) return agent;
-  return { ...agent, ...workloadOverrides({ name, advertised }, workload, agent) };
+  return { ...agent, ...workloadOverrides(container, workload, agent) };
+}
+
+/** The volume that has the member's `$SERF_DATA`. */
+export function agentVolumeOf({ volumes, workload }: AgentContainer): string {
+  return workload ? workloadAgentVolume(volumes, workload.hostname) : volumes.data;
 }
 
 function describeAgent(container: AgentContainer): ContainerDescription {
   const { name, image, network, address, volumes, limits, publish, rpcPort } = container;
   const { ports = [], otherNetworks = [], ownMounts = [], extraStopTime = 0 } = container;
-  const { advertised, eventsVolume, metrics, port = gossipPort } = container;
-  const events = eventsVolume
-    ? [{ volume: eventsVolume, path: eventsFolder, isReadOnly: false }]
-    : [];
+  const { advertised, metrics, port = gossipPort } = container;
   const protocols = publish === undefined ? [] : (["tcp", "udp"] as const);
   return {
     image,
@@ -145,7 +144,7 @@ function describeAgent(container: AgentContainer): ContainerDescription {
       ...(metrics ? [`SERF_METRICS_ADDR=:${metricsPort}`] : []),
     ],
     configuration: { ...fixedConfig({ rpcPort }), ...container.options },
-    mounts: [...agentMounts(volumes), ...events, ...ownMounts],
+    mounts: [...agentMounts(volumes), ...ownMounts],
     isRootReadOnly: true,
     tmpfs: {
       "/run": agentTmpfsOptions,

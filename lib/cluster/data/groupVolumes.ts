@@ -27,7 +27,7 @@ import {
 } from "../../naming/labels.ts";
 import { containerType, type Outputs, type RecordedResource } from "../../naming/resourceTypes.ts";
 import { joinerName, namesFromLabels } from "../../naming/names.ts";
-import { configFolder, eventsFolder } from "../../serf/config.ts";
+import { configFolder, workloadAgentFolder } from "../../serf/config.ts";
 import type { Program } from "../../settings/program/program.ts";
 
 export interface StackGroups {
@@ -155,7 +155,8 @@ export function dataMountsOf({ labels, volumes = {} }: MountingContainer): Mount
     .map(([path, name]) => ({ path, name }))
     .filter(
       (mount) =>
-        !isScratch(mount) && !(isWorkload && [configFolder, eventsFolder].includes(mount.path)),
+        !isScratch(mount) &&
+        !(isWorkload && [configFolder, workloadAgentFolder].includes(mount.path)),
     );
 }
 

@@ -8,12 +8,11 @@ import type { Names } from "../../naming/names.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { openInContainer, connectToHostAgent } from "../../serf/open.ts";
 import { SerfRpc } from "../../serf/rpc.ts";
-import type { NamedAgent } from "./own.ts";
 
 /** An agent whose view of the cluster can be read: an agent in a container, or the host agent process. */
 export type View = ContainerView | HostView;
 
-interface ContainerView {
+export interface ContainerView {
   readonly kind: "container";
   readonly name: string;
   readonly engine: Engine;
@@ -109,12 +108,11 @@ const maxSyncTime = 20_000;
  */
 const joinBatchSize = 10;
 
-type JoinedMember = Pick<Member, "address" | "port"> & Pick<NamedAgent, "memberName">;
+type JoinedMember = Pick<Member, "address" | "port">;
 
-/** An advertised member skips the events from before its time by itself, and must get all others; see docker/member/internal/events/record.go. */
+/** A member skips the events from before its time by itself, and must get all others; see docker/member/internal/events/record.go. */
 function join(agent: SerfRpc, members: readonly JoinedMember[], timeout: number): Promise<number> {
-  const isAdvertised = members.some(({ memberName }) => memberName !== undefined);
-  return agent.join(members.map(gossipEndpoint), isAdvertised, timeout);
+  return agent.join(members.map(gossipEndpoint), true, timeout);
 }
 
 /**

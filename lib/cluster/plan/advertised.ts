@@ -8,7 +8,7 @@
  */
 import { indexOfAddress } from "../../docker/subnet.ts";
 import { assignment } from "../../host/advice.ts";
-import { eventsVolume, memberSuffix } from "../../naming/names.ts";
+import { memberSuffix } from "../../naming/names.ts";
 import { rpcPort } from "../../serf/config.ts";
 import { formatRange } from "../../settings/advertise.ts";
 import { metricsPorts } from "../../settings/metrics.ts";
@@ -30,7 +30,7 @@ export function withAdvertising(
   const { name, network, ports = [], workload } = container;
   const memberName = name + memberSuffix(prefix, advertise, advertisePorts.first);
   const advertised = { memberName, address: advertise };
-  const common = { ...container, advertised, eventsVolume: eventsVolume(prefix) };
+  const common = { ...container, advertised };
   if (network === hostNetwork) return { ...common, address };
   const index = indexOfAddress(subnet, container.address);
   const port =

@@ -17,6 +17,7 @@ import { hasEngineList } from "../../settings/engines.ts";
 import { agentOptionsOf, defaultGroup, handlersOf } from "../../settings/groups.ts";
 import { eventHandlers } from "../../settings/handlers.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
+import { planRoster } from "../configuration/roster.ts";
 import { planEdition } from "../editions/handlerFolder.ts";
 import {
   type AgentContainer,
@@ -134,7 +135,9 @@ export function planAgents(
       .slice(-1)
       .map((host) => (isHostProcess ? hostView(names, rpcPort) : viewOf(engines, host))),
   ] as const;
-  const joining = planJoining(settings, [seed, ...joiners, ...(isHostProcess ? [] : hosts)]);
+  const inContainers = [seed, ...joiners, ...(isHostProcess ? [] : hosts)];
+  const joining = planJoining(settings, inContainers);
+  const roster = planRoster(names.prefix, inContainers, settings.events);
   const declared = settings.metrics && memberNamesByGroup([seed, ...joiners, ...hosts]);
   const agents = {
     seed,
@@ -145,7 +148,7 @@ export function planAgents(
     expected: [],
     views,
     ...joining,
-    seedConfig: { ...joining.seedConfig, ...(declared && { declared }) },
+    seedConfig: { ...joining.seedConfig, roster, ...(declared && { declared }) },
   };
   return withJoiners(agents, joiners, engines);
 }
@@ -269,8 +272,6 @@ function planJoining(settings: ClusterSettings, members: readonly PlannedMember[
         ...(advertise !== undefined && { joinPort: gossipPort }),
         ...(group === "host" && hasFallback && { fallbackAddress: gossipEndpoint(seed) }),
         ...(group === "seed" && peers.length > 0 && { peers }),
-        ...(group === "seed" &&
-          advertise !== undefined && { roster: members.map(({ name }) => name) }),
       };
     },
   );

@@ -2,7 +2,6 @@ import type { FoundNetwork, Inventory, OtherStateObjects } from "../../docker/fo
 import { assignment, byUsage, destroyCommand, ownCommand } from "../../host/advice.ts";
 import { wayToShare } from "../../host/backend.ts";
 import { type Labels, type Owner, owns, stackLabel, stateLabel } from "../../naming/labels.ts";
-import { eventsVolume } from "../../naming/names.ts";
 import { joinerNames } from "../../settings/groups.ts";
 import { statesOf, describeOwner } from "../observe/leftovers.ts";
 import type { MemberPlanInput } from "../plan/agents.ts";
@@ -20,7 +19,6 @@ export function takenNames(
   const { settings, names, owner } = wanted;
   const { foreign, networks, wantedImages } = found;
   const { config, data } = names.volumes;
-  const events = settings.advertise === undefined ? [] : [eventsVolume(names.prefix)];
   return [
     ...nameConflicts(
       "the engine",
@@ -30,7 +28,7 @@ export function takenNames(
       (name) => `rename it with \`docker rename ${name} NAME\`, remove it`,
     ),
     ...nameConflicts("the engine", "network", [names.network], foreignNetworks(owner, networks)),
-    ...nameConflicts("the engine", "volume", [config, names.lease, ...events], foreign.volumes),
+    ...nameConflicts("the engine", "volume", [config, names.lease], foreign.volumes),
     ...nameConflicts(
       "the engine",
       "volume",

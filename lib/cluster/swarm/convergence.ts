@@ -185,11 +185,23 @@ export async function waitForTasks(
 /** Milliseconds to wait for a complete cluster: on a busy host, agents respond late and suspect each other. */
 const formationGrace = 10_000;
 
-/** Whether the cluster is complete, now or within {@link formationGrace}. */
-export async function isFormed(engine: Engine, input: SwarmTasksInput): Promise<boolean> {
-  return hasConverged(
-    await poll(() => observeSwarm(engine, input), { until: hasConverged, timeout: formationGrace }),
-  );
+/**
+ * Whether the cluster is complete, now or within {@link formationGrace}.
+ *
+ * @param known the members that count as its own. Default: also the tasks that Swarm has started by itself since then.
+ */
+export async function isFormed(
+  engine: Engine,
+  input: SwarmTasksInput,
+  known?: readonly Member[],
+): Promise<boolean> {
+  const observation = await poll(() => observeSwarm(engine, input), {
+    until: hasConverged,
+    timeout: formationGrace,
+  });
+  const isKnown = ({ name }: Pick<Member, "name">) =>
+    known?.some((member) => member.name === name) ?? true;
+  return hasConverged(observation) && observation.expected.every(isKnown);
 }
 
 /** Milliseconds within which members must have left and been removed from the member list. */

@@ -24,7 +24,7 @@ import {
   stackLabel,
   stateLabel,
 } from "../../naming/labels.ts";
-import { namesFromLabels, volumesOn } from "../../naming/names.ts";
+import { namesFromLabels, volumesOn, workloadAgentVolume } from "../../naming/names.ts";
 import { findBlockingContainers } from "../containers/guests.ts";
 import { agentContainers, agentContainersOn, removeContainers } from "../containers/lifecycle.ts";
 import type { HostAgentIdentity } from "../hostAgent/hostAgent.ts";
@@ -148,19 +148,28 @@ export async function removeAllAgents(
  * Removes the containers and networks that still carry this state's identity after Pulumi has deleted every recorded
  * resource. The next state has a different identity, and would refuse to deploy while they exist.
  */
-export async function removeUnrecorded({ labels, engines }: TeardownInput): Promise<void> {
+export async function removeUnrecorded(input: TeardownInput): Promise<void> {
+  const { labels, engines, retainData = true } = input;
   // Without an identity, ownership cannot be proven.
   if (labels[stateLabel] === undefined) return;
   const agents = await agentContainersOn(engines, labels);
   // An `up` deletes this step as well, if the members become services or an older version of the program runs.
   if (agents.some(({ isRunning }) => isRunning)) return;
   await Promise.all(
-    engines.map(async (engine) =>
-      removeContainers(engine, disposableAmong(await listOwnContainers(engine, labels))),
-    ),
+    engines.map(async (engine) => {
+      await removeContainers(engine, disposableAmong(await listOwnContainers(engine, labels)));
+      if (!retainData) await removeWorkloadAgentVolumes(engine, labels);
+    }),
   );
   for (const { id } of filterOwned(await listNetworks(engines[0]), labels))
     await removeIfExists(engines[0], `/networks/${id}`);
+}
+
+/** Like the data folders of other members, they last as long as the stack, and so are not resources of their members. */
+async function removeWorkloadAgentVolumes(engine: Engine, labels: Labels): Promise<void> {
+  const prefix = workloadAgentVolume(volumesOn(namesFromLabels(labels).volumes, engine.name), "");
+  for (const { name } of filterOwned(await listVolumes(engine), labels))
+    if (name.startsWith(prefix)) await removeIfExists(engine, `/volumes/${name}`);
 }
 
 /** The containers that Pulumi creates, except those in which an app has run. */

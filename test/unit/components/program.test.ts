@@ -42,8 +42,11 @@ test("the count in a program decides how many joiners are declared, waited for a
   expect(outputs["joiners"]).toMatchObject(names.map((name) => ({ name })));
 });
 
+/** Without the roster, which is written before `index.ts` declares its joiners. */
 const sorted = (declared: readonly Declared[]) =>
-  declared.toSorted((a, b) => `${a.type} ${a.name}`.localeCompare(`${b.type} ${b.name}`));
+  declared
+    .toSorted((a, b) => `${a.type} ${a.name}`.localeCompare(`${b.type} ${b.name}`))
+    .map((resource) => JSON.stringify(resource).replace(/(?<=-data\\":\\")seed[^\\]*/, ""));
 
 const engines = {
   engines: JSON.stringify(["a", "b"].map((name) => ({ name, host: `tcp://${name}.example:2375` }))),

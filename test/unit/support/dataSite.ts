@@ -2,7 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { expect, vi } from "vitest";
 import { appType, type RecordedResource } from "../../../lib/naming/resourceTypes.ts";
-import { configFolder } from "../../../lib/serf/config.ts";
+import { configFolder, workloadAgentFolder } from "../../../lib/serf/config.ts";
 import { labels } from "./cluster.ts";
 import { FakeEngine, startable } from "./fakeEngine.ts";
 import { type Declared, imageId, labelsIn, ofType, stateOf, types } from "./mocks.ts";
@@ -34,7 +34,7 @@ function mountsOf({ inputs }: Declared): Record<string, string> {
   }[];
   return Object.fromEntries(
     volumes
-      .filter((mount) => mount.containerPath !== configFolder)
+      .filter((mount) => ![configFolder, workloadAgentFolder].includes(mount.containerPath))
       .map((mount) => [mount.containerPath, mount.volumeName]),
   );
 }

@@ -77,9 +77,7 @@ func (a *Agent) StartBesideWorkload(output *os.File, port int, hasReadyTag bool)
 
 // Start runs Serf with additional environment variables.
 func (a *Agent) Start(output *os.File, variables ...string) (err error) {
-	os.MkdirAll(container.DataFolder(), 0o711)
-	// Programs of other users, such as a name server, read the file of the handler "hosts" there.
-	os.Chmod(container.DataFolder(), 0o711)
+	prepareDataFolder()
 	os.MkdirAll(container.RunFolder(), 0o700)
 	forgetPreviousStack()
 	if err := keyring.Copy(); err != nil {
@@ -93,12 +91,12 @@ func (a *Agent) Start(output *os.File, variables ...string) (err error) {
 	if err := writeAgentConfig(a.config, tags, a.joinsAtStart); err != nil {
 		return err
 	}
-	followsEvents := a.isAdvertised() && !a.config.ReplayOnJoin
-	position, isNew := events.ReadPosition()
+	followsEvents := !a.config.ReplayOnJoin
+	position, isAddedAgain := events.ReadPosition()
 	if !followsEvents {
 		os.Remove(events.PositionPath())
-	} else if isNew {
-		forgetCluster()
+	} else if isAddedAgain {
+		a.forgetEvents()
 	}
 	a.known = prepareSnapshot(a.snapshotPath(), a.joinsAtStart)
 	if followsEvents {
@@ -187,22 +185,27 @@ func (a *Agent) StayInCluster() {
 		// Serf does not replace the file in one step.
 		go func() { keyring.FinishRotation(untilRead(keyring.Read, keyring.OwnPath()), a.argument("bind")) }()
 	}
+	a.AwaitTags()
+	a.restoreEventClock()
+	// Not a.config, which a reload may be replacing.
+	config := a.DeclaredConfig()
+	if !config.ReplayOnJoin {
+		go a.followEventClock()
+	}
+	if a.isSeed(config) {
+		go spreadEventClock()
+	}
 	if a.isAdvertised() {
-		a.AwaitTags()
-		a.restoreEventClock()
 		go keyring.FollowRotations()
 		go a.keepJoiningPeers()
 		go greetOthers()
 		go recoverLeavingMembers()
-		// Not a.config, which a reload may be replacing.
-		config := a.DeclaredConfig()
-		if !config.ReplayOnJoin {
-			go a.followEventClock()
-		}
-		if config.IsOfSeed() {
-			go spreadEventClock()
-		}
 	}
+}
+
+// isSeed is false for a guest, which may use the seed's configuration, but has no fixed address.
+func (a *Agent) isSeed(config group.Config) bool {
+	return config.IsOfSeed() && a.argument("bind") != ""
 }
 
 func (a *Agent) Name() string { return a.argument("node") }

@@ -7,7 +7,8 @@ package agent
 //   - Serf itself drops the past events of the side that was behind, because they are too old.
 //   - The members of that side see their clocks leap, and skip the events that they have leapt over; see events/record.go.
 //
-// Halves that have met before have the same clock, so they still get the events that they have missed.
+// A new member leaps in the same way, from 1. Halves that have met before have the same clock, so they still get the
+// events that they have missed.
 
 import (
 	"maps"
@@ -34,7 +35,7 @@ var stackSuffix = regexp.MustCompile(`\.s[0-9a-f]{6}$`)
 // firstEventClock returns the clock with which the seed starts its stack: that of the cluster that it is in or about to join, if
 // possible. That spares plain agents a leap, after which they would complain of their own past events in every state sync.
 func (a *Agent) firstEventClock() int {
-	addresses := without(a.known, a.ownAddress())
+	addresses := sample(without(a.known, a.ownAddress()), 16)
 	// Members that run already would not notice a step as small as that to the clock of plain agents.
 	if len(a.known) == 0 && !disk.Exists(filepath.Join(container.DataFolder(), "snapshot")) && slices.Contains(a.config.RetryJoin, a.argument("bind")) {
 		for _, peer := range a.config.Peers {
@@ -42,9 +43,9 @@ func (a *Agent) firstEventClock() int {
 			addresses = append(addresses, without(found, a.ownAddress())...)
 		}
 	}
-	clock, isPlain := 0, func(name string) bool { return !stackSuffix.MatchString(name) }
+	clock, isPlain := 0, func(name string) bool { return a.isAdvertised() && !stackSuffix.MatchString(name) }
 	for _, state := range syncWithAll(addresses, gossip.SerfState{}) {
-		// The stacks of version 0.3.0 all start at 1.
+		// The stacks of version 0.3.0 all start at 1, and so do those without advertise up to 0.6.0.
 		if events.IsLeap(1, state.EventClock) || slices.ContainsFunc(slices.Collect(maps.Keys(state.Alive)), isPlain) {
 			clock = max(clock, state.EventClock)
 		}

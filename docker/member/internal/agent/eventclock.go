@@ -21,7 +21,8 @@ func (a *Agent) prepareEventClock(position events.Position) error {
 	if position.Clock == 0 {
 		content, _ := os.ReadFile(a.snapshotPath())
 		position.Clock = parseSnapshot(content).lastEvent + 1
-		if a.config.IsOfSeed() && !events.IsLeap(1, position.Clock) {
+		// Without a position, a member that knows others is being upgraded. Its snapshot lacks the events from before it was added.
+		if (a.isSeed(a.config) || len(a.known) > 1) && !events.IsLeap(1, position.Clock) {
 			position.Clock = max(position.Clock, a.firstEventClock())
 		}
 	}
@@ -32,6 +33,15 @@ func (a *Agent) prepareEventClock(position events.Position) error {
 	a.position = position
 	appendLineToSnapshot(a.snapshotPath(), fmt.Sprint("event-clock: ", position.Settled-1))
 	return events.CreateRecord(position)
+}
+
+// forgetEvents keeps a member that was removed from catching up on the events since then.
+func (a *Agent) forgetEvents() {
+	forgetCluster()
+	// The seed is only added with a new stack, whose clock goes on: handlers may have kept Lamport times in the retained data.
+	if !a.isSeed(a.config) {
+		os.Remove(a.snapshotPath())
+	}
 }
 
 // restoreEventClock keeps new events from getting the times of those that have been handled.
@@ -56,6 +66,8 @@ func (a *Agent) followEventClock() {
 		if time.Since(since) > events.SettleTime && events.Settle(unsettled) {
 			unsettled, since = clock, time.Now()
 		}
-		previous = clock
+		if previous = clock; clock > 1 {
+			pause = events.ClockInterval
+		}
 	}
 }

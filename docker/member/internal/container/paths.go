@@ -12,10 +12,12 @@ const (
 	SerfPath      = "/usr/local/libexec/serf"
 	ConfigFolder  = "/etc/serf/config"
 	HandlerFolder = "/etc/serf/handlers"
-	// With advertise, a volume that all members share.
-	EventsFolder = "/var/cache/serf"
-	TokenPath    = ConfigFolder + "/rpc-token"
-	ShellPath    = "/bin/sh"
+	// The volume with the data folders of all members. Beside a workload it is a folder of the container.
+	SharedFolder = "/var/lib/serf"
+	// Beside a workload, the volume with this member's data folder alone.
+	WorkloadFolder = "/var/cache/serf"
+	TokenPath      = ConfigFolder + "/rpc-token"
+	ShellPath      = "/bin/sh"
 	// The user ID and group ID that own the agent's files.
 	AgentID = 7946
 )
@@ -23,8 +25,8 @@ const (
 // The folder of the links through which this program is run.
 const LinkFolder = "/usr/local/bin"
 
-// DataFolder returns the folder for the member's snapshot and its handlers' files.
-func DataFolder() string { return VariableOr("SERF_DATA", "/var/lib/serf") }
+// DataFolder returns the folder for the member's snapshot and its handlers' files. It outlives the container.
+func DataFolder() string { return VariableOr("SERF_DATA", SharedFolder) }
 
 // RunFolder returns the folder for the files that last as long as the agent runs.
 func RunFolder() string { return VariableOr("SERF_RUN", "/run/serf") }

@@ -24,22 +24,23 @@ type Position struct {
 }
 
 func containerName() string { return filepath.Base(container.DataFolder()) }
-func PositionPath() string  { return filepath.Join(container.EventsFolder, containerName()) }
+func PositionPath() string  { return filepath.Join(container.DataFolder(), "event-position") }
 
 // LegacyClockPath returns the file in which version 0.4.0 has saved the clock.
 func LegacyClockPath() string { return filepath.Join(container.DataFolder(), "event-clock") }
 
 // ReadPosition returns one without a clock for a new member. The files of an earlier member with its name may still exist, so a
 // deployment gives a member a new ID whenever it is added; see lib/cluster/configuration/roster.ts.
-func ReadPosition() (position Position, isNew bool) {
+func ReadPosition() (position Position, isAddedAgain bool) {
+	var roster map[string]string
+	disk.ReadJSON(filepath.Join(container.ConfigFolder, "roster"), &roster)
+	id, isKnown := roster[containerName()]
 	if err := disk.ReadJSON(PositionPath(), &position); err != nil {
 		logs.WarnOf(disk.UnlessMissing(err), "the position in the events is lost")
 		clock := int(disk.NumberIn(LegacyClockPath(), ""))
-		position = Position{Clock: clock, Settled: clock}
+		return Position{ID: id, Clock: clock, Settled: clock}, false
 	}
-	var roster map[string]string
-	disk.ReadJSON(filepath.Join(container.ConfigFolder, "roster"), &roster)
-	if id, isKnown := roster[containerName()]; isKnown && id != position.ID {
+	if isKnown && id != position.ID {
 		return Position{ID: id}, true
 	}
 	return position, false

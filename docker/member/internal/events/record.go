@@ -1,8 +1,8 @@
 // Package events keeps a member's position in the user events.
 package events
 
-// An advertised member follows its agent's event clock, so that its handlers run no event from before a first contact (see
-// agent/contact.go), and none again after a crash: Serf may leave the last events out of its snapshot.
+// A member follows its agent's event clock, so that its handlers run no event from before it was added or from before a first
+// contact (see agent/contact.go), and none again after a crash: Serf may leave the last events out of its snapshot.
 
 import (
 	"bytes"
@@ -35,7 +35,8 @@ func IsLeap(from, to int) bool { return to-from > leap }
 // An eventRecord is shared by the container's first process and the handlers. Either may be the first to see a leap.
 type eventRecord struct {
 	Position
-	// What was Handled when the container started. The agent itself delivers no event twice.
+	// What was Handled when the container started, since the agent itself delivers no event twice. For the names of the stack's
+	// declared events it follows Handled: such an event is a version, and one that arrives late must not undo its successor.
 	Earlier map[string]int
 	// The Lamport times that it has leapt over, each range without its end. Events from before a leap may still wait for a handler.
 	Skipped [][2]int
@@ -100,7 +101,7 @@ func Admit(handler string) bool {
 	if err != nil {
 		return true
 	}
-	isAdmitted := true
+	name, isAdmitted := os.Getenv("SERF_USER_EVENT"), true
 	updateEventRecord(func(record *eventRecord) {
 		if IsLeap(record.Clock, lamportTime) {
 			// The agent takes the other side's clock before the first of its events.
@@ -112,12 +113,23 @@ func Admit(handler string) bool {
 			record.advance(stats.EventClock)
 		}
 		// Names can be long, and need not be text.
-		key := fmt.Sprintf("%s %.8x", handler, sha256.Sum256([]byte(os.Getenv("SERF_USER_EVENT"))))
+		key := fmt.Sprintf("%s %.8x", handler, sha256.Sum256([]byte(name)))
 		record.Handled[key] = max(record.Handled[key], lamportTime)
 		record.advance(lamportTime + 1)
 		isAdmitted = !record.skips(lamportTime) && lamportTime > record.Earlier[key]
+		if isAdmitted && isDeclared(name) {
+			// Two senders can give their events one time.
+			record.Earlier[key] = lamportTime - 1
+		}
 	})
 	return isAdmitted
+}
+
+// isDeclared reads the names in the setting events; see lib/cluster/configuration/roster.ts.
+func isDeclared(name string) bool {
+	var names []string
+	disk.ReadJSON(filepath.Join(container.ConfigFolder, "events"), &names)
+	return slices.Contains(names, name)
 }
 
 // RecordClock returns the agent's clock, or the previous one if the agent does not answer.

@@ -21,8 +21,9 @@ import (
 
 func socketPath() string { return filepath.Join(container.RunFolder(), "templates.sock") }
 
-// keptPath returns a file with the templates that a restart is to keep, while an edit waits for this member's turn.
-func keptPath() string { return filepath.Join(container.DataFolder(), "kept-templates") }
+// keptPath returns a file with the templates that a restart is to keep, while an edit waits for this member's turn. A new
+// container starts with the declared ones.
+func keptPath() string { return filepath.Join(container.SharedFolder, "kept-templates") }
 
 type applyResult struct {
 	Revision string `json:"revision"`

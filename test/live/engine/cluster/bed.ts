@@ -6,7 +6,10 @@ import { join } from "node:path";
 import { afterAll, beforeAll } from "vitest";
 import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { containerArgs, containerLabels } from "../../../../lib/cluster/containers/args.ts";
-import { describeContainer } from "../../../../lib/cluster/containers/description.ts";
+import {
+  agentVolumeOf,
+  describeContainer,
+} from "../../../../lib/cluster/containers/description.ts";
 import { withMode } from "../../../../lib/cluster/files/uploads.ts";
 import {
   type HostAgentInput,
@@ -31,7 +34,7 @@ import { createVolume } from "../../../../lib/docker/requests.ts";
 import { readText } from "../../../../lib/host/localFiles.ts";
 import { mapParallel } from "../../../../lib/host/run.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
-import { eventsVolume, namesOf } from "../../../../lib/naming/names.ts";
+import { namesOf } from "../../../../lib/naming/names.ts";
 import { withJoinAddress } from "../../../../lib/serf/config.ts";
 import {
   buildContext,
@@ -209,18 +212,16 @@ export class ClusterBed {
   }
 
   /** Provides the images, the volumes and the network. */
-  async #provideBase({ settings, workloadImages }: Plan): Promise<void> {
+  async #provideBase({ settings, agents, workloadImages }: Plan): Promise<void> {
     const { engine, labels, names } = this;
     const serf = serfBuild(names.prefix, imageChoice(settings, this.#fallbacks));
     for (const source of [serf, ...[...workloadImages.values()].map(({ source }) => source)]) {
       if (!(await findImage(engine, source.image)))
         await buildMemberImage(engine, { ...source, labels });
     }
-    for (const volume of [
-      names.volumes.config,
-      names.volumes.data,
-      ...(settings.advertise ? [eventsVolume(names.prefix)] : []),
-    ])
+    const { seed, joiners } = agents;
+    const dataVolumes = [seed, ...joiners].map(({ container }) => agentVolumeOf(container));
+    for (const volume of new Set([names.volumes.config, ...dataVolumes]))
       await createVolume(engine, volume, labels);
     if ((await listNetworks(engine)).some(({ name }) => name === names.network)) return;
     const { cidr: Subnet, gateway: Gateway, dynamicRange: IPRange } = settings.subnet;

@@ -49,7 +49,14 @@ test("members get the events of the other half after a restart and a deployment 
   const clocks = () =>
     Promise.all(
       [...members, far.names.seed].map((name) =>
-        docker(["exec", name, "grep", "-o", '"Clock":[0-9]*', `/var/cache/serf/${name}`]),
+        docker([
+          "exec",
+          name,
+          "grep",
+          "-o",
+          '"Clock":[0-9]*',
+          `/var/lib/serf/${name}/event-position`,
+        ]),
       ),
     );
   await expect.poll(async () => new Set(await clocks()).size, wait).toBe(1);

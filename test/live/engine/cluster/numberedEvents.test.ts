@@ -46,7 +46,9 @@ async function numbersIn(container: string, file: string): Promise<number[]> {
 
 const sent = () => numbersIn(plain, "/tmp/sent");
 const handledBy = (member: string) =>
-  numbersIn(bed.names.seed, `/var/cache/serf/${bed.named(member)}.numbers`);
+  member === "web-1"
+    ? numbersIn(bed.named(member), `/var/cache/serf/${bed.named(member)}/numbers`)
+    : numbersIn(bed.names.seed, `/var/lib/serf/${bed.named(member)}/numbers`);
 
 async function remove(...members: string[]): Promise<void> {
   const names = members.map((member) => bed.named(member));
@@ -95,7 +97,7 @@ test("each member runs the events of its life once, through a replacement, a res
   ]);
 
   const all = await sent();
-  await expect.poll(() => numbersIn(plain, "/var/cache/serf/plain.numbers"), wait).toEqual(all);
+  await expect.poll(() => numbersIn(plain, "/tmp/numbers"), wait).toEqual(all);
   for (const member of ["seed", "worker-1", "web-1"])
     await expect.poll(() => handledBy(member), { ...wait, message: member }).toEqual(all);
   const outsideItsStart = async () =>

@@ -34,7 +34,7 @@ const command = (name: string, ...args: string[]) =>
   project.succeed(name, "--stack", stack, ...args);
 const inWorkload = (script: string) =>
   docker(["exec", "--user", "0", `serf-${stack}-own-1`, "sh", "-c", script]);
-// A member with a workload loses that folder when it is replaced.
+// A member with a workload loses that folder in this upgrade.
 const notes = () => docker(["exec", `serf-${stack}-seed`, "sh", "-c", 'cat "$SERF_DATA/notes"']);
 
 /** The released `index.ts`, with a resource and an output of the user's. */

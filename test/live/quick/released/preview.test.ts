@@ -113,15 +113,14 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "replace web-proxy (destroyGraceSeconds, image, mustRun, networksAdvanced, start)",
     "update release (stdin)",
   ],
-  // Every member is replaced, for its image. With `advertise` it also gets the new volume for its position in the events.
+  // Every member is replaced, for its image.
   "released-workloads": [
     ...newImage,
-    "create storage-events ()",
     ...["seed", "joiner-1"].map(
-      (member) => `replace ${member} (image, labels[5], labels[6], ${tmpfs}, volumes)`,
+      (member) => `replace ${member} (image, labels[5], labels[6], ${tmpfs})`,
     ),
-    "replace api-1 (envs[4], image, labels[5], labels[7], networksAdvanced, volumes)",
-    "replace web-1 (envs[3], image, labels[5], labels[7], networksAdvanced, volumes)",
+    "replace api-1 (envs[4], image, labels[5], labels[7], networksAdvanced)",
+    "replace web-1 (envs[3], image, labels[5], labels[7], networksAdvanced)",
     ...["api", "web"].flatMap(newWorkloadImage),
     "update host (stdin)",
     "update image-trial (stdin)",
@@ -139,12 +138,11 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
   ],
   "released-templates": [
     ...newImage,
-    "create storage-events ()",
     ...["seed", "host", "joiner-1"].map(
-      (member) => `replace ${member} (image, labels[5], labels[6], ${tmpfs}, volumes)`,
+      (member) => `replace ${member} (image, labels[5], labels[6], ${tmpfs})`,
     ),
-    "replace api-1 (image, labels[5], labels[8], volumes)",
-    "replace db-1 (image, labels[5], labels[7], volumes)",
+    "replace api-1 (image, labels[5], labels[8])",
+    "replace db-1 (image, labels[5], labels[7])",
     ...["api", "db"].flatMap(newWorkloadImage),
     "update api-templates (stdin)",
     "update api-workload-templates (stdin)",
@@ -171,12 +169,14 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "replace image (build, name, triggers.built)",
     "replace image-removal (stdin, triggers[0])",
     ...["host", "image", "seed"].map((component) => `update ${component} ()`),
+    // The members keep their positions in the events with their data.
+    "delete storage-events ()",
     ...["seed", "host", "joiner-1"].map(
-      (member) => `replace ${member} (image, labels[5], labels[6], ${tmpfs})`,
+      (member) => `replace ${member} (image, labels[5], labels[6], ${tmpfs}, volumes[1])`,
     ),
     // The engine has reported these ports in another order.
-    "replace api-1 (image, labels[5], labels[8], ports[0].external, ports[0].ip, ports[1].external, ports[1].ip)",
-    "replace db-1 (image, labels[5], labels[7])",
+    "replace api-1 (image, labels[5], labels[8], ports[0].external, ports[0].ip, ports[1].external, ports[1].ip, volumes[1])",
+    "replace db-1 (image, labels[5], labels[7], volumes[2])",
     ...["api", "db"].flatMap(newWorkloadImage),
     ...["api-workload", "db-workload", "image"].map((image) => `update ${image}-handlers (stdin)`),
     "update api-templates (stdin)",
@@ -197,7 +197,6 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "update image-trial (stdin)",
     "update joiners (environment.SERF_CONFIGURATIONS)",
     "update release (stdin)",
-    "update storage (environment.SERF_CONFIGURATIONS)",
   ],
 };
 

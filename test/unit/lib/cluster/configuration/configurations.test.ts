@@ -117,23 +117,18 @@ test("the declared members are written without a reload, and emptied without met
   expect(files().get("declared")).toBe("{}");
 });
 
-async function declare(...roster: string[]): Promise<Record<string, string>> {
-  const fleets = [{ ...fleet("seed"), roster }];
+async function declare(members: Record<string, string>): Promise<Record<string, string>> {
+  const fleets = [{ ...fleet("seed"), roster: { prefix: "s", members, events: ["deploy"] } }];
   await updateConfigurations(engine, { ...place, part: "members", fleets }, secrets);
   return JSON.parse(files().get("roster")!) as Record<string, string>;
 }
 
-test("a member keeps its ID for exactly as long as it is declared", async () => {
-  const first = await declare("a", "b");
-  expect(await declare("a")).toEqual({ a: first["a"] });
-  expect([first["b"], "", undefined]).not.toContain((await declare("a", "b"))["b"]);
-  expect(await declare()).toEqual({});
-});
-
-test("the members of an upgraded stack keep the positions that they have without an ID", async () => {
-  await update("members");
-  await declare("a");
-  expect(await declare("a", "b")).toEqual({ a: "", b: expect.stringMatching(/./) as string });
+test("a member keeps its ID for exactly as long as it is declared with the same volume", async () => {
+  const first = await declare({ data: "a b c" });
+  expect(await declare({ data: "a", other: "c" })).toMatchObject({ "s-a": first["s-a"] });
+  const last = await declare({ data: "a b c" });
+  expect(Object.keys(last).filter((name) => last[name] !== first[name])).toEqual(["s-b", "s-c"]);
+  expect(files().get("events")).toBe('["deploy"]');
 });
 
 test("the volume does not keep a retired key", async () => {

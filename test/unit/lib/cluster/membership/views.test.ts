@@ -68,7 +68,7 @@ describe("a seed that is to exchange its state with all members", () => {
     agent.on = { join: ({ answer }) => answer("", { Num: joined }) };
     expect(await synchronize(view, members)).toBe(answers);
     const { body } = agent.requests.at(-1)!;
-    expect(body).toEqual({ Existing: [...endpoints, ...endpoints], Replay: false });
+    expect(body).toEqual({ Existing: [...endpoints, ...endpoints], Replay: true });
   });
 
   test("a seed that refuses is retried, and one that times out continues by itself", async () => {
