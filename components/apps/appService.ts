@@ -9,7 +9,7 @@ import type { PlannedAppService } from "../../lib/apps/plan/services.ts";
 import { describeAppTask, serviceSpec } from "../../lib/apps/plan/task.ts";
 import type { ServiceTraffic } from "../../lib/apps/serviceTraffic.ts";
 import { assignments } from "../../lib/cluster/containers/userContainer.ts";
-import { imageVolumePaths } from "../../lib/cluster/data/imageFolders.ts";
+import { serviceDataLosses } from "../../lib/cluster/data/imageFolders.ts";
 import { EngineError } from "../../lib/docker/api.ts";
 import { secretPath } from "../../lib/docker/secrets.ts";
 import { labelList, type Labels, specLabel } from "../../lib/naming/labels.ts";
@@ -18,6 +18,7 @@ import { secretsOf } from "../../lib/settings/program/usedSecrets.ts";
 import type { ImageEngine } from "../cluster/pulledImage.ts";
 import { encryptedOutputs, secretIf } from "../cluster/userContainer.ts";
 import { knownValue } from "../stack/outputValues.ts";
+import { readImageFolders, refuseLosses } from "../stack/dataChecks.ts";
 import { isUnitTest } from "../stack/runMode.ts";
 import { runScript } from "../stack/runScript.ts";
 import { declareConfig, type SwarmSecret } from "../swarm/files.ts";
@@ -123,15 +124,12 @@ export class AppService extends pulumi.ComponentResource {
         return [...args.recordedArguments];
       }
     };
-    const warnOfDataLoss = async () => {
-      const [folder] = isUnitTest() ? [] : ((await imageVolumePaths(engine, image.ref)) ?? []);
-      if (folder === undefined) return;
-      await pulumi.log.warn(
-        `groups.${group}.app: the image keeps data in ${folder}, which Swarm deletes with each container; to keep it, list the ` +
-          "nodes in engines instead.",
+    const checkedImage = image.reference.apply(async (reference) => {
+      refuseLosses(
+        serviceDataLosses(group, app, (await readImageFolders(engine, image.ref)) ?? []),
       );
-    };
-    image.reference.apply(warnOfDataLoss);
+      return reference;
+    });
     const service = new docker.Service(
       resource,
       {
@@ -141,7 +139,7 @@ export class AppService extends pulumi.ComponentResource {
         mode: { replicated: { replicas } },
         taskSpec: {
           containerSpec: {
-            image: image.reference,
+            image: checkedImage,
             ...(commands && { commands: [...commands] }),
             args: entry
               ? secretIf(mayPassSecrets(app), image.reference.apply(wrappedCommand))

@@ -1,6 +1,5 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { dataFolders } from "../../lib/apps/dataFolders.ts";
 import { readUploads, withMode } from "../../lib/cluster/files/uploads.ts";
 import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/plan/app.ts";
 import { withKeptVariables } from "../../lib/apps/plan/instanceSpec.ts";
@@ -8,6 +7,7 @@ import { isUnchangedLegacy } from "../../lib/apps/recorded.ts";
 import { isInFolder, stagedPath } from "../../lib/apps/volumeFiles.ts";
 import { commonArgs } from "../../lib/cluster/containers/args.ts";
 import { describeUserContainer } from "../../lib/cluster/containers/userContainer.ts";
+import { scratchLabels } from "../../lib/cluster/containers/volumes.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import type { Mount } from "../../lib/docker/mounts.ts";
 import {
@@ -29,8 +29,7 @@ import {
 } from "../../lib/naming/labels.ts";
 import { hostFoldersOf } from "../../lib/settings/apps/mounts.ts";
 import { envArgs, uploadArgs } from "../cluster/userContainer.ts";
-import { refuseLosses } from "../stack/dataChecks.ts";
-import { warn } from "../stack/preflight.ts";
+import { checkedMounts, readImageFolders } from "../stack/dataChecks.ts";
 import { isUnitTest } from "../stack/runMode.ts";
 import type { MountedVolume } from "./appVolumes.ts";
 import { commandArgs, type ShellCheck } from "./commandArgs.ts";
@@ -206,20 +205,10 @@ function appArgs({ plan, image }: ContainerContext, { spec }: PlannedContainer) 
 
 async function foldersOf(
   { engine }: ContainerContext,
-  { data, volumePrefix, recorded }: PlannedInstance,
+  { data }: PlannedInstance,
   image: string,
 ): Promise<readonly Mount[]> {
-  if (isUnitTest()) return [];
-  const { mounts, losses, warnings } = await dataFolders(
-    engine,
-    image,
-    data,
-    volumePrefix,
-    recorded,
-  );
-  refuseLosses(losses);
-  warn(warnings);
-  return mounts;
+  return isUnitTest() ? [] : checkedMounts(data, await readImageFolders(engine, image));
 }
 
 function ownAlias({ member }: PlannedInstance): string {
@@ -241,6 +230,7 @@ function instanceLabels(plan: AppPlan, instance: PlannedInstance): Record<string
       schedule === undefined ? appRole : jobRole,
       instance.member,
     ),
+    ...scratchLabels(instance.data.scratch),
     ...(stopFirst && { [stopFirstLabel]: "true" }),
     ...(checkCommand.length > 0 && { [checkCommandLabel]: "true" }),
     ...(schedule !== undefined && { [scheduleLabel]: `${timeZone} ${schedule}` }),

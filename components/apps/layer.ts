@@ -14,7 +14,7 @@ import { planExtension } from "../../lib/apps/plan/extension.ts";
 import { planApps } from "../../lib/apps/plan/groupApps.ts";
 import {
   changedInstanceData,
-  previewedLosses,
+  previewedAppLosses,
   splitDataWarnings,
 } from "../../lib/apps/plan/instanceData.ts";
 import { appObjects } from "../../lib/apps/plan/swarmObjects.ts";
@@ -138,7 +138,7 @@ class AppsLayer implements Layer<AppsPlan> {
       if (isReviewed()) recordFact({ kind: "caution", text });
       else warn([text]);
     }
-    if (pulumi.runtime.isDryRun()) refuseLosses(await previewedLosses(plan));
+    if (pulumi.runtime.isDryRun()) refuseLosses(await previewedAppLosses(plan));
     return plan;
   }
 

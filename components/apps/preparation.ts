@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { imageVolume } from "../../lib/cluster/data/imageFolders.ts";
 import { readUploads } from "../../lib/cluster/files/uploads.ts";
 import { digestsOf, type VolumeFiles } from "../../lib/cluster/files/volumeFiles.ts";
 import type { AppPlan, PlannedInstance } from "../../lib/apps/plan/app.ts";
@@ -51,7 +52,7 @@ export function declarePreparation(
       labels,
       volumes: [
         ...declared.map(({ name, labels }) => ({ name, labels })),
-        ...folders.flat().map(({ name }) => ({ name, labels: volumeLabels })),
+        ...folders.flat().map((mount) => imageVolume(mount, volumeLabels)),
       ],
       needsShell,
       ...(jobs.length > 0 && { jobs }),

@@ -6,7 +6,7 @@ import { leaveQueueOf } from "../../lib/cluster/rollout/plan.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { unlessRolling, type StackPlan } from "../stack/stackPlan.ts";
 import { ClusterNetwork } from "./clusterNetwork.ts";
-import { declareWorkloadVolumes } from "./dataVolumes.ts";
+import { declareWorkloadVolumes, imageMountsOf } from "./dataVolumes.ts";
 import { declareEngines, type StackEngines } from "./engines.ts";
 import { declareHostAgent } from "./hostAgentArgs.ts";
 import type { Images } from "./images.ts";
@@ -46,7 +46,7 @@ export function declareBase(plan: StackPlan, images: Images): ClusterBase {
   const networkOptions = { ...plan.link, dependsOn };
   const network = new ClusterNetwork(nameOf("network"), networkArgs(plan), networkOptions);
   const engines = declareEngines(plan, images, secrets, network);
-  const base = memberBaseOf(plan, engines);
+  const base = memberBaseOf(plan, images, engines);
 
   // With `join: gateway` the roles are swapped: the host agent comes first, and the containers join it.
   const firstHost = agents.isHostFirst
@@ -89,10 +89,11 @@ async function beforeReplacing(
   return recorded.allocation.subnet === settings.subnet.cidr ? [] : images.ready;
 }
 
-function memberBaseOf(plan: StackPlan, engines: StackEngines): MemberBase {
+function memberBaseOf(plan: StackPlan, images: Images, engines: StackEngines): MemberBase {
   const { agents, labels, nameOf, names, settings } = plan;
   const members = [agents.seed, ...agents.joiners, ...agents.hosts];
   const volumes = declareWorkloadVolumes(plan, engines);
+  const mountsOf = imageMountsOf(plan, images);
   return {
     names,
     nameOf,
@@ -106,7 +107,7 @@ function memberBaseOf(plan: StackPlan, engines: StackEngines): MemberBase {
     checkCount: (group) => checkExtraJoiners(settings, group),
     groups: agents.groups,
     planned: new Map(members.map((member) => [member.name, member])),
-    lifecycleOf: (member) => memberLifecycle(plan, member, volumes),
+    lifecycleOf: (member) => memberLifecycle(plan, member, volumes, mountsOf(member)),
     leaveQueueOf: (joiner, index) => leaveQueueOf(plan, joiner, index),
   };
 }

@@ -2,13 +2,19 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { ownMounts } from "../../lib/cluster/containers/volumes.ts";
+import { imageMounts } from "../../lib/cluster/data/imageFolders.ts";
+import { workloadData } from "../../lib/cluster/data/instanceData.ts";
 import { type PlannedVolume, planVolume } from "../../lib/cluster/data/volumes.ts";
 import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
+import { keepsContainer } from "../../lib/cluster/rollout/plan.ts";
+import type { Mount } from "../../lib/docker/mounts.ts";
 import { labelList } from "../../lib/naming/labels.ts";
 import { appType } from "../../lib/naming/resourceTypes.ts";
 import { knownValue } from "../stack/outputValues.ts";
+import { isUnitTest } from "../stack/runMode.ts";
 import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
 import type { StackEngines } from "./engines.ts";
+import type { Images } from "./images.ts";
 
 type VolumeArgs = Pick<PlannedVolume, "resource" | "name" | "labels"> &
   Partial<Pick<PlannedVolume, "isAdopted" | "warning">>;
@@ -70,6 +76,31 @@ class DataVolumes extends pulumi.ComponentResource {
 export function volumesOf(plan: StackPlan, { id, engine, container }: PlannedMember) {
   const mounts = container.workload ? ownMounts(plan.names.prefix, id, container.workload) : [];
   return mounts.map((mount) => ({ ...planVolume(plan, mount, "workload"), engine }));
+}
+
+/** A member's volumes for the folders of its image. The promise has undefined if a preview does not know them. */
+export type ImageMounts = readonly Mount[] | Promise<readonly Mount[] | undefined>;
+
+/** An input that depends on them. It is a plain value if possible, and never makes a resource depend on the image. */
+export function fromImageMounts<T>(
+  mounts: ImageMounts,
+  derive: (mounts: readonly Mount[]) => T,
+): T | pulumi.Output<T> {
+  if (!(mounts instanceof Promise)) return derive(mounts);
+  return pulumi
+    .output(mounts)
+    .apply((known) => (known ? derive(known) : pulumi.runtime.unknownValue) as T);
+}
+
+/** A container that stays must not wait for its image: Pulumi would plan to replace it if its volumes were unknown. */
+export function imageMountsOf(plan: StackPlan, { workloads }: Images) {
+  const data = workloadData(plan, plan.agents.joiners);
+  return (member: PlannedMember): ImageMounts => {
+    const own = data.get(member.name);
+    if (own === undefined || isUnitTest()) return [];
+    if (keepsContainer(plan, member)) return imageMounts(own);
+    return workloads.get(member.group)!.mounts.then((mounts) => mounts?.get(member.name));
+  };
 }
 
 /** @returns the volumes of all workloads, by their names on the engine. */

@@ -28,6 +28,8 @@ export interface Images {
   /** The name by which the engines know the main image. */
   readonly memberImage: string;
   readonly all: readonly (BuiltImage & pulumi.Resource)[];
+  /** The images of the groups with a workload, by group. */
+  readonly workloads: ReadonlyMap<string, WorkloadImage>;
   /** The names by which the engines know the images, the main one first. */
   readonly refs: readonly string[];
   /** The images in the registry, by their `ref`; empty if all members run on the engine that builds them. */
@@ -53,13 +55,15 @@ export function declareImages(plan: StackPlan): Images {
     const build = planBuild(plan, { image: ref, context, buildArgs, isCachedByTag: true });
     return new MemberImage(nameOf(id), { type, build, baseImages: [main], outputs }, plan.link);
   });
-  const all = [...serfImages.values(), ...derived, ...declareWorkloadImages(plan, serfImages)];
+  const workloads = new Map(declareWorkloadImages(plan, serfImages));
+  const all = [...serfImages.values(), ...derived, ...workloads.values()];
   const memberImage = imageOnEngines(settings, main.ref);
   if (settings.registry === undefined) {
     return {
       main,
       memberImage,
       all,
+      workloads,
       refs: all.map(({ ref }) => ref),
       pushed: new Map(),
       ready: all,
@@ -76,7 +80,7 @@ export function declareImages(plan: StackPlan): Images {
     }),
   );
   const refs = all.map(({ ref }) => registryImageName(registry, ref));
-  return { main, memberImage, all, refs, pushed, ready: [...pushed.values()] };
+  return { main, memberImage, all, workloads, refs, pushed, ready: [...pushed.values()] };
 }
 
 export function declareSerfImage(plan: StackPlan, id: string, wanted: ImageChoice): MemberImage {
@@ -106,7 +110,7 @@ export function declareSerfImage(plan: StackPlan, id: string, wanted: ImageChoic
 function declareWorkloadImages(
   plan: StackPlan,
   serfImages: ReadonlyMap<string, MemberImage>,
-): WorkloadImage[] {
+): [group: string, WorkloadImage][] {
   const { agents, nameOf, recorded } = plan;
   const data = workloadData(plan, agents.joiners);
   return [...plan.workloadImages].map(([group, { base, serfImage, source }]) => {
@@ -124,13 +128,13 @@ function declareWorkloadImages(
       build: planBuild(plan, source),
       handlerCheck: check && { ...check, ...trial },
       container: isChanged ? container : undefined,
-      data: plan.generations.isOffline ? [] : data.filter((member) => member.group === group),
+      data: new Map(members.map(({ name }) => [name, data.get(name)!])),
     };
     // Only the first engine builds, so the resources are not named after it.
     const engine = { ...plan.engines[0], name: undefined, link: plan.link };
     const image = new WorkloadImage(nameOf(`${group}-workload`), args, engine);
     declareTemplateCheck(plan, group, image);
-    return image;
+    return [group, image];
   });
 }
 

@@ -2,16 +2,19 @@ import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import type { MemberPreparationInput } from "../../lib/cluster/containers/preparation.ts";
 import { agentRoles, type Labels } from "../../lib/naming/labels.ts";
-import { containerArgs, containerLabels } from "../../lib/cluster/containers/args.ts";
+import { containerArgs, containerLabels, withMounts } from "../../lib/cluster/containers/args.ts";
 import {
   type AgentContainer,
   describeContainer,
 } from "../../lib/cluster/containers/description.ts";
 import { type PortArgs, settledPorts } from "../../lib/cluster/containers/ports.ts";
+import { scratchLabels } from "../../lib/cluster/containers/volumes.ts";
 import { firstGeneration } from "../../lib/cluster/observe/generations.ts";
 import type { Handover } from "../../lib/cluster/rollout/graph.ts";
+import { scratchFolders } from "../../lib/settings/program/volumes.ts";
 import type { Slot } from "../stack/change.ts";
 import { knownValue } from "../stack/outputValues.ts";
+import { fromImageMounts, type ImageMounts } from "./dataVolumes.ts";
 import type { StackEngine } from "./engines.ts";
 import { encryptedOutputs, envArgs, uploadArgs } from "./userContainer.ts";
 
@@ -44,9 +47,11 @@ export interface MemberLifecycle {
   /** For the seed: whether a rolling change replaces it after the joiners. Default: false. */
   readonly isReplacedLast?: boolean;
   /** For a joiner: the input of a command that runs right before its container is created. Default: none runs. */
-  readonly preparation?: MemberPreparationInput | undefined;
+  readonly preparation?: MemberPreparationInput | pulumi.Output<MemberPreparationInput> | undefined;
   /** For a joiner: what runs in it before it leaves for good. Default: nothing does. */
   readonly handover?: Handover | undefined;
+  /** The volumes for the folders of its workload's image. Default: none. */
+  readonly imageMounts?: ImageMounts;
   /** The volumes of its workload, which that command waits for. Default: none. */
   readonly volumes?: readonly pulumi.Resource[];
 }
@@ -76,6 +81,7 @@ export function declareMember(
     recordedPorts,
     secretFiles = new Map(),
     slot,
+    imageMounts = [],
   }: MemberArgs,
   opts: pulumi.CustomResourceOptions,
 ): MemberContainer {
@@ -83,17 +89,19 @@ export function declareMember(
   const description = describeContainer(container);
   const role = agentRoles.find((agentRole) => agentRole === group) ?? "joiner";
   const marks = { role, group, generation, engine: engine.name };
-  const allLabels = containerLabels(labels, description, marks);
+  const scratch = container.workload ? scratchFolders(container.workload) : [];
+  const allLabels = { ...containerLabels(labels, description, marks), ...scratchLabels(scratch) };
   const uploads = uploadArgs(secretFiles, container.workload?.uploads);
   const args = {
     ...containerArgs(name, description, allLabels, engine.network.networkName),
     ...envArgs(description, container.workload),
     ...(uploads.length > 0 && { uploads }),
   };
+  const volumes = fromImageMounts(imageMounts, (mounts) => withMounts(args.volumes, mounts));
   const resource = new docker.Container(
     id,
     // Pulumi sees the container once all inputs have resolved. This one stays unset, so a user's transformation can read the others.
-    { ...args, waitTimeout: slot?.ready.then(() => undefined) },
+    { ...args, volumes, waitTimeout: slot?.ready.then(() => undefined) },
     {
       provider: engine.link.providers.docker,
       ...(!container.workload?.after.length && { deletedWith: engine.gracefulLeave }),

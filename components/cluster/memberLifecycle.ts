@@ -7,15 +7,17 @@ import type {
   MemberPreparationInput,
 } from "../../lib/cluster/containers/preparation.ts";
 import { secretFilesOf } from "../../lib/cluster/containers/userContainer.ts";
+import { imageVolume } from "../../lib/cluster/data/imageFolders.ts";
 import type { PlannedVolume } from "../../lib/cluster/data/volumes.ts";
 import { digestsOf } from "../../lib/cluster/files/volumeFiles.ts";
 import { type PlannedMember, specOf } from "../../lib/cluster/plan/agents.ts";
 import { handoverOf } from "../../lib/cluster/rollout/leaveOrder.ts";
 import { isSeedLast } from "../../lib/cluster/rollout/plan.ts";
-import { generationLabel, originLabels, pathLabel } from "../../lib/naming/labels.ts";
+import type { Mount } from "../../lib/docker/mounts.ts";
+import { generationLabel, groupLabel, originLabels, pathLabel } from "../../lib/naming/labels.ts";
 import { preparationName } from "../../lib/naming/names.ts";
 import type { StackPlan } from "../stack/stackPlan.ts";
-import { volumesOf } from "./dataVolumes.ts";
+import { fromImageMounts, type ImageMounts, volumesOf } from "./dataVolumes.ts";
 import type { MemberLifecycle } from "./member.ts";
 
 /** @param volumes the volumes of all workloads, by their names on the engine. */
@@ -23,6 +25,7 @@ export function memberLifecycle(
   plan: StackPlan,
   member: PlannedMember,
   volumes: ReadonlyMap<string, pulumi.Resource>,
+  imageMounts: ImageMounts,
 ): MemberLifecycle {
   const { generations, change, groupContainers, settings } = plan;
   const { name, container } = member;
@@ -39,26 +42,40 @@ export function memberLifecycle(
     upstream:
       container.workload && groupContainers.on({ name: member.engine }, container.workload.after),
     isReplacedLast: member.group === "seed" && isSeedLast(plan, member),
-    preparation: preparationOf(plan, member, dataVolumes),
+    imageMounts,
+    preparation: needsPreparation(plan, member)
+      ? fromImageMounts(imageMounts, (mounts) => preparationOf(plan, member, dataVolumes, mounts))
+      : undefined,
     handover: handoverOf(container.workload, settings),
     volumes: dataVolumes.map(({ name }) => volumes.get(name)!),
   };
 }
 
+/** Every workload has the command, since only its image shows whether it has data. */
+function needsPreparation(
+  { generations, recordedCommands }: StackPlan,
+  { id, displaces = [], container: { ownMounts = [], workload } }: PlannedMember,
+): boolean {
+  return (
+    workload !== undefined ||
+    ownMounts.length > 0 ||
+    displaces.some((other) => generations.runs(other)) ||
+    // A recorded command stays, or the next preview would show its deletion.
+    recordedCommands.has(preparationName(id))
+  );
+}
+
 function preparationOf(
-  { agents, generations, labels, ownership, recordedCommands }: StackPlan,
-  { id, name, displaces = [], container }: PlannedMember,
+  { agents, generations, labels, ownership }: StackPlan,
+  { name, group, displaces = [], container }: PlannedMember,
   dataVolumes: readonly PlannedVolume[],
-): MemberPreparationInput | undefined {
+  imageMounts: readonly Mount[],
+): MemberPreparationInput {
   const { ownMounts = [], workload } = container;
   const ports = (workload?.ports ?? []).map(({ port, protocol }) => `${port}/${protocol}`);
-  const isNeeded =
-    ownMounts.length + ports.length > 0 || displaces.some((other) => generations.runs(other));
-  // A recorded command stays, or the next preview would show its deletion.
-  if (!isNeeded && !recordedCommands.has(preparationName(id))) return undefined;
   const volumeLabels = { ...labels, ...originLabels(ownership) };
   // Not the planned labels, some of which come from the state: the input would change once the volume is recorded.
-  const data = dataVolumes.map(({ name, path, labels: { [generationLabel]: generation } }) => ({
+  const declared = dataVolumes.map(({ name, path, labels: { [generationLabel]: generation } }) => ({
     name,
     labels: {
       ...volumeLabels,
@@ -66,21 +83,33 @@ function preparationOf(
       [pathLabel]: path,
     },
   }));
+  const data = [
+    ...declared,
+    ...imageMounts.map((mount) => imageVolume(mount, { ...volumeLabels, [groupLabel]: group })),
+  ];
+  const mounts = [...dataVolumes, ...imageMounts];
   return {
     labels,
     volumes: workload ? [] : ownMounts.map(({ volume }) => volume),
     volumeLabels,
     displaces,
-    ...(data.length > 0 && { data, files: filesOf(container, agents.seed.container.image) }),
+    ...(data.length > 0 && {
+      data,
+      files: filesOf(container, mounts, agents.seed.container.image),
+    }),
     ...(ports.length > 0 && { claims: { member: name, ports } }),
     generation: generations.ofContainer(name),
   };
 }
 
 /** Also without `files`: the volumes may have those of an earlier version, or of a stack that was destroyed. */
-function filesOf(container: AgentContainer, toolImage: string): MemberFiles {
-  const { name: member, group, image, ownMounts = [], workload } = container;
-  const volumes = Object.fromEntries(ownMounts.map(({ path, volume }) => [path, volume]));
+function filesOf(
+  container: AgentContainer,
+  mounts: readonly Mount[],
+  toolImage: string,
+): MemberFiles {
+  const { name: member, group, image, workload } = container;
+  const volumes = Object.fromEntries(mounts.map(({ path, name }) => [path, name]));
   const digests = digestsOf(workload!.uploads);
   return { member, spec: specOf(container), image, toolImage, group, volumes, digests };
 }

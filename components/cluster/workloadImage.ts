@@ -1,11 +1,12 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { PlannedBuild } from "../../lib/cluster/builds/builds.ts";
 import type { CheckedContainer } from "../../lib/cluster/containers/startCheck.ts";
-import type { InstanceData } from "../../lib/cluster/data/dataGuard.ts";
+import type { InstanceFolders } from "../../lib/cluster/data/imageFolders.ts";
 import type { HandlerCheckInput } from "../../lib/cluster/imageChecks/handlerCheck.ts";
 import type { PulledBase } from "../../lib/cluster/workloads/image.ts";
+import type { Mount } from "../../lib/docker/mounts.ts";
 import { workloadImageType } from "../../lib/naming/resourceTypes.ts";
-import { checkImageFolders } from "../stack/dataChecks.ts";
+import { checkedMounts, readImageFolders } from "../stack/dataChecks.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import { declareImageBuild } from "./imageBuild.ts";
 import { type BuiltImage, declareHandlerCheck } from "./memberImage.ts";
@@ -25,8 +26,8 @@ export interface WorkloadImageArgs {
   readonly handlerCheck?: Omit<HandlerCheckInput, "image"> | undefined;
   /** The container that must be able to start in the user's image. Undefined if the group's members stay as they are. */
   readonly container: CheckedContainer | undefined;
-  /** The data of the group's members, which is checked against the user's image. */
-  readonly data: readonly InstanceData[];
+  /** The data of the group's members by their names, which is checked against the user's image. */
+  readonly data: ReadonlyMap<string, InstanceFolders>;
 }
 
 /** The image of a group with a workload: the user's image, with Serf added. */
@@ -34,6 +35,8 @@ export class WorkloadImage extends pulumi.ComponentResource implements BuiltImag
   readonly ref: string;
   readonly name: pulumi.Output<string>;
   readonly id: pulumi.Output<string>;
+  /** The members' volumes for the folders of the user's image; undefined if a preview does not know that image. */
+  readonly mounts: Promise<ReadonlyMap<string, readonly Mount[]> | undefined>;
 
   constructor(name: string, args: WorkloadImageArgs, engine: ImageEngine) {
     const { base, baseName, serfImage, build, handlerCheck, container, data } = args;
@@ -54,12 +57,18 @@ export class WorkloadImage extends pulumi.ComponentResource implements BuiltImag
     };
     const baseImage = declareBase();
     // No member is replaced before all images are built.
-    const checked = knownValue(baseImage.id).then(async (id) => {
+    this.mounts = knownValue(baseImage.id).then(async (id) => {
       const ref = build.source.workloadImage!;
       if (container !== undefined) await checkStart(engine, { ref, id }, container, build.labels);
-      await checkImageFolders(engine, id ?? ref, data);
-      return baseImage.resource;
+      const ofId = id === undefined ? undefined : await readImageFolders(engine, id);
+      // The build falls back on the name, too.
+      const folders = ofId ?? (await readImageFolders(engine, ref));
+      const mounts = new Map(
+        [...data].map(([member, own]) => [member, checkedMounts(own, folders)]),
+      );
+      return ofId === undefined && pulumi.runtime.isDryRun() ? undefined : mounts;
     });
+    const checked = this.mounts.then(() => baseImage.resource);
     const image = declareImageBuild(
       name,
       { ...build, workloadImageId: baseImage.id },

@@ -312,8 +312,8 @@ export interface SerfWorkloadArgs {
    */
   readonly volumes?: Readonly<Record<string, string>>;
   /**
-   * Previous entries of volumes whose data the workload may start without. The volumes remain on the Docker engine: a
-   * map from names to absolute paths in the container. Default: none.
+   * The volumes whose data the workload may start without, and the folders of its image that need not last. No volume
+   * is deleted: a map from names to absolute paths in the container. Default: none.
    */
   readonly detachedVolumes?: Readonly<Record<string, string>>;
   /** Whether the member joins the cluster before its workload starts. Default: false. */
@@ -485,8 +485,8 @@ export interface SerfAppArgs {
    */
   readonly sharedVolumes?: Readonly<Record<string, string>>;
   /**
-   * Previous entries of volumes or sharedVolumes, or paths of host folders, whose data the app may start without. The
-   * data is not deleted: a map from names to absolute paths in the container. Default: none.
+   * The volumes and host folders whose data the app may start without, and the folders of its image that need not
+   * last. No volume is deleted: a map from names to absolute paths in the container. Default: none.
    */
   readonly detachedVolumes?: Readonly<Record<string, string>>;
   /**

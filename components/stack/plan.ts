@@ -1,6 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
 import { enginesWithData, type StackGroups } from "../../lib/cluster/data/groupVolumes.ts";
-import { workloadData } from "../../lib/cluster/data/instanceData.ts";
 import { StackData } from "../../lib/cluster/data/stackData.ts";
 import { volumeConflicts } from "../../lib/cluster/data/volumes.ts";
 import { Generations, plannedGenerations } from "../../lib/cluster/observe/generations.ts";
@@ -27,7 +26,7 @@ import { withBaseDigests } from "./baseDigests.ts";
 import { chooseBaseImages } from "./baseImages.ts";
 import { Change } from "./change.ts";
 import type { Cluster } from "./cluster.ts";
-import { checkData } from "./dataChecks.ts";
+import { checkWorkloadData } from "./dataChecks.ts";
 import { chooseEngine, type EngineChoice } from "./engineLink.ts";
 import { GroupContainers } from "./groupContainers.ts";
 import { backendToRecord, resolveOwner, readClusterState, userToRecord } from "./identity.ts";
@@ -113,7 +112,7 @@ export async function planStack<Plan, Chosen extends Topology>(
   await lock.releaseIfInline();
 
   const plan = completePlan(cluster, wanted, choice, observed, lock);
-  checkData(workloadData(plan, plan.agents.joiners));
+  await checkWorkloadData(plan, observed?.inventory.containers);
   describeChange(plan);
   return { plan: await layer.plan(plan, observed), topology };
 }

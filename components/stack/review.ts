@@ -1,9 +1,11 @@
 /** What the program contributes to a review, and to a preview without one. */
 import * as pulumi from "@pulumi/pulumi";
-import { containerArgs } from "../../lib/cluster/containers/args.ts";
+import { containerArgs, withMounts } from "../../lib/cluster/containers/args.ts";
 import { describeContainer } from "../../lib/cluster/containers/description.ts";
 import type { Secrets } from "../../lib/cluster/configuration/configurations.ts";
-import { specOf } from "../../lib/cluster/plan/agents.ts";
+import { imageMounts } from "../../lib/cluster/data/imageFolders.ts";
+import { workloadData } from "../../lib/cluster/data/instanceData.ts";
+import { keepsContainer } from "../../lib/cluster/rollout/plan.ts";
 import { commandInputs } from "../../lib/cluster/state/recorded.ts";
 import { labelList, labelsIn, memberLabel, workloadLabel } from "../../lib/naming/labels.ts";
 import { containerType } from "../../lib/naming/resourceTypes.ts";
@@ -89,7 +91,9 @@ function addressChanges(
 }
 
 /** The steps that Pulumi is going to plan for the recorded containers, as far as they are those of joiners and apps. */
-function expectedSteps({ recorded, agents, generations }: StackPlan): PreviewStep[] {
+function expectedSteps(plan: StackPlan): PreviewStep[] {
+  const { recorded, agents } = plan;
+  const data = workloadData(plan, agents.joiners);
   const planned = new Map(agents.joiners.map((member) => [member.name, member]));
   const containers = recorded.resources.filter(({ type }) => type === containerType);
   return containers.map(({ urn, type, outputs }) => {
@@ -99,17 +103,17 @@ function expectedSteps({ recorded, agents, generations }: StackPlan): PreviewSte
       return { op: "same", urn, oldState, newState: oldState };
     const member = planned.get(String(outputs["name"]));
     if (member === undefined) return { op: "delete", urn, oldState };
-    const { name, container, engine } = member;
-    const isSame =
-      recorded.specs.get(name) === specOf(container) &&
-      recorded.containers.get(name) === generations.ofContainer(name) &&
-      recorded.engines.get(name)?.name === engine;
+    const { name, container } = member;
     const labels = labelList(
       container.workload ? { [workloadLabel]: container.workload.source } : {},
     );
-    const { volumes } = containerArgs(name, describeContainer(container), {});
+    const ofImage = data.has(name) ? imageMounts(data.get(name)!) : [];
+    const volumes = withMounts(
+      containerArgs(name, describeContainer(container), {}).volumes,
+      ofImage,
+    );
     return {
-      op: isSame ? "same" : "replace",
+      op: keepsContainer(plan, member) ? "same" : "replace",
       urn,
       oldState,
       newState: { type, inputs: { labels, volumes } },

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
+import { resolve } from "node:path/posix";
 import { isDeepStrictEqual } from "node:util";
 import { dataMountsIn } from "../../lib/cluster/data/groupVolumes.ts";
-import { imageVolumePaths } from "../../lib/cluster/data/imageFolders.ts";
 import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
 import type { UsedImage } from "../../lib/cluster/workloads/build.ts";
 import {
@@ -27,6 +27,8 @@ import {
   workloadImageType,
 } from "../../lib/naming/resourceTypes.ts";
 import type { Program } from "../../lib/settings/program/program.ts";
+import { scratchFolders } from "../../lib/settings/program/volumes.ts";
+import { readImageFolders } from "./dataChecks.ts";
 import type { LayerInput } from "./layer.ts";
 import { refreshTag } from "./refreshTag.ts";
 import { isReadOnlyRun } from "./runMode.ts";
@@ -81,15 +83,15 @@ async function planPull(
 async function hasData(
   { engines, recorded }: LayerInput,
   group: string,
-  { detachedVolumes }: Program,
+  workload: Program,
   image: string,
 ): Promise<boolean> {
   const members = recorded.resources.filter(
     ({ type, outputs }) => type === containerType && labelIn(outputs, groupLabel) === group,
   );
   if (members.some(({ outputs }) => dataAmong(dataMountsIn(outputs)).length > 0)) return true;
-  const folders = (await imageVolumePaths(engines[0], image)) ?? [];
-  return folders.some((folder) => !Object.values(detachedVolumes).includes(folder));
+  const folders = (await readImageFolders(engines[0], image)) ?? [];
+  return folders.some((folder) => !scratchFolders(workload).includes(resolve(folder)));
 }
 
 /**

@@ -1,7 +1,8 @@
+import { isScratch } from "../cluster/containers/volumes.ts";
 import type { EngineError } from "../docker/api.ts";
 import type { Engine } from "../docker/engine.ts";
 import { inspect } from "../docker/inventory.ts";
-import { isAnonymous, isTemporary, reportedData } from "../docker/mounts.ts";
+import { reportedData } from "../docker/mounts.ts";
 import { startContainer } from "../docker/requests.ts";
 import type { Restarts } from "../docker/restarts.ts";
 import { requestThroughTunnel, connectFrom, ConnectionError } from "../docker/tunnel.ts";
@@ -63,6 +64,10 @@ export async function instanceState(
 ): Promise<InstanceState> {
   const { Image, Created, State, RestartCount, Config, HostConfig, NetworkSettings, Mounts } =
     await inspect(engine, container);
+  const lasting = Mounts.filter(
+    ({ Name = "", Destination }) =>
+      !isScratch({ name: Name, path: Destination }, Config.Labels ?? {}),
+  );
   const [endpoint] = Object.values(NetworkSettings.Networks ?? {});
   return {
     image: Image,
@@ -77,11 +82,10 @@ export async function instanceState(
     exitCode: State.ExitCode,
     address: endpoint?.IPAddress ?? "",
     aliases: endpoint?.Aliases ?? [],
-    volumes: Mounts.flatMap(({ Type, Name = "", Destination }) => {
-      const isScratch = isAnonymous(Name) && isTemporary(Destination);
-      return Type !== "volume" || isScratch || shared.includes(Name) ? [] : [Name];
-    }),
-    data: reportedData(Mounts).map(({ name }) => name),
+    volumes: lasting.flatMap(({ Type, Name = "" }) =>
+      Type !== "volume" || shared.includes(Name) ? [] : [Name],
+    ),
+    data: reportedData(lasting).map(({ name }) => name),
     stopTimeout: Config.StopTimeout ?? defaultStopTimeout,
     healthCommand: healthCommandOf(Config.Healthcheck, Config),
     isReportedUnhealthy: State.Health?.Status === "unhealthy",

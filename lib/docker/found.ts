@@ -78,6 +78,7 @@ export interface InspectedContainer {
   readonly RestartCount: number;
   readonly Config: {
     readonly Image: string;
+    readonly Hostname: string;
     readonly Cmd: readonly string[] | null;
     readonly Entrypoint: readonly string[] | null;
     readonly Env: readonly string[] | null;

@@ -65,6 +65,12 @@ export const checkCommandLabel = "serf.check-command";
 /** On a volume that an app's settings name: the folder for which it was created. */
 export const pathLabel = "serf.path";
 
+/** On a volume that no setting names: the folder of the image for which it was created. */
+export const imageFolderLabel = "serf.image-folder";
+
+/** On the container of an app or a workload: a JSON list of the folders that need not last. */
+export const scratchLabel = "serf.scratch";
+
 /**
  * On a data volume: the stack's owner when the volume was created. {@link ownerLabel} is only on the ownership record.
  */

@@ -1,6 +1,6 @@
 /** Describes the effect of a preview on the apps, in sentences. */
 import { recordedData } from "../cluster/containers/volumes.ts";
-import { entryOf } from "../cluster/data/dataGuard.ts";
+import { entryOf } from "../cluster/data/detachedVolumes.ts";
 import { irreversibleNote } from "../apps/release/outcome.ts";
 import {
   appLabel,

@@ -17,9 +17,15 @@ export function mountsIn(state: PreviewStep["oldState"]): Mount[] {
   return dataMountsIn(state?.inputs ?? {});
 }
 
+/** The volumes that a step's container is going to have. Before its image is known, those that it has are the best guess. */
+function nextMounts(step: PreviewStep): Mount[] {
+  return dataMountsIn(inputsOf(step));
+}
+
 /** Whether a step's container is going to be a member whose workload has volumes. */
-export function getsWorkloadVolumes({ newState }: PreviewStep): boolean {
-  return labelsIn(newState?.inputs?.["labels"]).has(workloadLabel) && mountsIn(newState).length > 0;
+export function getsWorkloadVolumes(step: PreviewStep): boolean {
+  const labels = labelsIn(step.newState?.inputs?.["labels"]);
+  return labels.has(workloadLabel) && nextMounts(step).length > 0;
 }
 
 /**
@@ -34,7 +40,7 @@ export function unusedDataNote(
 ): string[] {
   const inUse = steps
     .filter(getsWorkloadVolumes)
-    .flatMap(({ newState }) => mountsIn(newState).map(({ name }) => name));
+    .flatMap((step) => nextMounts(step).map(({ name }) => name));
   const names = removed
     .flatMap(({ oldState }) => mountsIn(oldState).map(({ name }) => name))
     .filter((name) => !isHidden(name) && !inUse.includes(name));
@@ -44,7 +50,7 @@ export function unusedDataNote(
 
 /** Warns of folders whose data stays behind in another volume or on another Docker engine. */
 export function abandonedDataWarnings(step: PreviewStep): string[] {
-  const { urn, op, oldState, newState } = step;
+  const { urn, op, oldState } = step;
   if (partsOf(urn).type !== containerType || op !== "replace") return [];
   const before = labelsIn(oldState?.inputs?.["labels"]);
   const labels = labelsIn(inputsOf(step)["labels"]);
@@ -55,7 +61,7 @@ export function abandonedDataWarnings(step: PreviewStep): string[] {
     previousEngine !== undefined &&
     !isHidden(previousEngine) &&
     previousEngine !== labels.get(engineLabel);
-  const mounts = mountsIn(newState);
+  const mounts = nextMounts(step);
   return mountsIn(oldState).flatMap(({ path, name }) => {
     const next = mounts.find((mount) => mount.path === path)?.name;
     if ([next, name, path].some(isHidden) || (next === undefined && !isWorkload)) return [];

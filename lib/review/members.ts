@@ -17,6 +17,7 @@ import {
   changedProperties,
   dockerNameOf,
   inputsOf,
+  isHidden,
   partsOf,
   type PreviewStep,
 } from "./preview.ts";
@@ -121,11 +122,13 @@ function changedInputs(step: PreviewStep): string[] {
   const [before, after] = [step.oldState?.inputs ?? {}, inputsOf(step)];
   const labelsOf = ({ labels }: typeof before) => Object.fromEntries(labelsIn(labels));
   return [
-    ...changedProperties(step).map((input) =>
-      input === "networksAdvanced" && differInAliasesOnly(before[input], after[input])
-        ? "aliases"
-        : input,
-    ),
+    ...changedProperties(step).map((input) => {
+      // They depend on a workload's image.
+      if (input === "volumes" && isHidden(step.newState?.inputs?.[input])) return "unknownVolumes";
+      const isAlias =
+        input === "networksAdvanced" && differInAliasesOnly(before[input], after[input]);
+      return isAlias ? "aliases" : input;
+    }),
     ...Object.keys(before).filter((input) => !(input in after)),
     ...differingKeys(labelsOf(before), labelsOf(after)),
   ];

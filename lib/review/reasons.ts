@@ -2,6 +2,7 @@
 import {
   engineLabel,
   filesLabel,
+  scratchLabel,
   secretsRevisionLabel,
   specLabel,
   templatesLabel,
@@ -64,6 +65,7 @@ const causes: readonly Cause[] = [
   },
   { inputs: filesLabel, settings: "workload.files", phrase: otherFiles },
   { inputs: templatesLabel, settings: "workload.templates", phrase: "a changed template" },
+  { inputs: scratchLabel, settings: "workload.detachedVolumes" },
   { inputs: "user", settings: "workload.user", phrase: "another user" },
   {
     inputs: `${secretsRevisionLabel} secrets`,
@@ -89,6 +91,7 @@ const causes: readonly Cause[] = [
     settings: "engines workload.volumes balancer.tls.email",
     phrase: "other volumes",
   },
+  { inputs: "unknownVolumes", settings: "engines workload.volumes" },
   { inputs: `${engineLabel} placement`, settings: "engines on", phrase: "another placement" },
   { inputs: `${specLabel} options`, settings: "agent", except: "agent.log_level" },
   { inputs: "stopTimeout", settings: "balancer.count" },

@@ -34,7 +34,9 @@ export function workloadSummary(steps: readonly PreviewStep[], maxUnavailable: n
   for (const [group, members] of Map.groupBy(running, (step) => labelsOf(step).get(groupLabel)!)) {
     const replaced = members.filter((step) => actionOf(step) === "replace");
     const removed = members.filter((step) => actionOf(step) === "delete");
-    const hasVolumes = members.some(({ oldState }) => mountsIn(oldState).length > 0);
+    const hasVolumes = members.some(
+      (step) => mountsIn(step.oldState).length > 0 || getsWorkloadVolumes(step),
+    );
     const loss = `loses its files there${hasVolumes ? ", except those in its volumes" : ""}`;
     if (removed.length > 0)
       notes.push(

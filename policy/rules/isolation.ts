@@ -3,7 +3,7 @@
  * values that are known to be safe.
  */
 import { BlockList, isIP } from "node:net";
-import { groupLabel, roleLabel, schedulerRole } from "../../lib/naming/labels.ts";
+import { groupLabel, roleLabel, schedulerRole, workloadLabel } from "../../lib/naming/labels.ts";
 import { allowOnly, checkEach } from "./allow.ts";
 import {
   containerRule,
@@ -41,8 +41,9 @@ export const isolation = [
       // The scheduler needs the socket to start jobs, and is unreachable without a network.
       const isScheduler =
         declaredLabels(inputs).get(roleLabel) === schedulerRole && networkMode === "none";
-      // An app's volumes include those that its image declares, which a preview does not know before the image exists.
-      const awaitsImage = isApp && volumes === unknownValue;
+      // A user's container has volumes for the folders of its image, which a preview does not know before the image exists.
+      const awaitsImage =
+        (isApp || declaredLabels(inputs).has(workloadLabel)) && volumes === unknownValue;
       return [
         ...(awaitsImage ? [] : checkEach("volumes", volumes, checkVolume)),
         ...checkEach("mounts", mounts, (mount) =>

@@ -1,12 +1,12 @@
 // The whole program never starts an app or a workload without its data, unless the user asks for that.
 import * as pulumi from "@pulumi/pulumi";
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { checkImageFolders } from "../../components/stack/dataChecks.ts";
+import { checkedMounts } from "../../components/stack/dataChecks.ts";
 import { isRefreshOrDestroy } from "../../components/stack/runMode.ts";
 import { appType } from "../../lib/naming/resourceTypes.ts";
 import { labels } from "./support/cluster.ts";
 import { FakeEngine, startable } from "./support/fakeEngine.ts";
-import { imageId, ofType, stateOf, told, types } from "./support/mocks.ts";
+import { labelsIn, ofType, stateOf, told, types } from "./support/mocks.ts";
 import { deploy, deployWatched } from "./support/program.ts";
 import {
   accepted,
@@ -48,19 +48,13 @@ describe.each(Object.entries({ ...modes, "an up after a stop": stopped }))("%s",
         const site = mode(await running({ db: { ...db, kind: from } }));
         const message = await refusal(site, { db: { ...app, kind } });
         expect(message).toContain(`groups.db.${kind} would start without its data in /data`);
-        expect(message).toMatch(/`volumes: \{ db: \/data \}`.*`detachedVolumes: \{ db: \/data \}`/);
+        expect(message).toMatch(
+          /`volumes: \{ db: \/data \}`.*`detachedVolumes: \{ db(@moved)?: \/data \}`/,
+        );
       }
     },
   );
 
-  test("refuses a workload without the volume that its app had for the image", async () => {
-    expect(await refusal(mode(await running({ db: {} })), { db: { kind: "workload" } })).toMatch(
-      /groups.db.workload would start without .* serf-test-db-1-data.*`volumes: \{ data: \/(data|FOLDER) \}`/,
-    );
-  });
-});
-
-describe.each(Object.entries(modes))("%s", (_, mode) => {
   test.each(kinds)("refuses a renamed group with %s", async (kind) => {
     const site = mode(await running({ db: { ...db, kind } }));
     expect(await refusal(site, { store: { ...db, kind } })).toContain(
@@ -68,6 +62,92 @@ describe.each(Object.entries(modes))("%s", (_, mode) => {
     );
   });
 
+  test.each(kinds)(
+    "refuses an entry of detachedVolumes for a volume that %s uses",
+    async (kind) => {
+      const site = mode(await running({ db: { ...db, kind } }));
+      const detachedVolumes = { db: "/data" };
+      expect(await refusal(site, { db: { ...db, kind, detachedVolumes } })).toContain(
+        `groups.db.${kind}.detachedVolumes has db, but the ${kind} keeps its data in /data there`,
+      );
+    },
+  );
+});
+
+describe("the folder of an image", () => {
+  const kept = [{ "/data": "serf-test-db-1-data" }];
+
+  test.each(changes)("keeps its volume from %s to %s, also after a stop", async (from, kind) => {
+    for (const mode of [modes["an up"], stopped]) {
+      const site = mode(await running({ db: { kind: from } }));
+      const { mounts, warnings } = await accepted(site, { db: { kind, user: "2" } });
+      expect(mounts).toEqual(kept);
+      expect(warnings).not.toContain("/data");
+    }
+  });
+
+  test.each(kinds)("keeps its volume when the %s comes to list it", async (kind) => {
+    const site = await running({ db: { kind } });
+    expect((await accepted(site, { db: { kind, volumes: { data: "/data" } } })).mounts).toEqual(
+      kept,
+    );
+    expect(await refusal(site, { db: { kind, volumes: { rows: "/data" } } })).toContain(
+      "To keep the data, set `volumes: { data: /data }`",
+    );
+  });
+
+  test.each(kinds)("has no volume as long as the %s says that it need not last", async (kind) => {
+    const site = await running({ db: { kind, detachedVolumes: { data: "/data" } } });
+    expect(site.engines[0].volumes).toEqual([]);
+    const { mounts, declared } = await accepted(site, { db: { kind } });
+    expect(mounts).toEqual(kept);
+    expect(declared.filter(isInstance).map(labelsIn)).not.toHaveProperty(["0", "serf.scratch"]);
+    expect(site.engines[0].containers[0]!.labels).toHaveProperty(["serf.scratch"], '["/data"]');
+  });
+
+  test("is known without the image for a member that stays, so that a preview is empty", async () => {
+    const apps = { db: { kind: "workload" } };
+    const site = modes["a preview without an engine"](await running(apps));
+    expect((await accepted(site, apps)).mounts).toEqual(kept);
+  });
+});
+
+describe("a workload with data in an unnamed volume", () => {
+  const workload = { kind: "workload", count: 2 };
+  async function earlier() {
+    const site = await running({ db: { ...workload, detachedVolumes: { data: "/data" } } });
+    const [engine] = site.engines;
+    engine.containers = engine.containers.map((container, index) => {
+      const labels = { ...container.labels, "serf.scratch": "" };
+      const volumes = { "/data": String(index).repeat(64) };
+      return { ...container, name: `serf-test-db-${index + 1}`, labels, volumes };
+    });
+    return site;
+  }
+
+  test.each<Apps>([{}, { db: { kind: "workload" } }, { db: { count: 2 } }, { store: workload }])(
+    "is not removed by the change to %j",
+    async (apps) => {
+      expect(await refusal(await earlier(), apps)).toContain(
+        "serf-test-db-2 has its data in /data in an unnamed volume, which this change would delete.",
+      );
+    },
+  );
+
+  test("is replaced one member at a time, each after its preparation", async () => {
+    const site = modes["a preview"](await earlier());
+    const { warnings } = await accepted(site, { db: workload });
+    expect(warnings).toContain("except those in its volumes");
+    expect(warnings).not.toContain("is down meanwhile");
+  });
+
+  test("may lose it if it need not last", async () => {
+    const apps = { db: { kind: "workload", detachedVolumes: { data: "/data" } } };
+    expect((await accepted(modes["a preview"](await earlier()), apps)).mounts).toEqual([{}]);
+  });
+});
+
+describe.each(Object.entries(modes))("%s", (_, mode) => {
   test("refuses to take a writable host folder from an app without confirmation", async () => {
     const hostFolders = { "/files": "/srv/db-1-a.b", "/media": "/mnt:ro" };
     const site = mode(await running({ db: { hostFolders } }));
@@ -96,7 +176,6 @@ describe.each(Object.entries(modes))("%s", (_, mode) => {
     await accepted(site, {
       db: {
         kind: "workload",
-        volumes: { data: "/data" },
         detachedVolumes: { "/srv/db": "/files" },
       },
     });
@@ -109,7 +188,7 @@ describe.each(Object.entries(modes))("%s", (_, mode) => {
     const site = mode(await running({ db, "db-2": {} }));
     const message = await refusal(site, { db, store: {} });
     expect(message).toMatch(
-      /groups\.store\.app .* \/data.*-db-2-1-data.*group db-2.*`detachedVolumes: \{ data: \/data \}`/,
+      /groups\.store\.app .* \/data.*-db-2-1-data.*group db-2.*`detachedVolumes: \{ db-2\/data: \/data \}`/,
     );
     expect(message).not.toContain("`volumes:");
   });
@@ -236,24 +315,11 @@ test("Pulumi may delete no volume with data, whether or not its group still exis
 
 test("a workload gets its app's volumes as they are recorded, and takes them over first", async () => {
   const site = await running({ db });
-  const { mounts, declared } = await accepted(modes["a preview"](site), {
-    db: { ...db, kind: "workload" },
-  });
+  const { mounts, declared } = await accepted(site, { db: { ...db, kind: "workload" } });
   expect(mounts).toEqual([{ "/data": "serf-test-db-1-db", "/x": "serf-test-db-1-x" }]);
   const recorded = site.state!.find(({ urn }) => urn.endsWith("::db-1-db"))!;
   expect(recorded.outputs).toMatchObject(ofType(declared, types.volume)["db-1-db"]!.inputs);
   expect(told(declared, "db-1-preparation")).toHaveProperty("data.length", 2);
-});
-
-test("a workload is told what to add for a folder of its image", async () => {
-  const warningsOf = async (settings: object) =>
-    (await accepted({ engines: [keepingEngine()] }, { db: { kind: "workload", ...settings } }))
-      .warnings;
-  expect(await warningsOf({ volumes: { data: "/data/inner" } })).toMatch(
-    /groups.db.workload keeps data in \/data, .*`volumes: \{ NAME: \/data \}`/,
-  );
-  for (const key of ["volumes", "detachedVolumes"])
-    expect(await warningsOf({ [key]: { data: "/data/" } })).not.toContain("keeps data");
 });
 
 test("a preview warns when an app's data goes offline, and only then", async () => {
@@ -337,44 +403,33 @@ describe("an app starts empty with a warning", () => {
       "The volume serf-test-db-1-db is gone from the engine, so its app starts with an empty /data.",
     );
   });
-
-  test("if its group was renamed while the stack was stopped", async () => {
-    const site = stopped(await running({ "db-2": {} }));
-    expect((await accepted(site, { store: {} })).warnings).toMatch(
-      /groups\.store\.app starts with an empty \/data.*-db-2-1-data/,
-    );
-  });
-
-  test("also in a preview if the user has created the volume of the previous name", async () => {
-    const engine = new FakeEngine();
-    const preview = () =>
-      accepted({ engines: [engine], preview: true }, { renamed: { volumes: { rows: "/rows" } } });
-    expect((await preview()).warnings).toBe("");
-    engine.addVolume("serf-test-own-1-rows");
-    expect((await preview()).warnings).toMatch(
-      /groups\.renamed\.app starts with an empty \/rows.*-own-1-rows/,
-    );
-  });
 });
 
-test("a workload without a volume for its image's VOLUME gets a warning", async () => {
-  const { warnings } = await accepted({ engines: [keepingEngine()] }, { db: { kind: "workload" } });
-  expect(warnings).toContain("The image of groups.db.workload keeps data in /data");
+test("a group that was renamed while the stack was stopped is refused if the user has created its volume", async () => {
+  const site = { engines: [new FakeEngine()] as const, preview: true };
+  const renamed = { volumes: { rows: "/rows" } };
+  expect((await accepted(site, { renamed })).warnings).toBe("");
+  site.engines[0].addVolume("serf-test-own-1-rows");
+  expect(await refusal(site, { renamed })).toContain("`detachedVolumes: { own/rows: /rows }`");
+  await accepted(site, { renamed: { ...renamed, detachedVolumes: { "own/rows": "/rows" } } });
 });
 
 // In the whole program this refusal rejects the inputs of resources, which Pulumi's mocks leave unhandled.
-test("a workload's volume may not move away from its image's VOLUME", async () => {
+test("a workload's volume may not move away from its image's VOLUME", () => {
   const name = "serf-test-db-1-db";
   const previous = [{ name, path: "/data", isDeclared: true }];
   const member = {
     kind: "workload",
     group: "db",
+    prefix: "serf-test-db-1",
     detached: {},
+    scratch: [],
     stored: [],
     previous,
+    carried: previous,
     declared: [{ name, path: "/other" }],
   } as const;
-  await expect(checkImageFolders(keepingEngine(), imageId, [member])).rejects.toThrow(
+  expect(() => checkedMounts(member, ["/data"])).toThrow(
     "groups.db.workload would start without its data in /data",
   );
 });

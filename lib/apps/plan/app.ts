@@ -8,7 +8,7 @@ import type { Mount } from "../../docker/mounts.ts";
 import { groupLabel, type Labels, originLabels } from "../../naming/labels.ts";
 import { preparationName } from "../../naming/names.ts";
 import type { App } from "../../settings/apps/app.ts";
-import type { InstanceData } from "../../cluster/data/dataGuard.ts";
+import type { InstanceFolders } from "../../cluster/data/imageFolders.ts";
 import type { RecordedInstance } from "../recorded.ts";
 import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
@@ -70,9 +70,7 @@ export interface PlannedInstance extends PlannedContainer {
   /** Whether that container is kept, unless its image has another ID now. */
   readonly isUnchanged: boolean;
   readonly volumes: readonly PlannedVolume[];
-  /** The name prefix of its volumes. */
-  readonly volumePrefix: string;
-  readonly data: InstanceData;
+  readonly data: InstanceFolders;
 }
 
 export function planApp(context: AppContext, groupApp: GroupApp): AppPlan {
@@ -130,7 +128,6 @@ function planInstance(
     volumes: ownMounts(context.names.prefix, id, groupApp.app).map((mount) =>
       planVolume(context, mount, "app"),
     ),
-    volumePrefix: `${context.names.prefix}-${id}`,
     data: appInstanceData(context, groupApp, instance),
   };
 }

@@ -1,24 +1,25 @@
 /** The volumes of an app's instances, and what the data guard needs to know about them. */
-import { type DeclaredMount, ownMounts } from "../../cluster/containers/volumes.ts";
-import { imageVolumePaths } from "../../cluster/data/imageFolders.ts";
+import { type DeclaredMount, ownMounts, scratchIn } from "../../cluster/containers/volumes.ts";
+import { type InstanceFolders, previewedLosses } from "../../cluster/data/imageFolders.ts";
 import { instanceData } from "../../cluster/data/instanceData.ts";
 import type { PlacedMember } from "../../cluster/plan/members.ts";
 import { engineNamed } from "../../docker/engine.ts";
 import { dataAmong, isHostFolder, type Mount } from "../../docker/mounts.ts";
-import { appLabel, groupLabel } from "../../naming/labels.ts";
+import { appLabel, groupLabel, scratchLabel } from "../../naming/labels.ts";
 import { joinerId } from "../../naming/names.ts";
 import { hostFoldersOf, sharedVolumesOf } from "../../settings/apps/mounts.ts";
-import { entryOf, type InstanceData, likelyLosses } from "../../cluster/data/dataGuard.ts";
+import { scratchFolders } from "../../settings/program/volumes.ts";
+import type { InstanceData } from "../../cluster/data/dataGuard.ts";
+import { entryOf } from "../../cluster/data/detachedVolumes.ts";
 import {
   type GroupVolume,
   imageVolumeName,
   type KnownVolume,
 } from "../../cluster/data/groupVolumes.ts";
-import { dataFolders } from "../dataFolders.ts";
 import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
 import { imageRefOf } from "./images.ts";
-import { withSameSettings } from "./instanceSpec.ts";
+import { unchangedContainer, withSameSettings } from "./instanceSpec.ts";
 
 /**
  * The volumes that all instances of a group share. A volume that used to belong to the first instance keeps its name,
@@ -73,10 +74,18 @@ export function appInstanceData(
   context: AppContext,
   groupApp: GroupApp,
   instance: PlacedMember,
-): InstanceData {
-  const { names, data, appState } = context;
+): InstanceFolders {
+  const { names, data, appState, recordedApps } = context;
   const { group, app } = groupApp;
   const { id, name, engine } = instance;
+  const recorded = recordedApps.apps.get(name);
+  const ofState = [...(recorded?.volumes ?? [])].map(([path, name]) => ({ path, name }));
+  const unnamed = data
+    .unnamedIn(recorded?.container)
+    .filter(({ path }) => !recorded!.volumes.has(path));
+  const served = data.lastWorkload(name) ?? appState.releasedContainer(name);
+  const last = served && { ...served, mounts: [...served.mounts, ...unnamed] };
+  const unchanged = unchangedContainer(context, groupApp, instance);
   return instanceData(context, {
     kind: "app",
     group,
@@ -89,7 +98,11 @@ export function appInstanceData(
       ...ownMounts(names.prefix, id, app),
       ...hostFoldersOf(app).map(({ path, source }) => ({ path, name: source })),
     ],
-    last: data.lastWorkload(name) ?? appState.releasedContainer(name),
+    last,
+    prefix: `${names.prefix}-${id}`,
+    // No container is replaced just to take a volume from it.
+    scratch: unchanged ? scratchIn(unchanged.labels.get(scratchLabel)) : scratchFolders(app),
+    carried: [...ofState, ...unnamed, ...(data.lastWorkload(name)?.mounts ?? [])],
     volumesOfOthers: volumesOfOthers(context, groupApp),
     impliedSuccessorOf: (volume) => successorFromSameImage(context, groupApp, instance, volume),
   });
@@ -114,11 +127,15 @@ function successorFromSameImage(
   return { path, name: imageVolumeName(`${names.prefix}-${id}`, path) };
 }
 
-/** The data of the instances whose settings change. */
+/** The data of the instances whose settings change. `detachedVolumes` may change without them. */
 export function changedInstanceData(context: AppContext): InstanceData[] {
   return context.apps.flatMap((app) =>
     app.instances
-      .filter((instance) => withSameSettings(context, app, instance) === undefined)
+      .filter(
+        (instance) =>
+          withSameSettings(context, app, instance) === undefined ||
+          Object.keys(app.app.detachedVolumes).length > 0,
+      )
       .map((instance) => appInstanceData(context, app, instance)),
   );
 }
@@ -154,21 +171,16 @@ export function splitDataWarnings(context: AppContext): string[] {
   });
 }
 
-/**
- * The data in the user's own volumes that instances without a container would start without. An `up` finds that out from
- * the image, which a preview neither builds nor pulls.
- */
-export async function previewedLosses(context: AppContext): Promise<string[]> {
+/** The {@link previewedLosses} of all instances. */
+export async function previewedAppLosses(context: AppContext): Promise<string[]> {
   const losses = context.apps.flatMap((app) =>
-    app.instances.map(async (instance) => {
-      const data = appInstanceData(context, app, instance);
-      if (data.previous !== undefined || !data.stored.some(({ isOfUser }) => isOfUser)) return [];
-      const engine = engineNamed(context.engines, instance.engine);
-      const image = imageRefOf(context, app);
-      if ((await imageVolumePaths(engine, image)) === undefined) return likelyLosses(data);
-      const prefix = `${context.names.prefix}-${instance.id}`;
-      return (await dataFolders(engine, image, data, prefix, undefined)).losses;
-    }),
+    app.instances.map((instance) =>
+      previewedLosses(
+        engineNamed(context.engines, instance.engine),
+        imageRefOf(context, app),
+        appInstanceData(context, app, instance),
+      ),
+    ),
   );
   return (await Promise.all(losses)).flat();
 }

@@ -9,12 +9,20 @@ import {
   withoutSecretValues,
 } from "../../cluster/containers/userContainer.ts";
 import { dependenciesOf, type Dependency } from "../../cluster/containers/dependencies.ts";
+import { scratchIn } from "../../cluster/containers/volumes.ts";
 import type { PlacedMember } from "../../cluster/plan/members.ts";
 import { hasUnknownLabel } from "../../docker/images/savedPlan.ts";
 import { maskedVariables } from "../../docker/secrets.ts";
-import { appLabel, engineLabel, generationLabel, specLabel } from "../../naming/labels.ts";
+import {
+  appLabel,
+  engineLabel,
+  generationLabel,
+  scratchLabel,
+  specLabel,
+} from "../../naming/labels.ts";
 import { containsUnknown, orUnknown, unknownString } from "../../naming/resourceTypes.ts";
 import type { App } from "../../settings/apps/app.ts";
+import { scratchFolders } from "../../settings/program/volumes.ts";
 import type { RecordedInstance } from "../recorded.ts";
 import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
@@ -152,7 +160,10 @@ export function withSameSettings(
   instance: PlacedMember,
 ): RecordedInstance | undefined {
   const recorded = context.recordedApps.apps.get(instance.name);
+  const scratch = scratchFolders(groupApp.app);
   const isSame =
+    // A folder that has to last from now on needs a volume.
+    scratchIn(recorded?.labels.get(scratchLabel)).every((folder) => scratch.includes(folder)) &&
     recorded?.labels.get(engineLabel) === instance.engine &&
     recorded?.labels.get(specLabel) ===
       instanceSpec(groupApp, instance.id, recorded, appDependencies(context, groupApp, instance));

@@ -1,5 +1,6 @@
 import type * as docker from "@pulumi/docker";
 import type * as pulumi from "@pulumi/pulumi";
+import type { Mount } from "../../docker/mounts.ts";
 import {
   type AgentRole,
   engineLabel,
@@ -135,6 +136,16 @@ export function containerArgs<Network extends pulumi.Input<string> = string>(
     ...(description.network.name !== hostNetwork && { networksAdvanced: networks }),
     ...(ports.length > 0 && { ports: ports.map(portArgs) }),
   } satisfies docker.ContainerArgs;
+}
+
+export function withMounts(
+  volumes: ContainerInputs["volumes"],
+  mounts: readonly Mount[],
+): ContainerInputs["volumes"] {
+  return [
+    ...volumes,
+    ...mounts.map(({ name, path }) => ({ volumeName: name, containerPath: path })),
+  ];
 }
 
 /** @param user default: the image's. */

@@ -2,10 +2,12 @@
 import type { Engine } from "../../docker/engine.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { listOwnContainers } from "../../docker/inventory.ts";
+import { isSameFolder } from "../../docker/mounts.ts";
 import { createVolume, stopContainer } from "../../docker/requests.ts";
 import { isAppRole, type Labels, roleLabel, specLabel } from "../../naming/labels.ts";
 import { prepareVolumeFiles, type VolumeFiles } from "../files/volumeFiles.ts";
 import { removeContainers } from "./lifecycle.ts";
+import { copyUnnamedVolumes, unnamedVolumesOf } from "./unnamedVolumes.ts";
 
 export interface LabelledVolume {
   readonly name: string;
@@ -49,7 +51,10 @@ export async function prepareMember(
   const { labels, volumes, volumeLabels, displaces, claims, data, files } = input;
   for (const name of volumes) await createVolume(engine, name, volumeLabels);
   if (data !== undefined) await takeOverVolumes(engine, labels, data, exclusively);
-  if (files !== undefined) await prepareFiles(engine, labels, files);
+  if (files !== undefined) {
+    await takeOverUnnamedData(engine, labels, files);
+    await prepareFiles(engine, labels, files);
+  }
   const holdsClaimedPort = ({ name, published }: FoundContainer) =>
     name !== claims?.member &&
     published.some((binding) => claims?.ports.includes(binding.split(":").at(-1)!));
@@ -57,6 +62,27 @@ export async function prepareMember(
     (container) => displaces.includes(container.name) || holdsClaimedPort(container),
   );
   await Promise.all(displaced.map(({ id }) => stopContainer(engine, id)));
+}
+
+/**
+ * The previous container is removed here, and not left to Pulumi: after an interruption it could start again and write,
+ * while the state has this preparation as done.
+ */
+async function takeOverUnnamedData(
+  engine: Engine,
+  labels: Labels,
+  files: MemberFiles,
+): Promise<void> {
+  const found = (await listOwnContainers(engine, labels)).find(({ name }) => name === files.member);
+  if (found === undefined) return;
+  const copies = unnamedVolumesOf(found).flatMap((mount) =>
+    Object.entries(files.volumes)
+      .filter(([path]) => isSameFolder(path, mount.path))
+      .map(([, target]) => ({ ...mount, target })),
+  );
+  if (copies.length === 0) return;
+  await copyUnnamedVolumes(found, copies, labels, files.toolImage);
+  await removeContainers(engine, [found]);
 }
 
 async function prepareFiles(engine: Engine, labels: Labels, files: MemberFiles): Promise<void> {

@@ -12,11 +12,18 @@ import {
   isTemporary,
   type Mount,
 } from "../../docker/mounts.ts";
-import type { Program } from "../../settings/program/program.ts";
+import { namesItsFolder } from "../../settings/program/volumes.ts";
+import {
+  detachingKey,
+  type Entries,
+  entriesInUse,
+  entryOf,
+  isDetached,
+} from "./detachedVolumes.ts";
 import { type GroupVolume, imageVolumeName } from "./groupVolumes.ts";
 
 interface PreviousMount extends Mount {
-  /** Whether only the settings can keep the mount. An app keeps that for a VOLUME instruction of its image by itself. */
+  /** Whether only the settings can keep the mount. That for a VOLUME instruction of the image is kept without them. */
   readonly isDeclared: boolean;
 }
 
@@ -27,8 +34,10 @@ interface StoredVolume {
   readonly path: string | undefined;
   /** Whether the user has created it, and not the stack. Default: false. */
   readonly isOfUser?: boolean;
-  /** The engine that has it, if the instance's engine does not. */
-  readonly otherEngine?: string | undefined;
+  /** The image's VOLUME for which it was created. Default: none, or an older version created it. */
+  readonly imageFolder?: string | undefined;
+  /** The engines that have it, if the instance's engine does not. Default: none. */
+  readonly otherEngines?: readonly string[];
 }
 
 /** A volume of a group that has no instances any more, and which may be the instance's group under its old name. */
@@ -37,20 +46,14 @@ export interface OrphanedVolume extends Pick<GroupVolume, "name" | "group" | "pa
   readonly isReplaced: boolean;
 }
 
-export interface InstanceData {
-  /** The key of its settings in the group. */
-  readonly kind: "app" | "workload";
-  readonly group: string;
-  readonly detached: Program["detachedVolumes"];
-  /** The mounts that the settings name now. */
-  readonly declared: readonly Mount[];
+export interface InstanceData extends Entries {
   /** The volumes and writable host folders of the instance's last container; undefined if there is none, as after a destroy. */
   readonly previous: readonly PreviousMount[] | undefined;
   readonly stored: readonly StoredVolume[];
   /** Default: none. */
   readonly orphaned?: readonly OrphanedVolume[];
-  /** The names of other groups' shared volumes, by their keys such as `web/uploads`. Default: none. */
-  readonly volumesOfOthers?: ReadonlyMap<string, string>;
+  /** The keys of the existing volumes of all its group's instances. Default: none. */
+  readonly groupKeys?: readonly string[];
   /** The engine that the instance is leaving. Default: it stays. */
   readonly leftEngine?: string | undefined;
 }
@@ -70,14 +73,19 @@ export interface ImageData {
  */
 export function dataLosses(instance: InstanceData, image?: ImageData): string[] {
   const { declared, leftEngine } = instance;
+  const mounts = [...declared, ...(image?.mounts ?? [])];
   // Without a container, only its volumes show where an instance has run.
-  const stranded = (instance.previous ? [] : instance.stored).flatMap(({ name, otherEngine }) => {
-    const mount = declared.find((candidate) => candidate.name === name);
-    const isLost = mount && otherEngine !== undefined && !mayBeLost(mount, instance);
-    return isLost ? describeLoss(mount, instance, otherEngine) : [];
-  });
+  const stranded = (instance.previous ? [] : instance.stored).flatMap(
+    ({ name, otherEngines = [] }) => {
+      const mount = mounts.find((candidate) => candidate.name === name);
+      return otherEngines.flatMap((engine) =>
+        mount && !mayBeLost(mount, instance, engine) ? describeLoss(mount, instance, engine) : [],
+      );
+    },
+  );
   const lost = lostMounts(instance, image);
-  return [...lost.map((mount) => describeLoss(mount, instance, leftEngine)), ...stranded];
+  const losses = lost.map((mount) => describeLoss(mount, instance, leftEngine));
+  return [...entriesInUse(instance, declared), ...losses, ...stranded];
 }
 
 /** The previous mounts that an instance would start without, although `detachedVolumes` does not list them. */
@@ -85,24 +93,24 @@ export function lostMounts(instance: InstanceData, image: ImageData | undefined)
   const { declared, leftEngine } = instance;
   const isLost = ({ path, name, isDeclared }: PreviousMount) => {
     if (leftEngine !== undefined) return true;
-    if (image?.mounts.some((mount) => mount.path === path && mount.name === name)) return false;
-    const successor = declared.find((mount) => mount.path === path);
+    const isHere = (folder: string) => isSameFolder(folder, path);
+    if (image?.mounts.some((mount) => isHere(mount.path) && mount.name === name)) return false;
+    const successor = declared.find((mount) => isHere(mount.path));
     if (successor !== undefined) return !isSameFolder(successor.name, name);
     // A volume may move to another folder, unless the image still keeps its data in this one.
     const hasMoved = declared.some((mount) => mount.name === name);
-    return hasMoved ? (image?.folders.includes(path) ?? false) : isDeclared;
+    return hasMoved ? (image?.folders.some(isHere) ?? false) : isDeclared;
   };
   const previous = instance.previous ?? mountsAsStored(instance);
   return [
     ...previous.filter(isLost),
     ...unusedVolumes(instance, image),
-    // A group that is removed while another gets an empty volume at the same folder has probably been renamed.
-    ...replacedOrphans(instance, image?.mounts ?? []).filter(({ isMounted }) => isMounted),
-  ].filter((mount) => !mayBeLost(mount, instance));
+    ...replacedOrphans(instance, image?.mounts ?? []),
+  ].filter((mount) => !mayBeLost(mount, instance, leftEngine));
 }
 
 /**
- * For a preview that cannot know an app's image: the user's own volumes that the app would start without, unless that
+ * For a preview that cannot know the image: the user's own volumes that the instance would start without, unless that
  * image has the folders after which they are named. Such a volume has no label that says where it was mounted.
  */
 export function likelyLosses(instance: InstanceData): string[] {
@@ -120,43 +128,31 @@ export function likelyLosses(instance: InstanceData): string[] {
   );
 }
 
-/**
- * Warns of each new, empty volume at a folder where a group that was removed earlier has left data. That group may have
- * been renamed while the stack was stopped, but it may just as well be unrelated.
- *
- * @param imageMounts as in {@link ImageData}, for the warnings that depend on the image. Default: those that do not, and
- * that a preview can thus give.
- */
-export function leftBehindWarnings(
-  instance: InstanceData,
-  imageMounts?: readonly Mount[],
-): string[] {
-  return replacedOrphans(instance, imageMounts ?? [])
-    .filter(({ isReplaced }) => isReplaced === (imageMounts === undefined))
-    .filter((orphan) => !orphan.isMounted && !mayBeLost(orphan, instance))
-    .map(
-      ({ path, name, group }) =>
-        `groups.${instance.group}.${instance.kind} starts with an empty ${path}. The volume ${name} has the data that the removed group ` +
-        `${group} had there; if you have renamed that group, copy the data as docs/containers/data.md shows.`,
-    );
+function mayBeLost(mount: Mount, instance: InstanceData, leftEngine: string | undefined): boolean {
+  return isDetached(mount, instance, leftEngine) || isTemporary(mount.path);
 }
 
-function mayBeLost({ path, name }: Mount, instance: InstanceData): boolean {
-  const isConfirmed = !isAnonymous(name) && instance.detached[entryOf(name, instance).key] === path;
-  return isConfirmed || isTemporary(path);
-}
-
-/** The volumes of removed groups at whose folders a new instance gets an empty volume. */
-function replacedOrphans(instance: InstanceData, imageMounts: readonly Mount[]) {
+/** The volumes of removed groups at whose folders a new instance gets an empty volume. It has probably been renamed. */
+function replacedOrphans(instance: InstanceData, imageMounts: readonly Mount[]): Mount[] {
   const { previous, stored, orphaned = [] } = instance;
   if (previous !== undefined) return [];
   const empty = imageMounts.filter(({ name }) => !stored.some((volume) => volume.name === name));
   return orphaned.flatMap((orphan) => {
-    const path = orphan.isReplaced
-      ? orphan.path
-      : empty.find((mount) => wasMountedAt(orphan, mount.path))?.path;
-    return path === undefined ? [] : [{ ...orphan, path }];
+    const successor = empty.find(
+      ({ name, path }) => wasMountedAt(orphan, path) && mayReplace(name, orphan, instance),
+    );
+    const path = orphan.isReplaced ? orphan.path : successor?.path;
+    return path === undefined ? [] : [{ name: orphan.name, path }];
   });
+}
+
+/** A group that has had such a volume beside the unused one of a removed group merely grows. */
+export function mayReplace(
+  volume: string,
+  { isMounted }: Pick<GroupVolume, "isMounted">,
+  { group, groupKeys = [] }: Pick<InstanceData, "group" | "groupKeys">,
+): boolean {
+  return isMounted || !groupKeys.includes(entryOf(volume, { group }).key);
 }
 
 /** Whether a volume had the data of a folder. An image's volume has no label with its folder, but is named after it. */
@@ -165,7 +161,7 @@ export function wasMountedAt(
   folder: string,
 ): boolean {
   if (volume.path !== undefined) return isSameFolder(volume.path, folder);
-  return `-${entryOf(volume.name, volume).key}` === imageVolumeName("", folder);
+  return `-${entryOf(volume.name, { group: volume.group }).key}` === imageVolumeName("", folder);
 }
 
 /** The last container's mounts, reconstructed from the volumes' labels. */
@@ -176,52 +172,28 @@ function mountsAsStored({ stored, declared }: InstanceData): PreviousMount[] {
         mount.path === path &&
         stored.some((volume) => volume.name === mount.name && volume.path === path),
     );
-  return stored.flatMap(({ name, path }) =>
-    path === undefined || isInPlace(path) ? [] : [{ name, path, isDeclared: true }],
+  return stored.flatMap(({ name, imageFolder, path = imageFolder }) =>
+    path === undefined || isInPlace(path) ? [] : [{ name, path, isDeclared: !imageFolder }],
   );
 }
 
 /** The volumes with an unknown path that an instance without a container would leave unused. */
 function unusedVolumes(instance: InstanceData, image: ImageData | undefined): Mount[] {
-  const { kind, group, previous, stored, declared, detached } = instance;
+  const { group, previous, stored, declared, detached } = instance;
   if (previous !== undefined) return [];
   const mounts = [...declared, ...(image?.mounts ?? [])];
   const isEmpty = ({ name }: Mount) => !stored.some((volume) => volume.name === name);
-  const areAllKnown = image !== undefined || kind === "workload";
   return stored
     .filter(({ name, path }) => path === undefined && !mounts.some((mount) => mount.name === name))
     .filter(({ name }) => !Object.hasOwn(detached, entryOf(name, instance).key))
-    .flatMap(({ name, isOfUser }) => {
+    .flatMap(({ name }) => {
       const successor = mounts.find(({ path }) =>
         wasMountedAt({ name, group, path: undefined }, path),
       );
       if (successor && isEmpty(successor)) return [{ name, path: successor.path }];
-      // The group's app has had it for a folder of its image.
-      if (kind === "workload" && !isOfUser) return successor ? [] : [{ name, path: unknownFolder }];
-      const empty = areAllKnown ? mounts.find(isEmpty) : undefined;
+      const empty = image && mounts.find(isEmpty);
       return empty ? [{ name, path: empty.path }] : [];
     });
-}
-
-const unknownFolder = "/FOLDER";
-
-/**
- * The entry of the settings that a volume is named after: `PREFIX-GROUP-INDEX-KEY`, with the index 0 if it is shared.
- * The key of a host folder is its path on the host.
- */
-export function entryOf(
-  volume: string,
-  instance: Pick<InstanceData, "group" | "volumesOfOthers" | "orphaned">,
-): { readonly key: string; readonly isShared: boolean } {
-  if (isHostFolder({ name: volume })) return { key: volume, isShared: true };
-  const { volumesOfOthers = new Map<string, string>(), orphaned } = instance;
-  const [borrowedKey] = [...volumesOfOthers].find(([, name]) => name === volume) ?? [];
-  if (borrowedKey !== undefined) return { key: borrowedKey, isShared: true };
-  const { group } = orphaned?.find(({ name }) => name === volume) ?? instance;
-  // A key may have a number between dashes too. A volume that another group no longer shares has that group's name.
-  const [, index, key = volume] =
-    new RegExp(`-${group}-(\\d+)-(.+)$`).exec(volume) ?? /^.+-(\d+)-(.+)$/.exec(volume) ?? [];
-  return { key, isShared: index === "0" };
 }
 
 /** @param leftEngine the engine that has the volume, if the instance is going to run on another. */
@@ -231,8 +203,7 @@ function describeLoss(
   leftEngine: string | undefined,
 ): string {
   const { kind, group, orphaned } = instance;
-  const where = path === unknownFolder ? "the folder that the volume is named after" : path;
-  const loss = `groups.${group}.${kind} would start without its data in ${where}, which is`;
+  const loss = `groups.${group}.${kind} would start without its data in ${path}, which is`;
   const previousGroup = orphaned?.find((orphan) => orphan.name === name)?.group;
   const { key, isShared } = entryOf(name, instance);
   const needsApp = kind === "workload" && (isShared || isAnonymous(name));
@@ -247,7 +218,7 @@ function describeLoss(
       `${restore ?? `take ${path} out of volumes`}. To start without it, remove the container with \`docker rm --force --volumes\`.`
     );
   }
-  const entry = `{ ${key}: ${path} }`;
+  const entry = `{ ${detachingKey(name, instance, leftEngine)}: ${path} }`;
   if (isHostFolder({ name })) {
     const keep =
       leftEngine === undefined
@@ -258,7 +229,7 @@ function describeLoss(
       `\`detachedVolumes: ${entry}\`.`
     );
   }
-  const setEntry = `set \`${isShared ? "sharedVolumes" : "volumes"}: ${entry}\``;
+  const setEntry = `set \`${isShared ? "sharedVolumes" : "volumes"}: { ${key}: ${path} }\``;
   const folder = instance.declared.find((mount) => mount.path === path && isHostFolder(mount));
   // The volume may be a mere copy of the folder, as after an import.
   if (folder !== undefined && instance.previous === undefined) {
@@ -273,6 +244,17 @@ function describeLoss(
       : `in the volume ${name} on the engine ${leftEngine}. To keep the data, leave the group there`;
   return (
     `${loss} ${keep}, or copy it as docs/containers/data.md shows. To start without it, add \`detachedVolumes: ${entry}\`; ` +
-    "the volume stays on the engine."
+    `the volume stays on the engine.${scratchNote(path, detachingKey(name, instance, leftEngine), instance)}`
   );
+}
+
+/** Giving a volume up may leave its folder without any, even if the image declares it. */
+function scratchNote(path: string, added: string, { declared, detached }: InstanceData): string {
+  const keys = [
+    added,
+    ...Object.keys(detached).filter((key) => isSameFolder(detached[key]!, path)),
+  ];
+  const key = keys.find((key) => namesItsFolder(key, path));
+  if (key === undefined || declared.some((mount) => isSameFolder(mount.path, path))) return "";
+  return ` With the entry ${key}, ${path} loses its files with each container.`;
 }

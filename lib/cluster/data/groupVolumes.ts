@@ -9,7 +9,7 @@ import { type Engines, listOnEach } from "../../docker/engine.ts";
 import type { FoundContainer, FoundVolume } from "../../docker/found.ts";
 import type { NamedEngine } from "../../docker/host.ts";
 import { listContainers, listVolumes } from "../../docker/inventory.ts";
-import { isAnonymous, isTemporary, type Mount } from "../../docker/mounts.ts";
+import { isAnonymous, type Mount } from "../../docker/mounts.ts";
 import { storedEngine } from "../../docker/storedEngines.ts";
 import { isMap } from "../../host/json.ts";
 import {
@@ -29,6 +29,7 @@ import { containerType, type Outputs, type RecordedResource } from "../../naming
 import { joinerName, namesFromLabels } from "../../naming/names.ts";
 import { configFolder, workloadAgentFolder } from "../../serf/config.ts";
 import type { Program } from "../../settings/program/program.ts";
+import { isScratch } from "../containers/volumes.ts";
 
 export interface StackGroups {
   /** The stack's labels. The state does not count: data outlives it. */
@@ -149,13 +150,15 @@ export function enginesWithData(
 /** The mounts of a container of an app, a job or a workload, without the agent's and those that need not last. */
 export function dataMountsOf({ labels, volumes = {} }: MountingContainer): Mount[] {
   const isWorkload = workloadLabel in labels;
-  const isScratch = ({ path, name }: Mount) =>
-    isAnonymous(name) && (isTemporary(path) || labels[roleLabel] === jobRole || isWorkload);
+  // Of anonymous volumes, only an app's are passed on as they are.
+  const isLeftOut = (mount: Mount) =>
+    isScratch(mount, labels) ||
+    (isAnonymous(mount.name) && (labels[roleLabel] === jobRole || isWorkload));
   return Object.entries(volumes)
     .map(([path, name]) => ({ path, name }))
     .filter(
       (mount) =>
-        !isScratch(mount) &&
+        !isLeftOut(mount) &&
         !(isWorkload && [configFolder, workloadAgentFolder].includes(mount.path)),
     );
 }

@@ -1,11 +1,20 @@
 /** Collects what the state and the engines know about the data of one container, for `dataGuard.ts` to check. */
-import { hostPathOf, isHostFolder, isSameFolder, type Mount } from "../../docker/mounts.ts";
-import { pathLabel, stackLabel } from "../../naming/labels.ts";
+import {
+  hostPathOf,
+  isAnonymous,
+  isHostFolder,
+  isSameFolder,
+  type Mount,
+} from "../../docker/mounts.ts";
+import { imageFolderLabel, pathLabel, stackLabel } from "../../naming/labels.ts";
 import type { Names } from "../../naming/names.ts";
+import { scratchFolders } from "../../settings/program/volumes.ts";
 import { ownMounts } from "../containers/volumes.ts";
 import type { PlannedMember } from "../plan/agents.ts";
-import { type InstanceData, type OrphanedVolume, wasMountedAt } from "./dataGuard.ts";
+import { mayReplace, type OrphanedVolume, wasMountedAt } from "./dataGuard.ts";
+import { entryOf } from "./detachedVolumes.ts";
 import type { GroupVolume, KnownVolume, StackGroups } from "./groupVolumes.ts";
+import type { InstanceFolders } from "./imageFolders.ts";
 import type { LastContainer, StackData } from "./stackData.ts";
 
 interface DataContext {
@@ -18,8 +27,16 @@ interface DataContext {
 
 /** An app instance, or a member with a workload. */
 interface Instance extends Pick<
-  InstanceData,
-  "kind" | "group" | "detached" | "declared" | "volumesOfOthers"
+  InstanceFolders,
+  | "kind"
+  | "group"
+  | "detached"
+  | "declared"
+  | "volumesOfOthers"
+  | "prefix"
+  | "scratch"
+  | "carried"
+  | "copied"
 > {
   /** In its group, from 1. */
   readonly index: number;
@@ -30,16 +47,16 @@ interface Instance extends Pick<
   readonly impliedSuccessorOf?: (volume: GroupVolume<KnownVolume>) => Mount | undefined;
 }
 
-export function instanceData(context: DataContext, instance: Instance): InstanceData {
+export function instanceData(context: DataContext, instance: Instance): InstanceFolders {
   const { data, settings } = context;
   const { index, engine, last, impliedSuccessorOf, ...own } = instance;
   const { kind, group, declared } = own;
   const volumes = data.groupVolumes.filter((volume) => [0, index].includes(volume.index ?? index));
-  const otherEngineWith = (volume: string) => {
+  const otherEnginesWith = (volume: string) => {
     const engines = data.stored
       .filter(({ name }) => name === volume)
       .map((copy) => copy.engine?.name);
-    return engines.includes(engine) ? undefined : engines[0];
+    return engines.includes(engine) ? [] : engines.filter((name) => name !== undefined);
   };
   const stored = volumes
     .filter((volume) => volume.group === group && volume.index !== undefined)
@@ -47,61 +64,87 @@ export function instanceData(context: DataContext, instance: Instance): Instance
       name,
       path: labels[pathLabel],
       isOfUser: !(stackLabel in labels),
-      otherEngine: otherEngineWith(name),
+      imageFolder: labels[imageFolderLabel],
+      otherEngines: otherEnginesWith(name),
     }));
   // The state has what the engine reports, too. A Linux host may really have such a folder.
   const written = [...declared.map(({ name }) => name), ...Object.keys(own.detached)];
   const asDeclared = (name: string) =>
     written.some((other) => isSameFolder(other, name)) ? name : hostPathOf(name);
-  // A workload gets no volume by itself for a folder of its image.
+  // An app passes an anonymous volume on to its next container only.
   const withOrigin = (mount: Mount) => ({
     ...mount,
     name: asDeclared(mount.name),
     isDeclared:
-      kind === "workload" || isHostFolder(mount) || data.recorded(mount.name) !== undefined,
+      isHostFolder(mount) ||
+      data.recorded(mount.name) !== undefined ||
+      (kind === "workload" && isAnonymous(mount.name)),
   });
   const inUse = settings.groups.filter(
     ({ count, app, workload }) => count > 0 && (app ?? workload),
   );
+  const groupKeys = data.groupVolumes
+    .filter((volume) => volume.group === group)
+    .map(({ name }) => entryOf(name, { group }).key);
   const orphaned = volumes
     .filter((volume) => !inUse.some(({ name }) => name === volume.group))
     .map((volume): OrphanedVolume => {
+      // A label has only the first folder of a volume, which may have moved since.
+      const hasItsKey = ({ name }: Mount) =>
+        !volume.isMounted && entryOf(name, { group }).key === entryOf(volume.name, volume).key;
       const successor =
-        declared.find(({ path }) => wasMountedAt(volume, path)) ?? impliedSuccessorOf?.(volume);
-      const isReplaced = successor !== undefined && !data.exists(successor.name);
+        declared.find(({ path }) => wasMountedAt(volume, path)) ??
+        declared.find(hasItsKey) ??
+        impliedSuccessorOf?.(volume);
+      const isReplaced =
+        successor !== undefined &&
+        !data.exists(successor.name) &&
+        mayReplace(successor.name, volume, { group, groupKeys });
       return { ...volume, path: successor?.path ?? volume.path, isReplaced };
     });
+  const added = declared.filter(({ name }) => !groupKeys.includes(entryOf(name, { group }).key));
   const hasMoved = last?.engine !== undefined && engine !== undefined && last.engine !== engine;
   return {
     ...own,
+    engine,
+    groupKeys,
+    foreign: data.foreign,
     previous: last?.mounts.map(withOrigin),
     stored,
-    orphaned: [...orphaned, ...unlabelledOrphans(context, group, declared)],
+    orphaned: [...orphaned, ...unlabelledOrphans(context, group, added)],
     leftEngine: hasMoved ? last.engine : undefined,
   };
 }
 
-/** The data of the joiners that have a workload. */
+/** The data of the joiners that have a workload, by their names. */
 export function workloadData(
   context: DataContext,
   joiners: readonly PlannedMember[],
-): InstanceData[] {
+): ReadonlyMap<string, InstanceFolders> {
   const { data, names } = context;
-  return [...Map.groupBy(joiners, ({ group }) => group).values()].flatMap((members) =>
-    members.flatMap(({ id, name, group, engine, container: { workload } }, position) =>
-      workload === undefined
-        ? []
-        : instanceData(context, {
-            kind: "workload",
-            group,
-            index: position + 1,
-            engine,
-            detached: workload.detachedVolumes,
-            declared: ownMounts(names.prefix, id, workload),
-            last: data.lastWorkload(name) ?? data.lastInstance(name),
-          }),
-    ),
+  const groups = [...Map.groupBy(joiners, ({ group }) => group).values()];
+  const entries = groups.flatMap((members) =>
+    members.flatMap(({ id, name, group, engine, container: { workload } }, position) => {
+      if (workload === undefined) return [];
+      const prefix = `${names.prefix}-${id}`;
+      const last = data.lastWorkload(name) ?? data.lastInstance(name);
+      const instance = instanceData(context, {
+        kind: "workload",
+        group,
+        index: position + 1,
+        engine,
+        detached: workload.detachedVolumes,
+        declared: ownMounts(names.prefix, id, workload),
+        last,
+        prefix,
+        scratch: scratchFolders(workload),
+        carried: (last?.mounts ?? []).filter((mount) => mount.name.startsWith(`${prefix}-`)),
+        copied: data.unnamedIn(name).map(({ path }) => path),
+      });
+      return [[name, instance] as const];
+    }),
   );
+  return new Map(entries);
 }
 
 /**

@@ -3,7 +3,8 @@
  * so the data guard cannot tell one that was given up from one that is about to be lost.
  */
 import { destroyCommand } from "../../host/advice.ts";
-import { entryOf, type ImageData, type InstanceData, lostMounts } from "./dataGuard.ts";
+import { type ImageData, type InstanceData, lostMounts } from "./dataGuard.ts";
+import { detachingKey, entryOf } from "./detachedVolumes.ts";
 
 /** Warns of each volume for which the guard accepts the settings now, but would refuse them without a container. */
 export function laterRefusals(instance: InstanceData, image: ImageData): string[] {
@@ -28,7 +29,7 @@ export function laterRefusals(instance: InstanceData, image: ImageData): string[
     const isUsed = mounts.some((mount) => mount.name === name);
     return (
       `groups.${group}.${kind} will be refused after ${destroyCommand()} or a restore, since the volume ${name} looks like its data in ` +
-      `${path}. Add \`detachedVolumes: { ${entryOf(name, instance).key}: ${path} }\`` +
+      `${path}. Add \`detachedVolumes: { ${detachingKey(name, instance)}: ${path} }\`` +
       (isUsed
         ? "."
         : `, and keep that until you have deleted the data with \`docker volume rm ${name}\`.`)

@@ -10,6 +10,7 @@ import {
   type RecordedResource,
   volumeType,
 } from "../../naming/resourceTypes.ts";
+import { unnamedVolumesOf } from "../containers/unnamedVolumes.ts";
 import { recordedData, recordedVolumes } from "../containers/volumes.ts";
 import {
   dataMountsOf,
@@ -45,6 +46,8 @@ export class StackData {
    * the engines were not inspected.
    */
   readonly stored: readonly KnownVolume[];
+  /** The names of the volumes that stacks with other names have created. */
+  readonly foreign: readonly string[];
   readonly #volumes: ReadonlyMap<string, RecordedVolume>;
   /** The names of the volumes that were deployed, also of those that a refresh has dropped from the state. */
   readonly #deployed: ReadonlySet<string>;
@@ -80,6 +83,7 @@ export class StackData {
         data: recordedData(outputs),
       }));
     this.stored = inventory ? storedVolumes(inventory) : [];
+    this.foreign = inventory?.foreign.stackVolumes ?? [];
     const mounted = new Set(this.#containers.flatMap(dataMountsOf).map(({ name }) => name));
     this.groupVolumes = groupVolumes(
       stack,
@@ -133,6 +137,13 @@ export class StackData {
       ({ labels }) => labels[memberLabel] === member,
     );
     return last && lastContainer(last);
+  }
+
+  /** The anonymous volumes with data of a container, by its name or ID. The state does not have them. */
+  unnamedIn(container: string | undefined): Mount[] {
+    const containers = this.#inventory?.containers ?? [];
+    const found = containers.find(({ id, name }) => container === id || container === name);
+    return found ? unnamedVolumesOf(found) : [];
   }
 
   #isOnEngine(name: string): boolean {

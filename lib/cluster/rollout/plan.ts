@@ -1,12 +1,17 @@
 /** Builds the graph of a change from the members that the program has declared. */
 import { UserError } from "../../host/errors.ts";
-import { specLabel } from "../../naming/labels.ts";
+import { scratchLabel, specLabel, workloadLabel } from "../../naming/labels.ts";
+import { containerType, labelIn } from "../../naming/resourceTypes.ts";
 import { runningHostAgent } from "../../serf/process.ts";
 import { startArguments } from "../../serf/start.ts";
 import { hasEngineList } from "../../settings/engines.ts";
+import { scratchFolders } from "../../settings/program/volumes.ts";
 import type { Workload } from "../../settings/program/workload.ts";
 import { type PortArgs, recordedPortsOf } from "../containers/ports.ts";
 import { defaultMinUptime, readyTimeouts } from "../containers/readiness.ts";
+import { unnamedVolumesOf } from "../containers/unnamedVolumes.ts";
+import { scratchIn } from "../containers/volumes.ts";
+import { dataMountsIn } from "../data/groupVolumes.ts";
 import type { Generations } from "../observe/generations.ts";
 import { containersOf, type PlannedMember, specOf } from "../plan/agents.ts";
 import { handoverOf, leavingMembers, leavingSteps } from "./leaveOrder.ts";
@@ -33,8 +38,43 @@ export const agentsCheck = "agents check";
 /** The convergence check at the end of a stack with a start order. Any other stack has only the first. */
 export const finalCheck = "final check";
 
-function hasData(workload: Pick<Workload, "volumes"> | undefined): boolean {
+function hasVolumes(workload: Pick<Workload, "volumes"> | undefined): boolean {
   return Object.keys(workload?.volumes ?? {}).length > 0;
+}
+
+/** Only a member's present container shows whether it has data in a folder of its image. */
+function hasData({ generations }: ChangeInput, { name, container }: PlannedMember): boolean {
+  const { workload } = container;
+  if (workload === undefined) return false;
+  const found = generations.container(name);
+  const scratch = scratchFolders(workload);
+  const { outputs = {} } =
+    generations.recorded.resources.find(
+      ({ type, outputs }) => type === containerType && outputs["name"] === name,
+    ) ?? {};
+  const mounts = labelIn(outputs, workloadLabel) === undefined ? [] : dataMountsIn(outputs);
+  const unnamed = (found ? unnamedVolumesOf(found) : []).filter(
+    ({ path }) => !scratch.includes(path),
+  );
+  return hasVolumes(workload) || mounts.length + unnamed.length > 0;
+}
+
+/** Whether the state's container of a member stays as it is. */
+export function keepsContainer(
+  { recorded, generations }: Pick<ChangeInput, "recorded" | "generations">,
+  { name, container, engine }: PlannedMember,
+): boolean {
+  const { outputs = {} } =
+    recorded.resources.find(
+      ({ type, outputs }) => type === containerType && outputs["name"] === name,
+    ) ?? {};
+  const scratch = container.workload ? scratchFolders(container.workload) : [];
+  return (
+    scratchIn(labelIn(outputs, scratchLabel)).join() === scratch.join() &&
+    recorded.specs.get(name) === specOf(container) &&
+    recorded.containers.get(name) === generations.ofContainer(name) &&
+    recorded.engines.get(name)?.name === engine
+  );
 }
 
 /**
@@ -49,7 +89,8 @@ export function leaveQueueOf(
   index: number,
 ): number | undefined {
   const { workload } = container;
-  const isSerial = hasData(workload) || handoverOf(workload, settings) !== undefined;
+  // Not `hasData`: the first `up` does not know that yet, and the next preview would add the command.
+  const isSerial = hasVolumes(workload) || handoverOf(workload, settings) !== undefined;
   const permits = permitsOf(isSerial, settings.maxUnavailable);
   // A joiner keeps the command that waits there: deleting only that command would make the member leave.
   const hasQueue =
@@ -98,7 +139,7 @@ export function planGraph(
           isSkipped: isSkipped(member),
         })),
         hasWorkload: workload !== undefined,
-        isSerial: hasData(workload) || whyNotReady !== undefined,
+        isSerial: own.some((member) => hasData(input, member)) || whyNotReady !== undefined,
         after: upstreamOf(input, own, seed),
         timeout: timeouts[name] ?? settings.convergenceTimeout,
         ...(workload && {

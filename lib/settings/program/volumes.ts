@@ -1,5 +1,5 @@
 /** The settings of the volumes that belong to one app instance or one member with a workload. */
-import { resolve } from "node:path/posix";
+import { basename, resolve } from "node:path/posix";
 import { absolutePath } from "../values/paths.ts";
 import { stringMap } from "../values/strings.ts";
 import { successors } from "../values/effects.ts";
@@ -32,12 +32,12 @@ export const volumeSettings = {
     volumeName,
   ),
   detachedVolumes: volumeMap(
-    "Previous entries of volumes or sharedVolumes, or paths of host folders, whose data the app may start without. The data is not deleted",
-    "no effect by itself",
+    "The volumes and host folders whose data the app may start without, and the folders of its image that need not last. No volume is deleted",
+    "an entry for a folder without a volume applies to the next containers; removing it replaces them",
     // A volume that an image declares is named after its folder.
     {
-      allowed: "made of letters, digits, dashes, underscores and /, or an absolute path",
-      parse: matching(/^([\w/-]+|\/[^:]*)$/),
+      allowed: "made of letters, digits, dashes, underscores, / and @, or an absolute path",
+      parse: matching(/^([\w/@-]+|\/[^:]*)$/),
     },
   ),
 };
@@ -57,6 +57,35 @@ export const workloadVolumes: typeof memberVolumes = {
       Object.entries(memberVolumes.read(...args)).map(([key, folder]) => [key, resolve(folder)]),
     ),
 };
+
+type Folders = Readonly<Record<string, string>>;
+
+interface Mounts extends Record<"volumes" | "detachedVolumes", Folders> {
+  readonly sharedVolumes?: Folders;
+  readonly hostFolders?: Folders;
+}
+
+/** Whether an entry of `detachedVolumes` is named after its folder, as `data` or `srv-data` is after /srv/data. */
+export function namesItsFolder(key: string, folder: string): boolean {
+  const words = (text: string) =>
+    text
+      .toLowerCase()
+      .match(/[a-z\d]+/g)
+      ?.join("-");
+  const names = [basename(folder), folder, `${folder}-image`].map(words);
+  return !/[/@]/.test(key) && names.includes(words(key));
+}
+
+/** The folders that need not last. Any other entry only gives up an earlier volume, and the folder gets a new one. */
+export function scratchFolders(program: Mounts): string[] {
+  const { volumes, sharedVolumes = {}, hostFolders = {}, detachedVolumes } = program;
+  const mounted = [volumes, sharedVolumes].flatMap(Object.values<string>);
+  const covered = [...mounted, ...Object.keys(hostFolders)].map((folder) => resolve(folder));
+  const listed = Object.entries(detachedVolumes).flatMap(([key, folder]) =>
+    namesItsFolder(key, folder) ? resolve(folder) : [],
+  );
+  return [...new Set(listed)].filter((folder) => !covered.includes(folder)).sort();
+}
 
 /** The error if several mounts have the same folder, without the key of their app or workload. */
 export function duplicateFolderError(folders: readonly string[]): string | undefined {

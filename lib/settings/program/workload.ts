@@ -65,7 +65,8 @@ export const workloadSettings = {
   detachedVolumes: {
     ...programSettings.detachedVolumes,
     description:
-      "Previous entries of volumes whose data the workload may start without. The volumes remain on the Docker engine",
+      "The volumes whose data the workload may start without, and the folders of its image that need not last. No volume is deleted",
+    change: "an entry for a folder without a volume replaces the group's members",
   },
   joinFirst: flag(false, {
     description: "Whether the member joins the cluster before its workload starts",

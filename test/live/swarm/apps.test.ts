@@ -191,7 +191,7 @@ describeUnless(whyHostsUnavailable(), "an app", () => {
         /without its data in \/data, .* on the engine b/,
       );
       configure(["a"], {
-        app: { ...worker, detachedVolumes: { data: "/data" } },
+        app: { ...worker, detachedVolumes: { "data@b": "/data" } },
       });
       const seen = new Set<string>();
       const until = new AbortController();

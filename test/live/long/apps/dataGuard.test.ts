@@ -90,7 +90,7 @@ test("a detached volume and a removed group get their data back, but a new name 
       detachedVolumes: { data: "/data" },
     }),
     cache: groups.cache,
-    renamed: groupOf({ volumes: { rows: "/rows" } }),
+    renamed: groupOf({ volumes: { rows: "/rows" }, detachedVolumes: { "old/rows": "/rows" } }),
   });
   await site.start();
   expect([await rows("db", "/data"), await rows("cache", "/data")]).toEqual(["data", "cached"]);

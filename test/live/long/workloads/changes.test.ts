@@ -52,7 +52,12 @@ async function replacedBy(change: () => Promise<unknown>): Promise<string[]> {
 
 beforeAll(async () => {
   await buildImage("one");
-  const workload = { image, port: 8000, secretEnvironment: { PASSWORD: "password" } };
+  const workload = {
+    image,
+    port: 8000,
+    secretEnvironment: { PASSWORD: "password" },
+    detachedVolumes: { cache: "/cache" },
+  };
   project.configure(stack, {
     maxUnavailable: 1,
     convergenceTimeout: 40,
@@ -64,7 +69,7 @@ beforeAll(async () => {
 });
 
 test("a secret reaches the workload and `shell`, but neither the container's configuration nor the state", async () => {
-  expect(await up()).toContain("keeps data in /cache");
+  await up();
   expect(await page("web-1")).toBe("one first-marker\n");
   const shell = await project.succeed(
     "shell",

@@ -22,7 +22,8 @@ const named = (name: string) => `serf-${stack}-${name}`;
 const writer = `run="$KIND $(cat /proc/sys/kernel/random/uuid)"; trap 'left=5' TERM
 until [ "$left" = 0 ]; do echo "$run" >> /data/runs || exit; sleep 0.2; [ -z "$left" ] || left=$((left - 1)); done`;
 
-const volumes = { data: "/data", logs: "/logs" };
+/** The image declares /data. */
+const volumes = { logs: "/logs" };
 
 function group(kind: "app" | "workload", count: number, settings: object = {}) {
   const program = { build: "./keeping", command: ["sh", "-c", writer], user: "1000", minUptime: 1 };
@@ -43,25 +44,20 @@ const usersVolume = named("own-1-rows");
 
 beforeAll(async () => {
   site.writeImage("keeping", "RUN mkdir /data /logs && chown 1000 /data /logs", "VOLUME /data");
-  // The app gets its volume for /data from the image.
   site.declare({
-    db: group("app", 3, { volumes: { logs: "/logs" } }),
+    db: group("app", 3),
     cache: group("workload", 1),
-    forgetful: group("workload", 1, { volumes: {} }),
+    forgetful: group("workload", 1, { volumes: {}, detachedVolumes: { data: "/data" } }),
   });
   await pulumi.select();
-  expect(await pulumi.succeed("up", ...atOnce)).toMatch(
-    /groups.forgetful.workload keeps data in \/data.*`volumes: \{ data: \/data \}`/,
-  );
+  await pulumi.succeed("up", ...atOnce);
 }, 900_000);
 
 afterAll(() => docker(["volume", "rm", "--force", usersVolume], 60_000));
 
-test("a workload is refused without the volume that its app had for the image", async () => {
-  site.declare({ db: group("workload", 3, { volumes: { logs: "/logs" } }) });
-  expect(await pulumi.fail("preview")).toMatch(
-    /groups.db.workload would start without its data in \/data.*`volumes: \{ data: \/data \}`/,
-  );
+test("a folder that need not last has no volume", async () => {
+  expect((await remainsOf(stack)).join()).not.toMatch(/volume \S+-forgetful-1-data/);
+  await project.expectNoChange(stack);
 });
 
 test("an app and a workload take over each other's volumes", async () => {
@@ -100,7 +96,8 @@ test("members that the others saw fail during a backup are alive when it ends", 
 });
 
 test("the data outlives a replacement and a scale-down", async () => {
-  const changed = { environment: { KIND: "changed" } };
+  // The settings come to name the volume of the image.
+  const changed = { environment: { KIND: "changed" }, volumes: { ...volumes, data: "/data" } };
   site.declare({ db: group("workload", 2, changed), cache: group("workload", 1) });
   await pulumi.succeed("up", ...atOnce);
   site.declare({ db: group("workload", 3, changed), cache: group("workload", 1) });

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { expect, test } from "vitest";
 import { type ContainerContext, imageFactsOf } from "../../../../components/apps/instanceArgs.ts";
-import type { InstanceData } from "../../../../lib/cluster/data/dataGuard.ts";
+import type { InstanceFolders } from "../../../../lib/cluster/data/imageFolders.ts";
 import type { PlannedInstance } from "../../../../lib/apps/plan/app.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 import { declare } from "../../support/mocks.ts";
@@ -11,10 +11,13 @@ test("an instance gets no mounts if its volume has moved off the folder in which
   const engine = new FakeEngine();
   engine.addImage("db", { config: { Volumes: { "/data": {} } } });
   const name = "serf-test-db-1-db";
-  const data: InstanceData = {
+  const data: InstanceFolders = {
     kind: "app",
     group: "db",
+    prefix: "serf-test-db-1",
     detached: {},
+    scratch: [],
+    carried: [],
     declared: [{ name, path: "/date" }],
     previous: [{ name, path: "/data", isDeclared: true }],
     stored: [{ name, path: "/data" }],
@@ -22,7 +25,7 @@ test("an instance gets no mounts if its volume has moved off the folder in which
   const plan = { group: "db", image: {}, app: { checkCommand: [] } };
   await declare(async () => {
     const context = { plan, engine, image: pulumi.output("db") } as unknown as ContainerContext;
-    const instance = { data, volumePrefix: "serf-test-db-1" } as PlannedInstance;
+    const instance = { data } as PlannedInstance;
     const folders = imageFactsOf(context, instance).folders as unknown as Promises;
     const { isKnown, isSecret, promise, allResources } = folders;
     const [mounts] = await Promise.allSettled([promise(), isKnown, isSecret, allResources()]);

@@ -127,7 +127,11 @@ test.each<[string, string, StackResource]>([
   expect(broken(declared)).toEqual([expect.stringContaining(`${policy}: ${input} must be`)]);
 });
 
-test("an app's volumes may be unknown until its image exists", () => {
+test("the volumes of an app or a workload may be unknown until its image exists", () => {
+  const labels = [{ label: "serf.workload", value: "db:1" }];
+  expect(broken(container({ volumes: unknownValue, labels })).join()).not.toContain(
+    "no-host-folders",
+  );
   expect(broken(app({ volumes: unknownValue }))).toEqual([]);
 });
 

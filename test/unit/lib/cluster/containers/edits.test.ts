@@ -45,6 +45,7 @@ const found: InspectedContainer = {
   Config: {
     Image: "serf-test:1",
     Cmd: ["seed.json", "-node=serf-test-seed", "-bind=10.9.0.2:7946"],
+    Hostname: "",
     Entrypoint: null,
     User: "serf",
     Labels: null,

@@ -1,10 +1,6 @@
 import { expect, test } from "vitest";
-import {
-  dataLosses,
-  entryOf,
-  type InstanceData,
-  leftBehindWarnings,
-} from "../../../../../lib/cluster/data/dataGuard.ts";
+import { dataLosses, type InstanceData } from "../../../../../lib/cluster/data/dataGuard.ts";
+import { entryOf } from "../../../../../lib/cluster/data/detachedVolumes.ts";
 import { laterRefusals } from "../../../../../lib/cluster/data/laterRefusals.ts";
 import type { Mount } from "../../../../../lib/docker/mounts.ts";
 import { randomNumbers } from "../../../../support/random.ts";
@@ -40,7 +36,14 @@ test("an instance cannot leave the engine with its data", () => {
     leftEngine: "b",
   };
   expect(dataLosses(moving).join()).toContain("on the engine b");
-  expect(dataLosses({ ...moving, detached: { db: "/data" } })).toEqual([]);
+  const moved = { ...moving, engine: "a", detached: { "db@b": "/data" } };
+  expect(dataLosses(moved)).toEqual([]);
+  expect(dataLosses({ ...moved, leftEngine: "a", engine: "c" }).join()).toContain(
+    "{ db@a: /data }",
+  );
+  expect(dataLosses({ ...moved, leftEngine: undefined, engine: "b" }).join()).toContain(
+    "remove the entry",
+  );
 });
 
 test("after a stop, an older version's volume must not be skipped in favour of an empty one", () => {
@@ -64,12 +67,12 @@ const keeping = { folders: ["/data"], mounts: mountsOf({ data: "/data" }) };
 
 test("a renamed group must not get an empty volume for a folder of its image", () => {
   const renamed = { ...instance, orphaned: [orphan] };
-  expect(dataLosses(renamed, keeping).join()).toContain("`detachedVolumes: { data: /data }`");
+  expect(dataLosses(renamed, keeping).join()).toContain("`detachedVolumes: { db-2/data: /data }`");
   expect(dataLosses(renamed, { folders: [], mounts: [] })).toEqual([]);
   expect(
     dataLosses(renamed, { folders: ["/data/"], mounts: mountsOf({ data: "/data/" }) }),
   ).toHaveLength(1);
-  expect(dataLosses({ ...renamed, detached: { data: "/data" } }, keeping)).toEqual([]);
+  expect(dataLosses({ ...renamed, detached: { "db-2/data": "/data" } }, keeping)).toEqual([]);
   const copied = { ...renamed, stored: [{ name: nameOf("data"), path: undefined }] };
   expect(dataLosses(copied, keeping)).toEqual([]);
 });
@@ -86,16 +89,16 @@ test("a renamed group is told to take its name back, and not to set what it has"
 
 const rows = { path: "/data", name: nameOf("data") };
 
-test.each<[string, Partial<InstanceData>]>([
-  ["of its last container", { previous: [{ ...rows, isDeclared: true }] }],
-  ["of a stopped instance", { stored: [rows] }],
-  ["on another engine", { declared: [rows], stored: [{ ...rows, otherEngine: "b" }] }],
-  ["of a renamed group", { orphaned: [{ ...orphan, isReplaced: true }] }],
-])("only an entry with its key and its folder gives up the data %s", (_, facts) => {
+test.each<[string, string, Partial<InstanceData>]>([
+  ["of its last container", "data", { previous: [{ ...rows, isDeclared: true }] }],
+  ["of a stopped instance", "data", { stored: [rows] }],
+  ["on another engine", "data@b", { declared: [rows], stored: [{ ...rows, otherEngines: ["b"] }] }],
+  ["of a renamed group", "db-2/data", { orphaned: [{ ...orphan, isReplaced: true }] }],
+])("only an entry with its key and its folder gives up the data %s", (_, key, facts) => {
   const losses = (detached: InstanceData["detached"]) =>
     dataLosses({ ...instance, ...facts, detached });
-  expect(losses({ data: "/data" })).toEqual([]);
-  expect(losses({ data: "/earlier" })).toHaveLength(1);
+  expect(losses({ [key]: "/data" })).toEqual([]);
+  expect(losses({ [key]: "/earlier" })).toHaveLength(1);
   expect(losses({ earlier: "/data" })).toHaveLength(1);
 });
 
@@ -115,12 +118,13 @@ test.each([
   expect(dataLosses({ ...instance, previous })).toHaveLength(losses);
 });
 
-test("the data of a group that was removed earlier gives a warning only", () => {
+test("the data of a group that was removed earlier holds back a new group, but not one that grows", () => {
   const later = { ...instance, orphaned: [{ ...orphan, path: undefined, isMounted: false }] };
-  expect(dataLosses(later, keeping)).toEqual([]);
-  expect(leftBehindWarnings(later, keeping.mounts)).toEqual([expect.stringContaining(orphan.name)]);
-  expect(leftBehindWarnings(later, mountsOf({ other: "/other" }))).toEqual([]);
-  expect(leftBehindWarnings({ ...later, previous: [] }, keeping.mounts)).toEqual([]);
+  expect(dataLosses(later, keeping)).toEqual([expect.stringContaining(orphan.name)]);
+  const other = { folders: ["/other"], mounts: mountsOf({ other: "/other" }) };
+  expect(dataLosses(later, other)).toEqual([]);
+  expect(dataLosses({ ...later, previous: [] }, keeping)).toEqual([]);
+  expect(dataLosses({ ...later, groupKeys: ["data"] }, keeping)).toEqual([]);
 });
 
 test.each([
@@ -166,7 +170,7 @@ test.each([1, 2, 3, 4, 5])(
       }
       // Following the advice in the errors is enough.
       const advice = losses.map((loss) =>
-        /detachedVolumes: \{ (\w+): (\S+) \}/.exec(loss)!.slice(1),
+        /detachedVolumes: \{ (\S+): (\S+) \}/.exec(loss)!.slice(1),
       );
       expect(
         dataLosses({ ...wanted, detached: Object.fromEntries(advice) as Record<string, string> }),
@@ -193,7 +197,7 @@ test.each([1, 2, 3])(
     const counts = { app: 0, workload: 0, refused: 0 };
     for (let round = 0; round < 150; round++) {
       const folders = ["/a", "/b"].filter(() => random() < 0.5);
-      /** What a container mounts. Only an app gets a volume for a folder of its image, which is named after that. */
+      /** What a container mounts. The volume for a folder of its image is named after that. */
       const container = () => {
         const kind = pick(["app", "workload"] as const);
         const entries = ["a", "b", "c"].flatMap((key) =>
@@ -201,7 +205,7 @@ test.each([1, 2, 3])(
         );
         const declared = mountsOf(Object.fromEntries(entries));
         const implied = folders
-          .filter((folder) => kind === "app" && !declared.some(({ path }) => path === folder))
+          .filter((folder) => !declared.some(({ path }) => path === folder))
           .map((path) => ({ path, name: nameOf(path.slice(1)) }));
         return { kind, declared, implied, all: [...declared, ...implied] };
       };
@@ -209,7 +213,7 @@ test.each([1, 2, 3])(
       const isDeclared = (mount: Mount) => before.declared.includes(mount);
       const previous = before.all.map((mount) => ({
         ...mount,
-        isDeclared: kind === "workload" || isDeclared(mount),
+        isDeclared: isDeclared(mount),
       }));
       const wanted: InstanceData = {
         ...instance,
@@ -221,9 +225,7 @@ test.each([1, 2, 3])(
           path: isDeclared(mount) ? mount.path : undefined,
         })),
       };
-      // A workload must be refused before its image is known.
-      const image = kind === "app" ? { folders, mounts: implied } : undefined;
-      const isRefused = dataLosses(wanted, image).length > 0;
+      const isRefused = dataLosses(wanted, { folders, mounts: implied }).length > 0;
       const isSafe = before.all.every(({ name }) => all.some((mount) => mount.name === name));
       expect(isRefused, JSON.stringify(wanted)).toBe(!isSafe);
       counts[isRefused ? "refused" : kind]++;
