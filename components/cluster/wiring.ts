@@ -1,6 +1,6 @@
 /** Derives the arguments and options of the cluster's simple components from the plan. */
 import * as pulumi from "@pulumi/pulumi";
-import { usedKeys } from "../../lib/cluster/keys/retiredKeys.ts";
+import { usedKeys } from "../../lib/cluster/preflight/retiredKeys.ts";
 import type { StoredTeardownInput } from "../../lib/cluster/teardown/teardown.ts";
 import { storedEngines } from "../../lib/docker/storedEngines.ts";
 import { noKey } from "../../lib/serf/keyring.ts";

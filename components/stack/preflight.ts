@@ -1,6 +1,6 @@
 /** Refuses what would fail halfway, before any resource is declared. */
 import * as pulumi from "@pulumi/pulumi";
-import { retiredKeyErrors } from "../../lib/cluster/keys/retiredKeys.ts";
+import { retiredKeyErrors } from "../../lib/cluster/preflight/retiredKeys.ts";
 import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import { sharedClusterErrors } from "../../lib/cluster/preflight/advertised.ts";
 import { checkAdvertisingHost } from "../../lib/cluster/preflight/advertisingHost.ts";

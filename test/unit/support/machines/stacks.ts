@@ -10,7 +10,7 @@ import { runPulumi } from "../../../../cli/support/stack/stack.ts";
 import { readState } from "../../../../cli/support/stack/state.ts";
 import { bringUp } from "../../../../cli/support/up.ts";
 import { updateConfigurations } from "../../../../lib/cluster/configuration/configurations.ts";
-import { retiredKeyErrors, usedKeys } from "../../../../lib/cluster/keys/retiredKeys.ts";
+import { retiredKeyErrors, usedKeys } from "../../../../lib/cluster/preflight/retiredKeys.ts";
 import { observeCluster } from "../../../../lib/cluster/observe/observe.ts";
 import { sharedClusterErrors } from "../../../../lib/cluster/preflight/advertised.ts";
 import { readRecordedState } from "../../../../lib/cluster/state/recorded.ts";

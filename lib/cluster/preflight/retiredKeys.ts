@@ -11,7 +11,7 @@ import { readLeadingView } from "../membership/agentView.ts";
 import { probeKeys } from "../membership/failedMembers.ts";
 import type { ObservedCluster } from "../observe/observedCluster.ts";
 import type { RecordedState } from "../state/recorded.ts";
-import { listKeysCommand } from "./keyChange.ts";
+import { listKeysCommand } from "../keys/keyChange.ts";
 
 type KeyedStack = Pick<DesiredStack, "settings" | "recorded" | "engines">;
 
