@@ -133,7 +133,7 @@ export const serfCommands = {
     name: "rotate-key",
     summary: "Replaces the gossip key while all members keep running.",
     details:
-      "Runs `up`, which also deploys your other changes. Continues a rotation that was interrupted.",
+      "Stops, and names them, if an `up` would make other changes. Continues a rotation that was interrupted.",
     example: "--stack staging",
     state: "usable",
     changesStack: true,

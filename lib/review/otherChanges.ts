@@ -19,32 +19,31 @@ const keySettings = ["gossipKey", "keyRotation"];
 export function hasOtherChanges(preview: Preview): boolean {
   const steps = stepsSinceRelease(preview);
   const changed = steps.filter((step) => isResource(step) && (actionOf(step) ?? "same") !== "same");
-  const hasNewSecret = changed.some(isKeyringSecret);
+  const rotates = changed.some(writesKey);
   return (
     changedSettings(preview).some(({ setting }) => !keySettings.includes(setting)) ||
-    changed.some((step) => !passesKeyOn(step, hasNewSecret)) ||
-    // The commands that pass the key on also deliver tags, handlers and templates.
+    changed.some((step) => !rotates || !followsKey(step)) ||
+    // The commands that follow the key also deliver tags, handlers and templates.
     memberChanges(steps, new Map(), []).some(({ outcome }) => outcome !== "stays") ||
     changedScripts(steps).length > 0
   );
 }
 
-function isKeyringSecret({ urn }: PreviewStep): boolean {
-  const { type, name } = partsOf(urn);
-  return type === secretType && name === "swarm-secrets-keyring";
+/** These commands are the first to get a new key, or the key that the members should have. */
+function writesKey({ urn }: PreviewStep): boolean {
+  return /serf:\w+:(Storage|KeyRotation)\$command:/.test(urn);
 }
 
 /** Where a service differs if it gets another secret. The provider then also reports the host name, `sysctl` and the labels. */
 const secretPaths = /^(labels\b|taskSpec\.containerSpec\.(secrets\b|hostname$|sysctl$))/;
 
-function passesKeyOn(step: PreviewStep, hasNewSecret: boolean): boolean {
+function followsKey(step: PreviewStep): boolean {
   if (isUsersResource(step)) return false;
   const { type, name } = partsOf(step.urn);
-  if (type === commandType) return step.op === "update" || name === "secrets-gossip-key";
-  if (type !== serviceType) return isKeyringSecret(step);
+  const isUpdate = step.op === "update";
+  if (type === commandType) return isUpdate || name === "secrets-gossip-key";
+  if (type === secretType) return name === "swarm-secrets-keyring";
   return (
-    hasNewSecret &&
-    step.op === "update" &&
-    changedPaths(step).every((path) => secretPaths.test(path))
+    type === serviceType && isUpdate && changedPaths(step).every((path) => secretPaths.test(path))
   );
 }

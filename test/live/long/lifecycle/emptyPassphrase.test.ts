@@ -45,7 +45,7 @@ test("plain Pulumi creates the stack, but deploys nothing", async () => {
 
 test("once the secret is set, the printed command opens a stack that was never deployed", async () => {
   use("CI", "the secret");
-  const preview = ["--stack", unused, "--offline", "--save-plan", "plan.json"];
+  const preview = ["--stack", unused, "--save-plan", "plan.json"];
   const advice = await project.refuse("preview", ...preview);
   await type(/encrypt the state again: (.*)/.exec(advice)![1]!);
   await project.succeed("preview", ...preview);

@@ -1,15 +1,19 @@
 // `rotate-key` deploys nothing but the key, and no revert brings a key back. The tests run in order.
 import { chmodSync, mkdirSync } from "node:fs";
-import { beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { newKey } from "../../../../lib/serf/keyring.ts";
 import { docker } from "../../../support/docker.ts";
+import { busyboxImage } from "../../support/baseImages.ts";
 import { containersOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 const stack = "e2e-key-rotation";
 const file = `Pulumi.${stack}.yaml`;
 const app = { build: "examples/web", port: 8000, stopTimeout: 1, files: { "/page": "./page" } };
-const config = { joiners: 0, handlerFolder: "scripts", groups: { web: { count: 1, app } } };
+const image = `${stack}:latest`;
+const workload = { image, command: "sleep 100000", stopTimeout: 1 };
+const groups = { web: { count: 1, app }, own: { count: 1, workload } };
+const config = { joiners: 0, handlerFolder: "scripts", groups };
 const project = projectWith({ [stack]: config }, { isUp: false });
 
 const command = (name: string, ...args: string[]) =>
@@ -25,8 +29,11 @@ beforeAll(async () => {
   project.write("scripts/own", "#!/bin/sh\n");
   chmodSync(project.path("scripts/own"), 0o755);
   project.write("page", "first\n");
+  await docker(["tag", await busyboxImage(), image]);
   await command("start");
 });
+
+afterAll(() => docker(["image", "rm", image]));
 
 async function expectRefusal(named: string): Promise<void> {
   const before = await everything();
@@ -56,6 +63,15 @@ test.each([
   const original = project.read(edited);
   project.write(edited, original + addition);
   await expectRefusal(named).finally(() => project.write(edited, original));
+});
+
+test("a tag that names another image stops it", async () => {
+  const base = await busyboxImage();
+  await docker(["run", "--name", stack, base, "true"]);
+  await docker(["commit", stack, image]).finally(() => docker(["rm", stack]));
+  await expectRefusal("The workload own gets a new image");
+  await docker(["image", "rm", image]);
+  await docker(["tag", base, image]);
 });
 
 test("a stopped member stops it, until `start` has repaired that", async () => {
@@ -92,7 +108,10 @@ test("a reverted gossipKey is refused, also offline and while all members are st
   const retired = "an earlier rotation has retired";
   expect(await refused("preview", "--offline")).toContain(retired);
   expect(await refused("pulumi", "up", "--yes", "--skip-preview")).toContain(retired);
-  await docker(["stop", `serf-${stack}-seed`, `serf-${stack}-web-1`], 30_000);
+  await docker(
+    ["stop", ...["seed", "web-1", "own-1"].map((member) => `serf-${stack}-${member}`)],
+    30_000,
+  );
   expect(await refused("start")).toContain(retired);
 
   project.write(file, present);

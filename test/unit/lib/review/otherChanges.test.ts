@@ -36,6 +36,11 @@ test.each([
 });
 
 test("a command that the user has added to index.ts is another change", () => {
-  const steps = [{ op: "update", urn: "urn:pulumi:dev::serf::command:local:Command::own" }];
+  const own = { op: "update", urn: "urn:pulumi:dev::serf::command:local:Command::own" };
+  expect(hasOtherChanges({ steps: [...recorded("rotate").steps!, own] })).toBe(true);
+});
+
+test("a command that runs again without a new key, as after an upgrade of the code, is another change", () => {
+  const steps = recorded("rotate").steps!.filter(({ urn }) => urn.endsWith("::convergence"));
   expect(hasOtherChanges({ steps })).toBe(true);
 });
