@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { imageRefOf } from "../../lib/apps/plan/images.ts";
 import { planReleases } from "../../lib/apps/plan/releases.ts";
 import type { ReleaseInput } from "../../lib/apps/release/input.ts";
+import { privateVolumeOf } from "../../lib/cluster/containers/privateVolume.ts";
 import { hasStartOrder } from "../../lib/cluster/rollout/plan.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import { type Stored, storedEngine, storedEngines } from "../../lib/docker/storedEngines.ts";
@@ -66,7 +67,7 @@ export function declareReleases(
 }
 
 /** The balancers and their configuration; undefined if the stack has no balancer. */
-function balancingOf({ agents, balancer, settings }: AppsPlan, engines: StackEngines) {
+function balancingOf({ agents, balancer, generations, settings }: AppsPlan, engines: StackEngines) {
   if (balancer === undefined) return undefined;
   const { guests, secrets, subnet } = settings;
   const certificate = balancer.settings.tls?.certificate;
@@ -80,7 +81,10 @@ function balancingOf({ agents, balancer, settings }: AppsPlan, engines: StackEng
       .filter(({ group }) => group === balancerGroup)
       .map((member) => {
         const engine = engineNamed(engines, member.engine);
-        return { container: member.name, engine: storedEngine(engine), ...engine.storage.files };
+        const { files } = engine.storage;
+        const ofVolume = generations.ofVolume(privateVolumeOf(member.container.volumes));
+        const generation = pulumi.interpolate`${files.generation}.${ofVolume ?? ""}`;
+        return { container: member.name, engine: storedEngine(engine), ...files, generation };
       }),
   };
 }

@@ -76,6 +76,9 @@ export function declareEngines(
       perEngineName(engine, plan.nameOf("storage")),
       {
         names: volumesOn(plan.names.volumes, engine.name),
+        hasPrivateVolume: agents.joiners.some(
+          (member) => member.container.hasPrivateVolume && member.engine === engine.name,
+        ),
         retainData: settings.retainData,
         image: images.refs[0]!,
         secrets,

@@ -75,7 +75,13 @@ export class Joiners extends pulumi.ComponentResource implements Members {
     this.containers = members.map((member, index) => {
       const joiner = memberArgs(base, member);
       const writtenConfig = writtenConfigs.get(joiner.engine)!;
-      const needed = [writtenConfig, ...this.#declarePreparation(joiner, writtenConfig)];
+      // Pulumi orders deletions only by direct dependencies.
+      const volumes = joiner.container.hasPrivateVolume ? joiner.engine.storage.privateVolumes : [];
+      const needed = [
+        writtenConfig,
+        ...volumes,
+        ...this.#declarePreparation(joiner, writtenConfig),
+      ];
       const gracefulLeave = this.#declareGracefulLeave(joiner, base.leaveQueueOf?.(member, index));
       return declareMember(joiner, {
         parent: this,

@@ -5,6 +5,7 @@ import type {
   ConfigurationsInput,
   Secrets,
 } from "../../lib/cluster/configuration/configurations.ts";
+import { privateVolumeOf } from "../../lib/cluster/containers/privateVolume.ts";
 import { generationLabel, labelList, type Labels } from "../../lib/naming/labels.ts";
 import type { VolumeNames } from "../../lib/naming/names.ts";
 import { storageType } from "../../lib/naming/resourceTypes.ts";
@@ -15,6 +16,8 @@ import type { ClusterSecrets } from "./clusterSecrets.ts";
 export interface StorageArgs {
   /** The names of the volumes on the engine. */
   readonly names: VolumeNames;
+  /** Whether a member on this engine has files that the others must not read. Default: false. */
+  readonly hasPrivateVolume?: boolean;
   /** Whether the volume with the agents' data outlives the stack. */
   readonly retainData: boolean;
   /** The image of the temporary container through which files are written. */
@@ -35,6 +38,8 @@ export interface StorageArgs {
 
 /** An engine's volumes for agents: their configurations with the keys, and their data, a folder for each. */
 export class Storage extends pulumi.ComponentResource {
+  /** The volume for such files, if there is one. */
+  readonly privateVolumes: readonly docker.Volume[];
   /** Where configuration files are written; available once the keys have been written. */
   readonly files: {
     /** The image of the temporary container through which they are written. */
@@ -54,7 +59,7 @@ export class Storage extends pulumi.ComponentResource {
     const { names, retainData, image, secrets, seedConfig, needed, labels } = args;
     super(storageType, name, { names }, opts);
 
-    const volume = (kind: keyof VolumeNames, volumeName: string) => {
+    const volume = (kind: keyof VolumeNames | "private", volumeName: string) => {
       const generation = args.volumeGeneration(volumeName);
       return new docker.Volume(
         `${name}-${kind}`,
@@ -78,12 +83,13 @@ export class Storage extends pulumi.ComponentResource {
       config: volume("config", names.config).name,
       data: volume("data", names.data).name,
     });
+    this.privateVolumes = args.hasPrivateVolume ? [volume("private", privateVolumeOf(names))] : [];
     const { gossipKey, rpcToken } = secrets;
     const input = pulumi.secret({ gossipKey, rpcToken });
     const generation = pulumi.unsecret(input.apply(args.filesGeneration));
     this.files = { image, volumes, generation };
     // The other parts wait for the first, which writes and removes the editions of the handlers.
-    const dependsOn = [...needed];
+    const dependsOn = [...needed, ...this.privateVolumes];
     this.write = (name, { part, fleets, environment: engine }, parent) => {
       // Separate from the secrets, so that a preview shows what changes. It prints the whole of a variable that does.
       const environment = {

@@ -2,6 +2,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { privateVolumeOf } from "../../../lib/cluster/containers/privateVolume.ts";
 import { isDataVolume } from "../../../lib/cluster/observe/leftovers.ts";
 import { labelledResources } from "../../../lib/cluster/state/ownResources.ts";
 import {
@@ -262,6 +263,7 @@ export function keptVolumes(
   const recreated = [
     ownershipRecord,
     ...engines.map((engine) => volumesOn(volumes, engine).config),
+    ...engines.map((engine) => privateVolumeOf(volumesOn(volumes, engine))),
   ];
   return (volume) =>
     retainsData ? !recreated.includes(volume) : holdsData(volume) && !removesData;

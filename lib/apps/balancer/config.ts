@@ -1,8 +1,8 @@
 /**
  * HAProxy's configuration for a cluster's apps. The Go program in `components/apps/images/balancer` adds the servers.
  */
+import { privateFolder } from "../../cluster/containers/privateVolume.ts";
 import type { SubnetPlan } from "../../docker/subnet.ts";
-import { configFolder } from "../../serf/config.ts";
 import type { BalancedApp } from "../../settings/apps/balancedApps.ts";
 import { type Balancer, type BalancerTls, dockerHostProxy } from "../../settings/apps/balancer.ts";
 import {
@@ -28,7 +28,7 @@ import {
 } from "./backends.ts";
 import { binds } from "./ports.ts";
 
-/** The file in the agents' configuration folder that the balancer reads. */
+/** The file that the balancer reads. Its custom lines may have passwords, so no other member gets it. */
 export const balancerConfigFile = "haproxy.json";
 
 /** The file in the same folder with the certificates and the private key for HTTPS. */
@@ -44,11 +44,13 @@ const [servedFolder, pendingFile] = ["/tmp/served", "/tmp/pending"];
  * The content of {@link balancerConfigFile}.
  *
  * @param subnet of the cluster's network, on which the apps are.
+ * @param folder where the balancer has its files.
  */
 export function balancerConfig(
   balancer: Balancer,
   apps: readonly BalancedApp[],
   subnet: Pick<SubnetPlan, "cidr" | "gateway">,
+  folder = privateFolder,
 ): string {
   const authority = balancer.tls?.authority;
   const notFound = "No app is configured for this host and path.";
@@ -59,7 +61,7 @@ export function balancerConfig(
   );
   const config = [
     globalSections(balancer),
-    httpFrontend({ ...balancer, trustedProxies }, apps),
+    httpFrontend({ ...balancer, trustedProxies }, apps, folder),
     ...(balancer.stats === undefined ? [] : [statsFrontend(subnet, apps)]),
     ...tcpPorts(apps).map((tcpPort) => tcpFrontend(balancer, tcpPort)),
     ...(needsResolvers(custom.flatMap(({ lines, others }) => [...lines, ...others]))
@@ -161,7 +163,7 @@ defaults
 
 // Group names have no underscore, so frontend names differ from all backend names, as HAProxy 3.3 requires.
 
-function httpFrontend(balancer: Balancer, apps: readonly BalancedApp[]): string {
+function httpFrontend(balancer: Balancer, apps: readonly BalancedApp[], folder: string): string {
   const { tls, maintenance, accessLog = false } = balancer;
   const customLines = ownLines(balancer).lines;
   const usesAcme = tls?.authority !== undefined;
@@ -175,7 +177,7 @@ function httpFrontend(balancer: Balancer, apps: readonly BalancedApp[]): string 
   ];
   return section("frontend http_in", [
     ...binds(balancer, httpPort, balancer.port),
-    ...(tls ? httpsBinds(balancer, tls) : []),
+    ...(tls ? httpsBinds(balancer, tls, folder) : []),
     accessLog && "log stdout format raw local0",
     accessLog && "option httplog",
     // ACME challenges skip the `http-request` rules that follow.
@@ -189,10 +191,14 @@ function httpFrontend(balancer: Balancer, apps: readonly BalancedApp[]): string 
 /** Matches the ACME HTTP-01 challenge, which verifies that a host name points here. */
 const isChallenge = "{ path_beg /.well-known/acme-challenge/ }";
 
-function httpsBinds(balancer: Balancer, { port, certificate, authority }: BalancerTls): string[] {
+function httpsBinds(
+  balancer: Balancer,
+  { port, certificate, authority }: BalancerTls,
+  folder: string,
+): string[] {
   // Until a certificate is issued, HAProxy starts only with `strict-sni`, which rejects clients for unknown names.
   const certificateOption =
-    certificate === undefined ? "strict-sni" : `crt ${configFolder}/${certificateFile}`;
+    certificate === undefined ? "strict-sni" : `crt ${folder}/${certificateFile}`;
   const issued = authority === undefined ? "" : ` crt ${servedFolder}`;
   return binds(balancer, httpsPort, port).map(
     (bind) => `${bind} ssl ${certificateOption}${issued} alpn h2,http/1.1`,

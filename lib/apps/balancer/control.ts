@@ -13,7 +13,7 @@ interface Commands {
   /** Validates the content of a configuration file, and changes nothing. */
   readonly check: [{ readonly config: string }, Refusal | null];
   /**
-   * Uses the files in the configuration volume. `checked` has the addresses at which instances have just passed their
+   * Uses the files in the balancers' volume. `checked` has the addresses at which instances have just passed their
    * health checks, by host name, so that they get requests before the DNS has answered.
    */
   readonly apply: [{ readonly checked: Readonly<Record<string, string>> }, null];
@@ -35,8 +35,15 @@ export type BalancerRequest<Command extends keyof Commands> = {
   readonly command: Command;
 } & Commands[Command][0];
 
-/** The balancer still runs the program of version 0.2 or earlier, which answers no requests. */
-export class OutdatedBalancerError extends EngineError {}
+/** The balancer is still one of an earlier version. Up to 0.2 it answers no requests, and up to 0.6 it lacks its own volume. */
+export class OutdatedBalancerError extends EngineError {
+  constructor(subject: string) {
+    super(
+      subject,
+      "it runs the program of an earlier version, which an `up` without `--target` or `--exclude` replaces",
+    );
+  }
+}
 
 /**
  * @param timeout in milliseconds.
@@ -58,10 +65,7 @@ export async function queryBalancer<Command extends keyof Commands>(
     const subject = `${request.command} in ${container}`;
     if (!/executable file.* not found/.test(error.reason))
       throw new EngineError(subject, error.reason);
-    throw new OutdatedBalancerError(
-      subject,
-      "it runs the program of an earlier version, which an `up` without `--target` or `--exclude` replaces",
-    );
+    throw new OutdatedBalancerError(subject);
   }
 }
 

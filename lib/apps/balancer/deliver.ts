@@ -2,12 +2,15 @@
 import {
   readConfigVolume,
   withWriter,
-  writeConfigVolume,
+  writeConfigFiles,
   type WriterArgs,
 } from "../../cluster/containers/configVolume.ts";
+import { exposedFiles, privateFolder } from "../../cluster/containers/privateVolume.ts";
 import type { Engine } from "../../docker/engine.ts";
+import { inspectIfExists } from "../../docker/requests.ts";
+import { configFolder } from "../../serf/config.ts";
 import { balancerConfigFile, certificateFile } from "./config.ts";
-import { queryBalancer, isStopped } from "./control.ts";
+import { queryBalancer, isStopped, OutdatedBalancerError } from "./control.ts";
 
 /** A balancer's container, and how to write its configuration. */
 export interface BalancerTarget extends Pick<WriterArgs, "image" | "volumes"> {
@@ -44,8 +47,10 @@ const applyTimeout = 30_000;
  */
 export async function deliverConfig(engine: Engine, input: BalancerConfigInput): Promise<Undo> {
   const { config, certificate, containers } = input;
-  return await withWriter(engine, input, async (writer) => {
-    const previousFiles = await readConfigVolume(engine, writer);
+  const writerArgs = { ...input, hasPrivateVolume: true };
+  return await withWriter(engine, writerArgs, async (writer) => {
+    await moveExposedFiles(engine, writer, containers);
+    const previousFiles = await readConfigVolume(engine, writer, privateFolder);
     const wanted = new Map([[balancerConfigFile, config]]);
     // Erase the private key of a certificate that is no longer used.
     if (previousFiles.has(certificateFile) || certificate !== undefined) {
@@ -64,7 +69,7 @@ export async function deliverConfig(engine: Engine, input: BalancerConfigInput):
     return async (isNeeded = Promise.resolve(true)) => {
       if (!previousFiles.has(balancerConfigFile)) return;
       // Creating and removing the writer takes seconds on a busy host, and requests may be failing.
-      await withWriter(engine, input, async (laterWriter) => {
+      await withWriter(engine, writerArgs, async (laterWriter) => {
         if (!(await isNeeded)) return;
         await write(engine, laterWriter, previous);
         await apply(engine, containers);
@@ -90,16 +95,34 @@ async function apply(
   }
 }
 
-/**
- * The private key is readable by a group that only the balancer's image adds to the agents' own; see its Dockerfile.
- */
-async function write(
+function write(engine: Engine, writer: string, files: Iterable<[string, string]>): Promise<void> {
+  return writeConfigFiles(engine, writer, files, privateFolder);
+}
+
+/** Not before all balancers are replaced: until then, one that restarts needs the files where they were. */
+async function moveExposedFiles(
   engine: Engine,
   writer: string,
-  files: Iterable<readonly [name: string, content: string]>,
+  containers: readonly string[],
 ): Promise<void> {
-  for (const [name, content] of files) {
-    const access = name === certificateFile ? { uid: 0, gid: 7947, mode: 0o440 } : undefined;
-    await writeConfigVolume(engine, writer, [[name, content]], access);
+  const exposed = new Map(exposedFiles(await readConfigVolume(engine, writer)));
+  if (exposed.size === 0) return;
+  for (const container of containers) {
+    const mounts = (await inspectIfExists(engine, container))?.Mounts;
+    if (mounts?.every(({ Destination }) => Destination !== privateFolder))
+      throw new OutdatedBalancerError(`apply in ${container}`);
   }
+  const pathIn = (folder: string) => `${folder}/${certificateFile}`;
+  const moved = (content: string) =>
+    content.replaceAll(pathIn(configFolder), pathIn(privateFolder));
+  await write(
+    engine,
+    writer,
+    [...exposed].map(([name, content]) => [name, moved(content)]),
+  );
+  await writeConfigFiles(
+    engine,
+    writer,
+    [...exposed.keys()].map((name) => [name, ""]),
+  );
 }

@@ -19,6 +19,7 @@ import {
   labelIn,
   type RecordedResource,
 } from "../../naming/resourceTypes.ts";
+import { configFolder } from "../../serf/config.ts";
 import { imageChoice, imageRef } from "../../serf/image.ts";
 import type { BalancedApp } from "../../settings/apps/balancedApps.ts";
 import { type Balancer, balancerLimits } from "../../settings/apps/balancer.ts";
@@ -65,6 +66,7 @@ export function planBalancer(input: BalancerPlanInput): BalancerPlan | undefined
     return {
       container: {
         limits: balancerLimits(balancer),
+        hasPrivateVolume: true,
         otherNetworks: appNetworks(running, names.network),
         ...(balancer.tls?.authority && { ownMounts: [certificateMount(names.prefix)] }),
         ports,
@@ -111,7 +113,7 @@ function planService({ groups, guests, subnet }: Settings, balancer: Balancer): 
     const { group, port, hosts = [] } = app;
     return { ...app, hosts: hosts.length > 0 ? hosts : [`${sharedHost(group)}:${port!}`], guests };
   });
-  const config = balancerConfig(balancer, apps, subnet);
+  const config = balancerConfig(balancer, apps, subnet, configFolder);
   // A node refuses a task that may use more CPUs than it has.
   const limits = { ...balancerLimits(balancer), cpus: 1 };
   const ports = balancerPorts(balancer, apps);

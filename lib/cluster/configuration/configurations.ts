@@ -33,6 +33,7 @@ import {
   type WriterArgs,
   writeConfigVolume,
 } from "../containers/configVolume.ts";
+import { abandonedFiles } from "../containers/privateVolume.ts";
 import { reloadAgent } from "../containers/lifecycle.ts";
 import { runningAgentContainers, type FoundContainer } from "../../docker/found.ts";
 import { listContainers } from "../../docker/inventory.ts";
@@ -142,7 +143,8 @@ export async function updateConfigurations(
     const keyring = existingFiles.get(keyringName);
     if (hasKeys) files.set(tokenName, rpcToken);
     if (hasKeys && keyring !== undefined) files.set(keyringName, keyring);
-    await writeConfigVolume(engine, writer, outdatedFiles(files, entries));
+    const erased = await abandonedFiles(engine, input.volumes, existingFiles);
+    await writeConfigVolume(engine, writer, outdatedFiles(new Map([...erased, ...files]), entries));
     const running = await runningAgents(engine, labels);
     const affected = running.filter((agent) => changed.includes(configFileOf(agent)));
     await Promise.all(affected.map(reloadAgent));

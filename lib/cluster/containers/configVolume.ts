@@ -16,16 +16,21 @@ export interface WriterArgs {
   readonly image: string;
   readonly volumes: VolumeNames;
   readonly labels: Readonly<Record<string, string>>;
+  /** Whether the balancers' volume is mounted as well. Default: false. */
+  readonly hasPrivateVolume?: boolean;
 }
 
 /** Runs `work` with a temporary container that mounts the volumes and is not started. */
 export function withWriter<T>(
   engine: Engine,
-  { image, volumes, labels }: WriterArgs,
+  { image, volumes, labels, hasPrivateVolume }: WriterArgs,
   work: (container: string) => Promise<T>,
   process: object = {},
 ): Promise<T> {
-  const Mounts = engineMounts(volumes).map((mount) => ({ ...mount, ReadOnly: false }));
+  const Mounts = engineMounts(volumes, hasPrivateVolume).map((mount) => ({
+    ...mount,
+    ReadOnly: false,
+  }));
   const Labels = { ...labels, [roleLabel]: "writer" };
   return withContainer(
     engine,
@@ -70,16 +75,18 @@ export async function writeAgentFiles(
 export async function readConfigVolume(
   engine: Engine,
   container: string,
+  folder = configFolder,
 ): Promise<Map<string, string>> {
-  return volumeFilesOf(await readConfigEntries(engine, container));
+  return volumeFilesOf(await readConfigEntries(engine, container, folder));
 }
 
 /** With paths relative to the configuration volume. */
 export async function readConfigEntries(
   engine: Engine,
   container: string,
+  folder = configFolder,
 ): Promise<ArchiveEntry[]> {
-  const path = `/containers/${container}/archive?path=${configFolder}`;
+  const path = `/containers/${container}/archive?path=${folder}`;
   const files = await entriesOfArchive(
     (await engine.client.request({ method: "GET", path })) as Buffer,
   );
@@ -102,31 +109,31 @@ export function outdatedFiles(files: Files, entries: readonly ArchiveEntry[]): F
   return [...files].filter(([name, content]) => present.get(name)?.toString() !== content);
 }
 
-/** Writes files into the configuration volume, by default readable by the agents only. */
+/** Writes files into the configuration volume, readable by the agents only. */
 export async function writeConfigVolume(
   engine: Engine,
   container: string,
   files: Files,
-  access = agentOnlyAccess,
 ): Promise<void> {
   const archive = pack();
   // A new data volume is empty and owned by root. Other users' processes may read its files by name; see docker/member/internal/agent/agent.go.
   archive.entry({ name: dataFolder.slice(1), type: "directory", mode: 0o711, ...owner });
   for (const [name, content] of files) {
-    archive.entry({ name: `${configFolder.slice(1)}/${name}`, ...access }, content);
+    archive.entry({ name: `${configFolder.slice(1)}/${name}`, ...agentOnlyAccess }, content);
   }
   await uploadArchive(engine, container, "/", archive);
 }
 
-/** Like {@link writeConfigVolume}, for a container in which only the configuration volume is writable. */
+/** Like {@link writeConfigVolume}, for one volume of a container. */
 export async function writeConfigFiles(
   engine: Engine,
   container: string,
   files: Files,
+  folder = configFolder,
 ): Promise<void> {
   const archive = pack();
   for (const [name, content] of files) archive.entry({ name, ...agentOnlyAccess }, content);
-  await uploadArchive(engine, container, configFolder, archive);
+  await uploadArchive(engine, container, folder, archive);
 }
 
 async function uploadArchive(

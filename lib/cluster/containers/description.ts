@@ -17,6 +17,7 @@ import { stopGrace } from "../../serf/stop.ts";
 import { type Metrics, metricsPort } from "../../settings/metrics.ts";
 import { handlersPath } from "../../settings/program/memberPaths.ts";
 import type { PublishedPort } from "../../settings/program/publishedPorts.ts";
+import { privateFolder, privateVolumeOf } from "./privateVolume.ts";
 import type { CommonDescription } from "./userContainer.ts";
 import { type MemberWorkload, workloadOverrides } from "./workload.ts";
 
@@ -31,15 +32,17 @@ export interface AgentMount {
   readonly isReadOnly: boolean;
 }
 
-function agentMounts(volumes: VolumeNames): AgentMount[] {
+function agentMounts(volumes: VolumeNames, hasPrivateVolume = false): AgentMount[] {
+  const privateMount = { volume: privateVolumeOf(volumes), path: privateFolder, isReadOnly: true };
   return [
     { volume: volumes.config, path: configFolder, isReadOnly: true },
     { volume: volumes.data, path: dataFolder, isReadOnly: false },
+    ...(hasPrivateVolume ? [privateMount] : []),
   ];
 }
 
-export function engineMounts(volumes: VolumeNames) {
-  return agentMounts(volumes).map(({ volume, path, isReadOnly }) => ({
+export function engineMounts(volumes: VolumeNames, hasPrivateVolume = false) {
+  return agentMounts(volumes, hasPrivateVolume).map(({ volume, path, isReadOnly }) => ({
     Type: "volume",
     Source: volume,
     Target: path,
@@ -83,6 +86,8 @@ export interface AgentContainer extends AgentStart {
   readonly ports?: readonly PublishedPort[];
   /** Default: the member serves none. */
   readonly metrics?: Metrics;
+  /** Whether it mounts the volume with the files that other members must not read. Default: false. */
+  readonly hasPrivateVolume?: boolean;
   readonly ownMounts?: readonly AgentMount[];
   /** Seconds that the container may need to stop, in addition to the agent's own. Default: 0. */
   readonly extraStopTime?: number;
@@ -144,7 +149,7 @@ function describeAgent(container: AgentContainer): ContainerDescription {
       ...(metrics ? [`SERF_METRICS_ADDR=:${metricsPort}`] : []),
     ],
     configuration: { ...fixedConfig({ rpcPort }), ...container.options },
-    mounts: [...agentMounts(volumes), ...ownMounts],
+    mounts: [...agentMounts(volumes, container.hasPrivateVolume), ...ownMounts],
     isRootReadOnly: true,
     tmpfs: {
       "/run": agentTmpfsOptions,

@@ -33,7 +33,7 @@ export interface GroupExtension {
 export interface MemberExtension {
   readonly container: Pick<
     AgentContainer,
-    "extraStopTime" | "limits" | "otherNetworks" | "ownMounts" | "ports"
+    "extraStopTime" | "hasPrivateVolume" | "limits" | "otherNetworks" | "ownMounts" | "ports"
   >;
   /** The stack's containers that may hold this member's ports, and are stopped before it is created. */
   readonly displaces: readonly string[];

@@ -25,11 +25,11 @@ COPY --from=serf /etc/serf /etc/serf
 COPY --from=build /out/balancer /usr/local/bin/balancer
 COPY --from=build /out/certs /etc/ssl/certs
 COPY port.cfg /etc/port.cfg
-# Only group 7947 may read the HTTPS private key, which is on the configuration volume that all members mount.
+# Group 7947 reads the HTTPS private key that version 0.6.0 wrote, until the first release has moved it.
 RUN echo 'serf:x:7946:' >> /etc/group \
     && echo 'certificate:x:7947:serf' >> /etc/group \
     && echo 'serf:x:7946:7946:Serf agent:/var/lib/serf:/bin/false' >> /etc/passwd \
-    && mkdir -p /etc/serf/config /var/lib/serf /var/lib/certificates /run/serf \
+    && mkdir -p /etc/serf/config /etc/serf/private /var/lib/serf /var/lib/certificates /run/serf \
     && chown serf:serf /var/lib/serf /var/lib/certificates /run/serf \
     && chmod 700 /var/lib/certificates \
     && chmod 1777 /tmp \

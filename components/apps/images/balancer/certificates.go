@@ -18,8 +18,6 @@ import (
 )
 
 const (
-	// The user's own certificate and private key. The file is empty if they are no longer configured.
-	ownCertificate = "/etc/serf/config/balancer.pem"
 	// A volume that only the balancers mount, with the ACME account and all issued certificates.
 	certificateFolder = "/var/lib/certificates"
 	// HAProxy serves each file in this folder, which is private to this container.
@@ -39,9 +37,20 @@ type authority struct {
 
 var storage = newSharedStorage(certificateFolder)
 
+// ownCertificatePath returns the file with the user's own certificate and private key. It is empty if they are no longer
+// configured.
+func ownCertificatePath() string {
+	return path.Join(path.Dir(configPath()), "balancer.pem")
+}
+
+func loadOwnCertificate() (tls.Certificate, error) {
+	file := ownCertificatePath()
+	return tls.LoadX509KeyPair(file, file)
+}
+
 // hosts returns the hosts that the user's own certificate does not cover.
 func (a authority) hosts() []string {
-	own, err := tls.LoadX509KeyPair(ownCertificate, ownCertificate)
+	own, err := loadOwnCertificate()
 	return slices.DeleteFunc(slices.Clone(a.Hosts), func(host string) bool {
 		return err == nil && own.Leaf.VerifyHostname(host) == nil
 	})

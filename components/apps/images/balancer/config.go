@@ -14,7 +14,24 @@ import (
 	"strings"
 )
 
-const configPath = "/etc/serf/config/haproxy.json"
+const (
+	// In a volume that only the balancers mount.
+	privateConfigPath = "/etc/serf/private/haproxy.json"
+	// A Swarm task has the agent's folder to itself. A container finds the file of version 0.6.0 there, until its first release.
+	agentConfigPath = "/etc/serf/config/haproxy.json"
+)
+
+func configPath() string {
+	if _, err := os.Stat(privateConfigPath); !os.IsNotExist(err) {
+		return privateConfigPath
+	}
+	// The file may be emptied, or that of a group named haproxy.
+	content, _ := os.ReadFile(agentConfigPath)
+	if cfg, _ := parseConfig(content); cfg.Text != "" {
+		return agentConfigPath
+	}
+	return privateConfigPath
+}
 
 var runFolder = writableFolder()
 
@@ -68,21 +85,22 @@ type instance struct {
 }
 
 func isConfigured() bool {
-	_, err := os.Stat(configPath)
+	_, err := os.Stat(configPath())
 	return !os.IsNotExist(err)
 }
 
 func readConfig() (config, error) {
-	content, err := os.ReadFile(configPath)
+	path := configPath()
+	content, err := os.ReadFile(path)
 	if err != nil {
 		return config{}, err
 	}
 	cfg, err := parseConfig(content)
 	if err != nil {
-		return cfg, fmt.Errorf("%s: %w", configPath, err)
+		return cfg, fmt.Errorf("%s: %w", path, err)
 	}
 	// HAProxy reports the error if the configuration needs a certificate that cannot be read.
-	cfg.Certificate, _ = os.ReadFile(ownCertificate)
+	cfg.Certificate, _ = os.ReadFile(ownCertificatePath())
 	return cfg, nil
 }
 
@@ -158,7 +176,7 @@ func (c config) render(servers map[server]target) (string, error) {
 	for backend, app := range c.Apps {
 		end := slices.Index(lines, "backend "+backend) + 1
 		if end == 0 {
-			return "", fmt.Errorf("%s has servers for the backend %q, but config has no such section", configPath, backend)
+			return "", fmt.Errorf("%s has servers for the backend %q, but config has no such section", configPath(), backend)
 		}
 		for end < len(lines) && strings.HasPrefix(lines[end], " ") {
 			end++

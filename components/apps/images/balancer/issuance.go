@@ -187,7 +187,7 @@ func (i *issuance) recordResult(host string, err error) {
 // sync loads new certificates into HAProxy, and reports all certificates.
 func (i *issuance) sync() []certificateReport {
 	reports := []certificateReport{}
-	if own, err := tls.LoadX509KeyPair(ownCertificate, ownCertificate); err == nil {
+	if own, err := loadOwnCertificate(); err == nil {
 		for _, host := range own.Leaf.DNSNames {
 			reports = append(reports, certificateReport{Host: host, From: own.Leaf.NotBefore, Until: own.Leaf.NotAfter})
 		}

@@ -14,7 +14,12 @@ import { balancerPorts } from "../../../../lib/apps/balancer/ports.ts";
 import type { BalancedApp, BalancedInstance } from "../../../../lib/settings/apps/balancedApps.ts";
 import { type Balancer, parseBalancer } from "../../../../lib/settings/apps/balancer.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
-import { withWriter, writeConfigVolume } from "../../../../lib/cluster/containers/configVolume.ts";
+import { privateFolder } from "../../../../lib/cluster/containers/privateVolume.ts";
+import {
+  withWriter,
+  writeConfigFiles,
+  writeConfigVolume,
+} from "../../../../lib/cluster/containers/configVolume.ts";
 import {
   type ContainerDescription,
   describeContainer,
@@ -57,6 +62,10 @@ export class Bed extends Agents {
     return { cidr: `${this.subnet}.0/24`, gateway: `${this.subnet}.1` };
   }
 
+  get #place() {
+    return { image: this.name, volumes: this.#volumes, labels: this.#labels };
+  }
+
   get #image(): string {
     return `${this.name}-haproxy`;
   }
@@ -93,7 +102,10 @@ export class Bed extends Agents {
   }
 
   async startBalancer(balancer: Balancer, apps: readonly BalancedApp[]): Promise<void> {
-    await this.#write([[balancerConfigFile, balancerConfig(balancer, apps, this.#cluster)]]);
+    const files = new Map([[balancerConfigFile, balancerConfig(balancer, apps, this.#cluster)]]);
+    await withWriter(clientEngine(), { ...this.#place, hasPrivateVolume: true }, (writer) =>
+      writeConfigFiles(clientEngine(), writer, files, privateFolder),
+    );
     const ports = balancerPorts(balancer, apps);
     await this.startGuest(this.balancer, 2, { role: "balancer" }, this.#image, ports);
   }
@@ -137,7 +149,7 @@ export class Bed extends Agents {
         HostConfig: {
           ...HostConfig,
           NetworkMode: network,
-          Mounts: engineMounts(volumes),
+          Mounts: engineMounts(volumes, name === this.balancer),
           PortBindings: Object.fromEntries(bindings),
           RestartPolicy: { Name: "always" },
         },
@@ -150,8 +162,7 @@ export class Bed extends Agents {
   }
 
   async #write(files: readonly (readonly [string, string])[]): Promise<void> {
-    const place = { image: this.name, volumes: this.#volumes, labels: this.#labels };
-    await withWriter(clientEngine(), place, (container) =>
+    await withWriter(clientEngine(), this.#place, (container) =>
       writeConfigVolume(clientEngine(), container, files),
     );
   }

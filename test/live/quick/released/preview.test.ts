@@ -85,15 +85,17 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
   "released-engines": ["update engine-a (host)", "update engine-b (host)"],
   // The balancer, its port proxies and the scheduler get the programs of this version.
   "released-apps": [
-    "replace balancer-1 (image, labels[4], labels[5])",
+    "replace balancer-1 (image, labels[4], labels[5], volumes)",
     "replace balancer-image (build.context, build.labels, name)",
     "replace balancer-image-removal (stdin, triggers[0])",
+    "create storage-private ()",
   ],
   "released-site": [
-    "replace balancer-1 (destroyGraceSeconds, image, labels[4], labels[5], stopTimeout)",
-    "replace balancer-2 (destroyGraceSeconds, image, labels[4], labels[5], stopTimeout)",
+    "replace balancer-1 (destroyGraceSeconds, image, labels[4], labels[5], stopTimeout, volumes)",
+    "replace balancer-2 (destroyGraceSeconds, image, labels[4], labels[5], stopTimeout, volumes)",
     "replace balancer-image (build.context, build.labels, name)",
     "replace balancer-image-removal (stdin, triggers[0])",
+    "create storage-private ()",
     "replace balancer-port-18137 (labels[3])",
     "replace balancer-port-18138 (labels[3])",
     ...newScheduler,
@@ -104,9 +106,10 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "create my_api-proxy ()",
     "create proxy-check ()",
     "replace api-proxy (destroyGraceSeconds, image, mustRun, networksAdvanced, start)",
-    "replace balancer-1 (image, labels[4], labels[5])",
+    "replace balancer-1 (image, labels[4], labels[5], volumes)",
     `replace balancer-image (${buildDefaults}, name)`,
     "replace balancer-image-removal (stdin, triggers[0])",
+    "create storage-private ()",
     "replace db-proxy (destroyGraceSeconds, image, mustRun, networksAdvanced, start)",
     ...rebuilt("group.proxy-image"),
     ...newScheduler,
@@ -129,11 +132,15 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     ...newImage,
     ...newProxies,
     ...newScheduler,
-    ...["seed", "host", "api-1", "balancer-1", "db-1", "report-1", "web-1"].map(
+    ...["seed", "host", "api-1", "db-1", "report-1", "web-1"].map(
       (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs})`,
+    ),
+    ...["balancer-1"].map(
+      (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs}, volumes)`,
     ),
     "replace balancer-image (build.buildArgs.SERF_IMAGE, name)",
     "replace balancer-image-removal (stdin, triggers[0])",
+    "create storage-private ()",
     "update release (stdin)",
   ],
   "released-templates": [
@@ -154,11 +161,15 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     ...newImage,
     ...newProxies,
     ...newScheduler,
-    ...["seed", "api-1", "balancer-1", "balancer-2", "db-1", "report-1", "web-1"].map(
+    ...["seed", "api-1", "db-1", "report-1", "web-1"].map(
       (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs})`,
+    ),
+    ...["balancer-1", "balancer-2"].map(
+      (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs}, volumes)`,
     ),
     "replace balancer-image (build.buildArgs.SERF_IMAGE, name)",
     "replace balancer-image-removal (stdin, triggers[0])",
+    "create storage-private ()",
     "update host (stdin)",
     "update image-trial (stdin)",
     "update release (stdin)",
@@ -188,11 +199,15 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
   "released-site-050": [
     ...newImage,
     ...newProxies,
-    ...["seed", "api-1", "balancer-1", "balancer-2", "db-1", "report-1", "web-1"].map(
+    ...["seed", "api-1", "db-1", "report-1", "web-1"].map(
       (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs})`,
+    ),
+    ...["balancer-1", "balancer-2"].map(
+      (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs}, volumes)`,
     ),
     "replace balancer-image (build.buildArgs.SERF_IMAGE, name)",
     "replace balancer-image-removal (stdin, triggers[0])",
+    "create storage-private ()",
     "update host (stdin)",
     "update image-trial (stdin)",
     "update joiners (environment.SERF_CONFIGURATIONS)",

@@ -210,7 +210,7 @@ test("only hosts with a certificate are redirected", () => {
   expect(unless({ certificate: "site" })).toBe(`${isHttps} || ${pending}`);
   expect(frontend({})).toContain("bind :8443 ssl strict-sni crt /tmp/served alpn h2,http/1.1");
   expect(frontend({ certificate: "site" })).toContain(
-    "bind :8443 ssl crt /etc/serf/config/balancer.pem crt /tmp/served alpn h2,http/1.1",
+    "bind :8443 ssl crt /etc/serf/private/balancer.pem crt /tmp/served alpn h2,http/1.1",
   );
 });
 

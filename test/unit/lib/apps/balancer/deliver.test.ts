@@ -16,10 +16,10 @@ const writerCount = () =>
 
 beforeEach(() => {
   engine = new FakeEngine();
-  files = engine.addVolume("config").files.set(balancerConfigFile, { content: "old" });
+  files = engine.addVolume("config.private").files.set(balancerConfigFile, { content: "old" });
   [reloads, refused] = [[], undefined];
   for (const name of ["one", "two"]) {
-    engine.addContainer(name).run = () => {
+    engine.addContainer(name, { volumes: { "/etc/serf/private": "config.private" } }).run = () => {
       reloads.push([name, config()]);
       if (config() === refused) throw new Error("no new worker within 10s");
       return "null";
@@ -69,11 +69,51 @@ test.each([
   expect([writerCount(), reloads.at(-1)]).toEqual([0, ["two", applied]]);
 });
 
-test("the agents cannot read the private key, which is erased when it is no longer used", async () => {
+const contentsOf = (volume: string) =>
+  Object.fromEntries(
+    [...engine.addVolume(volume).files].map(([name, { content }]) => [name, content]),
+  );
+
+test("the private key is in no volume of the other members, and is erased when it is no longer used", async () => {
   await deliver("the key");
-  const key = files.get(certificateFile)!;
-  expect(key).toMatchObject({ content: "the key", mode: 0o440 });
-  expect(key.gid).not.toBe(files.get(balancerConfigFile)!.gid);
+  expect(files.get(certificateFile)).toMatchObject({ content: "the key", mode: 0o440 });
+  expect([contentsOf("config"), contentsOf("data")]).toEqual([{}, {}]);
   await deliver();
   expect(files.get(certificateFile)!.content).toBe("");
+});
+
+const configIn = (folder: string) =>
+  JSON.stringify({ config: `crt /etc/serf/${folder}/balancer.pem` });
+
+function writeAsReleased(): void {
+  files.clear();
+  const shared = engine.addVolume("config").files;
+  shared
+    .set(balancerConfigFile, { content: configIn("config") })
+    .set(certificateFile, { content: "old key" });
+}
+
+test("the files of version 0.6.0 leave the shared volume, and a rollback finds them in the balancers' own", async () => {
+  writeAsReleased();
+  refused = "new";
+  await expect(deliver("the key")).rejects.toThrow("no new worker");
+  expect(contentsOf("config")).toEqual({ [balancerConfigFile]: "", [certificateFile]: "" });
+  expect(contentsOf("config.private")).toEqual({
+    [balancerConfigFile]: configIn("private"),
+    [certificateFile]: "old key",
+  });
+});
+
+test("a balancer that the upgrade has skipped keeps those files, and stops the release", async () => {
+  writeAsReleased();
+  engine.containers[1]!.volumes = {};
+  await expect(deliver()).rejects.toThrow("an `up` without `--target`");
+  expect([contentsOf("config")[certificateFile], reloads]).toEqual(["old key", []]);
+});
+
+test("the file of a group named haproxy is left alone", async () => {
+  const content = JSON.stringify({ tags: { config: "a" } });
+  engine.addVolume("config").files.set(balancerConfigFile, { content });
+  await deliver();
+  expect(contentsOf("config")).toEqual({ [balancerConfigFile]: content });
 });

@@ -151,3 +151,17 @@ test("an unchanged file, which a handler may be reading, is written again only i
   expect(volume.get("rpc-token")).toBe(token);
   expect(volume.get("keyring")!.mode).toBe(0o440);
 });
+
+test.each([
+  [true, "the key"],
+  [false, ""],
+])(
+  "the certificate that version 0.6.0 wrote stays only for a balancer: %s",
+  async (hasBalancer, left) => {
+    await update("members");
+    engine.addVolume("config").files.set("balancer.pem", { content: "the key" });
+    if (hasBalancer) engine.addVolume("config.private");
+    await update("members");
+    expect(files().get("balancer.pem")).toBe(left);
+  },
+);
