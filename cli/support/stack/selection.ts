@@ -33,15 +33,13 @@ export async function followSelection(
   // Only the organization differs from the default. Another organization's dev is never what the user means.
   const isDefault = name === defaultStack;
   const advice = "Name the stack with --stack NAME.";
-  if (!isDefault && !hasTerminal()) {
-    printNote(
-      `warning: Pulumi has stack ${selected} selected, but without a terminal this command uses ${defaultStack}. ${advice}`,
-    );
-    return undefined;
-  }
   if (!isStackName(name))
     throw new UserError(`This command cannot use the selected stack, ${selected}. ${advice}`);
   if (isDefault || change === undefined) printNote(`Using the selected stack, ${selected}.`);
+  else if (!hasTerminal())
+    throw new UserError(
+      `Pulumi has stack ${selected} selected, and without a terminal nobody can confirm that. ${advice}`,
+    );
   else if (!(await ask(`Run \`${change}\` on the selected stack, ${selected}?`, process.stderr)))
     throw new UserError(`Nothing was changed. ${advice}`);
   return selected;

@@ -23,11 +23,11 @@ test("another clone's salt keeps no script from creating a stack, and stays in t
   expect(project.read(file)).toBe(text);
 });
 
-test("only the user's own selection is followed, and only in a terminal", async () => {
+test("only the user's own selection is followed, and needs a terminal for a change", async () => {
   expect(await inTerminal("members.ts")).not.toContain("selected");
   await project.succeed("pulumi", "stack", "select", stack);
   expect(await inTerminal("members.ts")).toContain(`No container of stack ${stack}`);
-  expect((await project.run("members")).output).toContain(`stack ${stack} selected, but`);
+  expect(await project.refuse("stop")).toContain(`stack ${stack} selected`);
 });
 
 test("the selection outlasts another stack's creation and removal", async () => {

@@ -118,11 +118,11 @@ test("the selection also counts if Pulumi cannot list the stacks", async () => {
   expect(await stackOf("status")).toBe("staging");
 });
 
-test("without a terminal the stack is dev, and both are named", async () => {
+test("without a terminal the selected stack is read, and no stack is changed", async () => {
   select("staging");
   stdin.isTTY = false;
-  expect(await stackOf("event a")).toBe("dev");
-  expect(notes.join()).toMatch(/stack staging selected, .* uses dev/);
+  expect(await stackOf("status")).toBe("staging");
+  await expect(stackOf("stop")).rejects.toThrow(/stack staging selected.*--stack NAME/);
 });
 
 test.each([
