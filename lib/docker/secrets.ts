@@ -49,13 +49,16 @@ export async function maskedValuesIn(engine: Engine, container: string): Promise
   return maskedValues((await inspectIfExists(engine, container))?.Config.Env ?? []);
 }
 
-/** Masks the secrets of a container. If they cannot be read, any output could be one, so the reason replaces it. */
 export async function containerMask(engine: Engine, container: string): Promise<Mask> {
   try {
     return maskOf(await secretsIn(engine, container));
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
-    const reason = `[not shown, because the secrets to mask could not be read: ${error.reason}]`;
-    return (text) => text && reason;
+    return withholding(error.reason);
   }
+}
+
+/** If the secrets cannot be read, any output could be one, so the reason replaces it. */
+export function withholding(reason: string): Mask {
+  return (text) => text && `[not shown, because the secrets to mask could not be read: ${reason}]`;
 }

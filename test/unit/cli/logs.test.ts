@@ -55,10 +55,11 @@ test("a member's secrets and gossip key are masked in both streams", async () =>
   expect(printed).toEqual(["web-1  password [secret]", "web-1  key [secret]"]);
 });
 
-test("the user is warned if the secrets cannot be read", async () => {
+test("nothing is shown if the secrets cannot be read", async () => {
   engine.answers["GET /containers/serf-test-web-1/archive"] = refusal(500, "busy");
   await printLogs();
-  expect(notes.join()).toContain("secrets are not masked in the logs of serf-test-web-1");
+  expect(printed.join()).toContain("not shown");
+  expect(printed.join()).not.toContain(password);
 });
 
 test("the secrets of a Swarm's task come from the state", async () => {
