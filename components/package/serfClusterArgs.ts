@@ -316,7 +316,10 @@ export interface SerfWorkloadArgs {
    * is deleted: a map from names to absolute paths in the container. Default: none.
    */
   readonly detachedVolumes?: Readonly<Record<string, string>>;
-  /** Whether the member joins the cluster before its workload starts. Default: false. */
+  /**
+   * Whether the member joins the cluster before its workload starts. A template that lists members implies it.
+   * Default: false.
+   */
   readonly joinFirst?: boolean;
   /**
    * The health check path at port, which must return a status below 400 when the workload is ready: a path that

@@ -16,7 +16,7 @@ import {
   secretMountWarnings,
 } from "../../lib/settings/localSources.ts";
 import { hostAgentWarnings } from "../../lib/settings/hostAgentWarnings.ts";
-import { memberListWarnings } from "../../lib/settings/memberListWarnings.ts";
+import { memberListWarnings } from "../../lib/settings/memberLists.ts";
 import { parseSettings, readConfigured, SettingsError } from "../../lib/settings/settings.ts";
 import type { DeploymentFacts, Settings } from "../../lib/settings/types.ts";
 import type { Cluster } from "./cluster.ts";

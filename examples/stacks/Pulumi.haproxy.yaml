@@ -11,7 +11,6 @@ config:
         command: haproxy -W -db -f /var/lib/serf/haproxy.cfg
         port: 80
         ports: ["8080:80"]
-        joinFirst: true
         templates:
           /var/lib/serf/haproxy.cfg:
             source: examples/haproxy/haproxy.cfg.tmpl

@@ -11,6 +11,7 @@ import {
   type UsedAddresses,
 } from "./allocate.ts";
 import { withAutoPorts } from "./autoPorts.ts";
+import { unknownGroupErrors } from "./memberLists.ts";
 import { withEnvFiles } from "./program/envFiles.ts";
 import { balancedApps, balancerGroup, maxInstances } from "./apps/groups.ts";
 import { wantedPorts } from "./apps/ports.ts";
@@ -74,6 +75,7 @@ export function parseSettings(
     // A rejected setting falls back to its default, so its rules would report errors that the user has not made.
     ...(isRejected("groups", "balancer", "secrets") ? [] : groupContradictions(settings, facts)),
     ...(isRejected("advertise") ? [] : advertiseErrors(settings, facts.hasUnknownKey)),
+    ...(isRejected("groups", "advertise", "guests") ? [] : unknownGroupErrors(settings)),
     ...workloadErrors(settings, { ...facts, secrets: settings.secrets }),
     ...topologyErrors(settings, values, facts.isSecret),
   ];

@@ -6,6 +6,7 @@ import { reservedPathAt } from "./memberPaths.ts";
 import { isAtOrBelow } from "../values/paths.ts";
 import { flag, json, optionalText, readAll, type Setting, type Values } from "../values/kinds.ts";
 import { matching, quote, type Report, type SettingsReader } from "../values/reader.ts";
+import { usesMemberList } from "./templateText.ts";
 
 const source = {
   description: "The local file with the template, in the language of Go's text/template",
@@ -113,6 +114,7 @@ interface TemplateGroup {
   readonly workload?: {
     readonly templates: readonly Template[];
     readonly files: Readonly<Record<string, string>>;
+    readonly joinFirst: boolean;
   };
 }
 
@@ -147,7 +149,9 @@ export function withTemplateTexts<Group extends TemplateGroup>(
         report(`${setting} is a file, but the workload also has ${other}; remove one of them`);
       return { ...template, text: text ?? "" };
     });
-    return { ...group, workload: { ...workload, templates } };
+    // Otherwise the workload would start with files that list no other member.
+    const joinFirst = workload.joinFirst || templates.some(({ text }) => usesMemberList(text));
+    return { ...group, workload: { ...workload, templates, joinFirst } };
   });
   const all = completed.flatMap(({ workload }) => workload?.templates ?? []);
   const size = Buffer.byteLength(JSON.stringify(all)) / 1024;

@@ -69,7 +69,8 @@ export const workloadSettings = {
     change: "an entry for a folder without a volume replaces the group's members",
   },
   joinFirst: flag(false, {
-    description: "Whether the member joins the cluster before its workload starts",
+    description:
+      "Whether the member joins the cluster before its workload starts. A template that lists members implies it",
     change: replacesMembers,
   }),
   check: reworded(programSettings.check, {

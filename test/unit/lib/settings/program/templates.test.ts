@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { memberListWarnings } from "../../../../../lib/settings/memberListWarnings.ts";
+import { memberListWarnings } from "../../../../../lib/settings/memberLists.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { errorLike, place, settingsErrorsOf } from "../../../support/settings.ts";
 
@@ -67,13 +67,14 @@ test("a source must not hold the deployment's secrets", () => {
 });
 
 test.for([
-  [
-    { templates: { "/a": { source: "list.tmpl" } } },
-    {},
-    /^groups.lb.workload has templates, but not joinFirst/,
-  ],
-  [{ templates: { "/a": { source: "list.tmpl" } }, joinFirst: true }, {}, undefined],
-  [{ templates: { "/a": { source } } }, {}, undefined],
+  ["list.tmpl", true],
+  [source, false],
+] as const)("with the template %s, joinFirst is %s", ([source, joinFirst]) => {
+  const { groups } = parseSettings(configOf({ templates: { "/a": { source } } }), facts);
+  expect(groups.at(-1)!.workload).toMatchObject({ joinFirst });
+});
+
+test.for([
   [{}, { a: "member-join,member-leave" }, /^groups.lb.handlers.a has the event member-join, but/],
   [{}, { a: "member-join,member-update", b: "*", c: "member-leave", load: false }, undefined],
 ] as const)("the warning for %j with the handlers %j", ([workload, handlers, warning]) => {
@@ -82,17 +83,17 @@ test.for([
   );
 });
 
-test("a template that names an unknown group gets a warning, unless other agents can join", () => {
-  const config = configOf({ templates: { "/a": { source: "groups.tmpl" } }, joinFirst: true });
-  const warningsWith = (more: object) =>
-    memberListWarnings(parseSettings({ ...config, ...more }, facts));
-  expect(warningsWith({})).toEqual(
+test("a template that names an unknown group is refused, unless other agents can join", () => {
+  const config = configOf({ templates: { "/a": { source: "groups.tmpl" } } });
+  const errorsWith = (more: object) => settingsErrorsOf({ ...config, ...more }, facts);
+  expect(errorsWith({})).toEqual(
     ["wbe", "bd"].map(
       (name) =>
-        `groups.lb.workload.templates./a lists the members of "${name}", but the stack has no such group. ` +
-        "Its groups are seed, host, joiner, lb.",
+        expect.stringMatching(
+          `^groups.lb.workload.templates./a .*"${name}".*seed, host, joiner, lb, .*count: 0`,
+        ) as unknown,
     ),
   );
-  expect(warningsWith({ guests: '["laptop"]' })).toEqual([]);
-  expect(warningsWith({ advertise: "192.0.2.1" })).toEqual([]);
+  expect(errorsWith({ guests: '["laptop"]' })).toEqual([]);
+  expect(errorsWith({ advertise: "192.0.2.1" })).toEqual([]);
 });
