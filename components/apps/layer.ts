@@ -6,7 +6,7 @@ import {
   inspectProject,
   unretiredWarning,
 } from "../../lib/apps/compose/containers.ts";
-import { byGroup, uncopiedWarnings } from "../../lib/apps/compose/uncopied.ts";
+import { byGroup, findUncopied } from "../../lib/apps/compose/uncopied.ts";
 import { AppState } from "../../lib/apps/plan/appState.ts";
 import { balancerEngine, type BalancerPlan, planBalancer } from "../../lib/apps/plan/balancer.ts";
 import type { AppContext, ImageContext } from "../../lib/apps/plan/context.ts";
@@ -29,18 +29,18 @@ import type { ClusterExtension } from "../../lib/cluster/plan/extension.ts";
 import type { SwarmObject } from "../../lib/cluster/swarm/nameLimits.ts";
 import { listOnEach } from "../../lib/docker/engine.ts";
 import type { Inventory } from "../../lib/docker/found.ts";
-import { isReviewed, recordFact } from "../../lib/review/facts.ts";
 import { wantedPorts } from "../../lib/settings/apps/ports.ts";
-import { appNotes, appWarnings, lostRouteWarnings } from "../../lib/settings/apps/rules.ts";
+import { appNotes, appWarnings, lostRouteErrors } from "../../lib/settings/apps/rules.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import { chooseBaseImage } from "../stack/baseImages.ts";
 import { checkData, refuseLosses } from "../stack/dataChecks.ts";
 import type { Layer, LayerInput } from "../stack/layer.ts";
 import { claimPorts } from "../stack/portClaims.ts";
-import { warn } from "../stack/preflight.ts";
+import { refuse, warn } from "../stack/preflight.ts";
+import { isRefreshOrDestroy } from "../stack/runMode.ts";
 import { isReadOnlyRun, savedPlan } from "../stack/runMode.ts";
 import type { StackPlan } from "../stack/stackPlan.ts";
-import { ignoredTagWarnings, refreshTags } from "./refreshTags.ts";
+import { checkPinnedTags, refreshTags } from "./refreshTags.ts";
 import {
   findCapabilityErrors,
   findConflicts,
@@ -129,15 +129,11 @@ class AppsLayer implements Layer<AppsPlan> {
     const imported = byGroup(
       project ? await listOnEach(engines, (engine) => inspectProject(engine, project)) : [],
     );
-    checkData(changedInstanceData(plan), [
-      ...splitDataWarnings(plan),
-      ...(await uncopiedWarnings(plan, imported)),
-      ...(await ignoredTagWarnings(plan, imported)),
-    ]);
-    for (const text of lostRouteWarnings(settings, this.#recordedApps.routedGroups)) {
-      if (isReviewed()) recordFact({ kind: "caution", text });
-      else warn([text]);
-    }
+    const uncopied = await findUncopied(plan, imported);
+    refuseLosses(uncopied.losses);
+    checkData(changedInstanceData(plan), [...splitDataWarnings(plan), ...uncopied.warnings]);
+    await checkPinnedTags(plan, imported);
+    if (!isRefreshOrDestroy()) refuse(lostRouteErrors(settings, this.#recordedApps.routedGroups));
     if (pulumi.runtime.isDryRun()) refuseLosses(await previewedAppLosses(plan));
     return plan;
   }

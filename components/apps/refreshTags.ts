@@ -4,9 +4,9 @@ import { planApps } from "../../lib/apps/plan/groupApps.ts";
 import { imageResource, imageToPull, runningWithData } from "../../lib/apps/plan/images.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import { findImage } from "../../lib/docker/images/pull.ts";
-import { ignoredTagWarning, type ResolvedTag } from "../../lib/docker/images/tags.ts";
+import type { ResolvedTag } from "../../lib/docker/images/tags.ts";
 import type { Agents } from "../../lib/cluster/plan/agents.ts";
-import { refreshTag } from "../stack/refreshTag.ts";
+import { checkPin, refreshTag } from "../stack/refreshTag.ts";
 
 /**
  * The apps' part of `reconcile`.
@@ -34,24 +34,22 @@ export async function refreshTags(
 }
 
 /** @param imported Compose's containers by group, which have the previous images until the first `up`. */
-export async function ignoredTagWarnings(
+export async function checkPinnedTags(
   context: AppContext,
   imported: ReadonlyMap<string, readonly ComposeContainer[]>,
-): Promise<string[]> {
-  const warnings = context.apps.map(async (app) => {
+): Promise<void> {
+  const engine = context.generations.isOffline ? undefined : context.engines[0];
+  for (const app of context.apps) {
     const wanted = imageToPull(context, app);
     const digest = wanted?.image.split("@")[1];
-    if (!wanted?.followsTag || digest === undefined) return [];
-    const recorded = context.recordedApps.appImages.get(
-      imageResource(app.group, app.instances[0]!.engine),
-    );
+    if (!wanted?.followsTag || digest === undefined) continue;
+    const resource = imageResource(app.group, app.instances[0]!.engine);
+    const recorded = context.recordedApps.appImages.get(resource);
     const [container] = imported.get(app.group) ?? [];
-    if (recorded || !container) return ignoredTagWarning(wanted, recorded?.name) ?? [];
-    const { Image: id, Config } = container.inspected;
-    if ((await findImage(container.engine, wanted.image))?.Id !== id) return [];
-    return ignoredTagWarning(wanted, `${Config.Image}@${digest}`) ?? [];
-  });
-  return (await Promise.all(warnings)).flat();
+    if (recorded || !container) await checkPin(engine, wanted, recorded?.name);
+    else if ((await findImage(container.engine, wanted.image))?.Id === container.inspected.Image)
+      await checkPin(engine, wanted, `${container.inspected.Config.Image}@${digest}`);
+  }
 }
 
 /** A Swarm's images are pulled only on its manager. */

@@ -4,6 +4,7 @@ import type { Engine } from "../../lib/docker/engine.ts";
 import { resolveWithData, type RunningImage } from "../../lib/docker/images/runningImage.ts";
 import { hasUnknownName, plannedTriggers } from "../../lib/docker/images/savedPlan.ts";
 import {
+  checkPinnedTag,
   isImmutable,
   otherThan,
   pulledMark,
@@ -45,4 +46,11 @@ export async function refreshTag(
     void pulumi.log.info(`The tag ${image} has moved. The next \`up\` pulls it.`);
   const mustChange = image === recorded.name && hasUnknownName(plan, resource);
   return mustChange ? { ...tag, triggers: otherThan(recorded.triggers, tag.triggers) } : tag;
+}
+
+/** Applies {@link checkPinnedTag} to a run. */
+export async function checkPin(...args: Parameters<typeof checkPinnedTag>): Promise<void> {
+  if (isRefreshOrDestroy()) return;
+  const warning = await checkPinnedTag(...args).catch(throwInputError);
+  if (warning !== undefined) void pulumi.log.warn(warning);
 }

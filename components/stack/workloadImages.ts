@@ -1,4 +1,3 @@
-import * as pulumi from "@pulumi/pulumi";
 import { resolve } from "node:path/posix";
 import { isDeepStrictEqual } from "node:util";
 import { dataMountsIn } from "../../lib/cluster/data/groupVolumes.ts";
@@ -10,11 +9,7 @@ import {
   type WorkloadImage,
 } from "../../lib/cluster/workloads/image.ts";
 import { loginFor } from "../../lib/docker/images/logins.ts";
-import {
-  ignoredTagWarning,
-  type RecordedImage,
-  recordedImage,
-} from "../../lib/docker/images/tags.ts";
+import { type RecordedImage, recordedImage } from "../../lib/docker/images/tags.ts";
 import { dataAmong } from "../../lib/docker/mounts.ts";
 import { parseJson } from "../../lib/host/json.ts";
 import { groupLabel } from "../../lib/naming/labels.ts";
@@ -30,7 +25,7 @@ import type { Program } from "../../lib/settings/program/program.ts";
 import { scratchFolders } from "../../lib/settings/program/volumes.ts";
 import { readImageFolders } from "./dataChecks.ts";
 import type { LayerInput } from "./layer.ts";
-import { refreshTag } from "./refreshTag.ts";
+import { checkPin, refreshTag } from "./refreshTag.ts";
 import { isReadOnlyRun } from "./runMode.ts";
 
 /** The name of the resource of the user's image, without the cluster's prefix. */
@@ -64,8 +59,7 @@ async function planPull(
   const pull = { image, setting: `groups.${group}.workload.image` };
   const login = loginFor(image, cluster.logins ?? []);
   const recorded = findRecordedImage(input.recorded, group);
-  const warning = ignoredTagWarning(pull, recorded?.name);
-  if (warning !== undefined) void pulumi.log.warn(warning);
+  await checkPin(isReachable ? input.engines[0] : undefined, { ...pull, login }, recorded?.name);
   const isSameName = isReachable && image === recorded?.name;
   const withData =
     isSameName && (await hasData(input, group, workload, recorded.id)) ? recorded : undefined;

@@ -50,7 +50,6 @@ export function cautionsOf(preview: Preview): string[] {
     ...changedSettings(preview).flatMap(({ setting }) =>
       setting === "swarm" ? `swarm changes: ${table.swarm.change}.` : [],
     ),
-    ...factsOf(preview, "caution").map(({ text }) => text),
     ...openedPorts(changes),
     ...renamedMembers(changes),
     ...new Set(changes.flatMap(rootUser)),

@@ -20,8 +20,6 @@ interface Facts {
   };
   /** What the rollout of an `up` would get. */
   readonly rollout: { readonly graph: Graph };
-  /** An effect that only the program can tell from the settings. */
-  readonly caution: { readonly text: string };
   /** An event of the setting `events` that the `up` sends. */
   readonly event: { readonly name: string; readonly reason: string; readonly isHandled: boolean };
   /** A setting that reads a file or folder outside the project. */

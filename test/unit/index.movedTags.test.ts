@@ -171,6 +171,27 @@ test("a preview warns of a new tag beside the deployed digest, even without an e
   ).toEqual(["groups.aworkload.workload.image", "groups.aapp.app.image"]);
 });
 
+test.for([
+  ["app", `${appType}$${types.image}::db-app`],
+  ["workload", `${workloadImageType}$${types.image}::db-workload-base`],
+] as const)(
+  "the %s is refused if the registry has another digest for its new tag",
+  async ([kind, urn]) => {
+    const outputs = { name: `db:1@${digests.old}`, imageId: "sha256:old" };
+    const state = [{ urn: `urn:pulumi:test::serf::${urn}`, type: types.image, outputs }];
+    const groups = JSON.stringify({ db: { count: 1, [kind]: { image: `db:2@${digests.old}` } } });
+    const previewWith = (digest: string) => {
+      const engine = new FakeEngine();
+      engine.answers["GET /distribution/db:2/json"] = () => ({ Descriptor: { digest } });
+      return deploy({ config: { groups }, engines: [engine], state, preview: true });
+    };
+    await expect(previewWith(digests.new)).rejects.toThrow(
+      `groups.db.${kind}.image db:2@${digests.new}`,
+    );
+    await previewWith(digests.old);
+  },
+);
+
 test("with build.pull, an image changes with the digest of its base, and stays if that is unknown", async () => {
   const context = temporaryFolder();
   writeFileSync(`${context}/Dockerfile`, "FROM base:1\n");

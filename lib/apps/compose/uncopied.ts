@@ -3,7 +3,7 @@ import { imageVolumeName } from "../../cluster/data/groupVolumes.ts";
 import { listOnEach } from "../../docker/engine.ts";
 import { listVolumes } from "../../docker/inventory.ts";
 import { isAnonymous, isHostFolder, isSameFolder } from "../../docker/mounts.ts";
-import { ownCommand } from "../../host/advice.ts";
+import { ownCommand, unsetAdvice } from "../../host/advice.ts";
 import type { AppContext } from "../plan/context.ts";
 import { appInstanceData } from "../plan/instanceData.ts";
 import type { ComposeContainer } from "./containers.ts";
@@ -16,13 +16,14 @@ export function byGroup(containers: readonly ComposeContainer[]): Map<string, Co
   return Map.groupBy(containers, ({ service }) => groups.get(service)!);
 }
 
-export async function uncopiedWarnings(
+/** An app that already runs gets only a warning: no `up` can bring it the data. */
+export async function findUncopied(
   context: AppContext,
   imported: ReturnType<typeof byGroup>,
-): Promise<string[]> {
-  if (imported.size === 0) return [];
+): Promise<{ readonly losses: string[]; readonly warnings: string[] }> {
+  if (imported.size === 0) return { losses: [], warnings: [] };
   const volumes = await listOnEach(context.engines, (engine) => listVolumes(engine));
-  const [missing, outdated] = [new Set<string>(), new Set<string>()];
+  const [missing, outdated, diverged] = [new Set<string>(), new Set<string>(), new Set<string>()];
   for (const app of context.apps) {
     const instance = app.instances[0]!;
     const { declared, previous } = appInstanceData(context, app, instance);
@@ -36,18 +37,25 @@ export async function uncopiedWarnings(
         // The engine reports a volume's time in whole seconds.
         const { created = Infinity } =
           volumes.find(({ name, isCustom }) => name === target && !isCustom) ?? {};
-        if (Date.parse(inspected.State.StartedAt) > created + 1000) outdated.add(target);
+        if (Date.parse(inspected.State.StartedAt) > created + 1000)
+          (previous ? diverged : outdated).add(target);
       }
     }
   }
-  const advice = `Run ${ownCommand("import")} for the commands, after ${ownCommand("stop")} if the stack has started.`;
-  const warn = (names: ReadonlySet<string>, text: string) =>
+  const advice =
+    `Run ${ownCommand("import")} for the commands, after ${ownCommand("stop")} if the stack has started. To do without that ` +
+    `data, ${unsetAdvice("importedFrom")}.`;
+  const describe = (names: ReadonlySet<string>, text: string) =>
     names.size > 0 ? [`These volumes ${text}: ${[...names].sort().join(", ")}. ${advice}`] : [];
-  return [
-    ...warn(
-      missing,
-      "start empty, since the data of the imported Compose project has not been copied",
-    ),
-    ...warn(outdated, "lack what the imported Compose project has written since it ran again"),
-  ];
+  const stale = "lack what the imported Compose project has written since it ran again";
+  return {
+    losses: [
+      ...describe(
+        missing,
+        "would start empty, since the data of the imported Compose project has not been copied",
+      ),
+      ...describe(outdated, stale),
+    ],
+    warnings: describe(diverged, stale),
+  };
 }

@@ -1,6 +1,7 @@
 /** Decides which image the tag of an app or a workload stands for in one run of the program. A tag can move at any time. */
 import { isDeepStrictEqual } from "node:util";
 import { unknownString } from "../../naming/resourceTypes.ts";
+import { setAdvice } from "../../host/advice.ts";
 import { UserError } from "../../host/errors.ts";
 import { ignoreEngineError } from "../api.ts";
 import type { Engine } from "../engine.ts";
@@ -13,6 +14,7 @@ import {
   pullImage,
   repositoryOf,
 } from "./pull.ts";
+import { queryRegistry } from "./registry.ts";
 import { warnOrRefuse } from "./registryFailure.ts";
 
 export interface TagLookup extends ImagePullInput {
@@ -164,17 +166,27 @@ export function otherThan(
 /** A trigger that marks an image that the cluster pulled after its tag had moved. */
 export const pulledMark = "pulled";
 
-/** Docker ignores the tag beside a digest, so a new tag with the previous digest changes nothing. */
-export function ignoredTagWarning(
-  { setting, image }: ImagePullInput,
+/**
+ * Docker ignores the tag beside a digest, so a new tag with the previous digest changes nothing.
+ *
+ * @param engine undefined if it is unreachable.
+ * @returns a warning if the registry cannot say whether the new tag has that digest too.
+ * @throws UserError if it has another.
+ */
+export async function checkPinnedTag(
+  engine: Engine | undefined,
+  { setting, image, login }: Pick<TagLookup, "setting" | "image" | "login">,
   previous = "",
-): string | undefined {
+): Promise<string | undefined> {
   const [[name = "", digest], [oldName = "", oldDigest]] = [image.split("@"), previous.split("@")];
   const tagOf = (name: string) => normalizeImageName(name).split(":").at(-1);
   if (digest === undefined || digest !== oldDigest || tagOf(name) === tagOf(oldName))
     return undefined;
-  return (
-    `${setting} names ${name}, but still has the digest of ${oldName}, so the same version runs. ` +
-    "To change the version, remove the @sha256:… part, or write the new tag's digest."
+  const { digest: current } = engine ? await queryRegistry(engine, name, login) : {};
+  if (current === digest) return undefined;
+  const problem = `${setting} names ${name}, but still has the digest of ${oldName}, so the same version would run.`;
+  if (current === undefined) return `${problem} To change the version, remove the @sha256:… part.`;
+  throw new UserError(
+    `${problem} To change the version, ${setAdvice(setting, `${name}@${current}`)}.`,
   );
 }

@@ -225,7 +225,7 @@ export function appNotes({ balancer, groups }: Settings): string[] {
  *
  * @param routedGroups those that have had requests so far.
  */
-export function lostRouteWarnings(
+export function lostRouteErrors(
   { balancer, groups }: Settings,
   routedGroups: readonly string[],
 ): string[] {
@@ -234,8 +234,8 @@ export function lostRouteWarnings(
     .filter(({ group }) => routedGroups.includes(group))
     .map(
       ({ group }) =>
-        `groups.${group}.app no longer gets requests from the balancer, since it has neither check, host nor path, and ` +
-        `another app now has. To keep its requests, ${setAdvice(`groups.${group}.app.check`, "/")}, or give it a host.`,
+        `groups.${group}.app would no longer get requests from the balancer, since it has neither check, host nor path, and ` +
+        `another app now has. To keep its requests, ${setAdvice(`groups.${group}.app.check`, "/")}, or give it a host. To end them, set internal.`,
     );
 }
 

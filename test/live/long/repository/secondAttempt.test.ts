@@ -111,7 +111,7 @@ describeUnless(program ? undefined : "Docker Compose is not installed", "a secon
     await sh(/undo that with `(.+?)`/.exec(printed)![1]!);
     project.write(`policy/config/${stack}.json`, JSON.stringify(relaxedPolicies(printed)));
     project.write("site/.env", "DB_PASSWORD=second-value\nMODE=plain\n");
-    const output = await serf(0, "preview");
+    const output = await serf(1, "preview");
     expect(output).toContain(`since it ran again: serf-${stack}-web-0-www.`);
     expect(output).toContain("whose DB_PASSWORD has no effect");
   });

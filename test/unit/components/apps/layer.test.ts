@@ -39,9 +39,8 @@ test.for([true, false])(
 );
 
 test.for([true, false])(
-  "a new stack warns of the imported project's data that has not been copied (preview: %s)",
+  "a new stack is refused without the imported project's data (preview: %s)",
   async (preview) => {
-    const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
     const engine = new FakeEngine();
     const anonymous = "a".repeat(64);
     engine.addContainer("shop-db-1", {
@@ -56,14 +55,14 @@ test.for([true, false])(
       hostFolders: { "/e": "/srv/e" },
     };
     const groups = JSON.stringify({ db: { count: 1, app } });
-    await deploy({ config: { importedFrom: "shop", groups }, engines: [engine], preview });
-    expect(warn).toHaveBeenCalledWith(
-      expect.stringContaining("copied: serf-test-db-1-a, serf-test-db-1-c, serf-test-db-1-d. "),
-    );
+    await expect(
+      deploy({ config: { importedFrom: "shop", groups }, engines: [engine], preview }),
+    ).rejects.toThrow("copied: serf-test-db-1-a, serf-test-db-1-c, serf-test-db-1-d. ");
+    await deploy({ config: { groups }, engines: [engine], preview });
   },
 );
 
-test("a preview warns of a copy that is older than Compose's last start, and of a new tag with the imported digest", async () => {
+test("a preview refuses a copy that is older than Compose's last start, and warns of a new tag with the imported digest", async () => {
   const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
   const engine = new FakeEngine();
   const image = `db:2@sha256:${"a".repeat(64)}`;
@@ -74,12 +73,16 @@ test("a preview warns of a copy that is older than Compose's last start, and of 
     volumes: { "/a": "shop_a", "/b": "shop_b" },
     startedAt: "2026-01-02T00:00:00.5Z",
   });
-  engine.addVolume("serf-test-db-1-a").createdAt = "2026-01-01T00:00:00Z";
+  const copy = engine.addVolume("serf-test-db-1-a");
+  copy.createdAt = "2026-01-01T00:00:00Z";
   engine.addVolume("serf-test-db-1-b").createdAt = "2026-01-02T00:00:00Z";
   const groups = JSON.stringify({
     db: { count: 1, app: { image, volumes: { a: "/a", b: "/b" } } },
   });
-  await deploy({ config: { importedFrom: "shop", groups }, engines: [engine], preview: true });
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining("ran again: serf-test-db-1-a. "));
+  const preview = () =>
+    deploy({ config: { importedFrom: "shop", groups }, engines: [engine], preview: true });
+  await expect(preview()).rejects.toThrow("ran again: serf-test-db-1-a. ");
+  copy.createdAt = "2026-01-02T00:00:00Z";
+  await preview();
   expect(warn).toHaveBeenCalledWith(expect.stringContaining("still has the digest of db:1"));
 });
