@@ -10,21 +10,25 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"unicode"
 
 	"serf-member/internal/group"
 	"serf-member/internal/serfrpc"
 )
 
+// A word, a version or an image name. A slash stands only between letters or digits, and an @ only before a digest, so that no
+// value is an absolute path, leaves a folder, begins a comment, or gives a URL or an address another host or protocol.
+var plainValue = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^\w+(([.:-]+|[+~/])\w+)*(@sha256:[0-9a-f]{64})?$`)
+})
+
 // IsPlain reports whether a value is one word without a meaning of its own in the common formats of configuration files.
-func IsPlain(value string) bool {
-	const word = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
-	const inner = ".:-"
-	return value != "" && strings.Trim(value, word+inner) == "" && strings.Trim(value, inner) == value
-}
+func IsPlain(value string) bool { return plainValue().MatchString(value) }
 
 type hiddenValue struct {
 	// The name of the member, and why it is left out if the value is printed.
@@ -65,6 +69,26 @@ func (p *placeholders) replace(text string, reveal func(hiddenValue) (string, bo
 		}
 	}
 	return strings.Join(parts, "")
+}
+
+// withComments prints the values that are in comments, where none is worth the loss of its member. They are made plain first,
+// which is also safe in a format that has no such comments. A member's own # is always within quotes.
+func (p *placeholders) withComments(text string) string {
+	if !strings.Contains(text, p.prefix) {
+		return text
+	}
+	commentStart := regexp.MustCompile(`^(([^"']|"([^"\\]|\\.)*"|'[^']*')*?\s)??(#|//)`)
+	special := regexp.MustCompile(`[^\w.-]|^[.-]|[.-]$`)
+	var result strings.Builder
+	for line := range strings.Lines(text) {
+		if start := commentStart.FindString(line); start != "" {
+			line = start + p.replace(line[len(start):], func(hidden hiddenValue) (string, bool) {
+				return special.ReplaceAllString(hidden.value, "_"), true
+			})
+		}
+		result.WriteString(line)
+	}
+	return result.String()
 }
 
 // An absent value is false for `if`, `with` and `or`, which takes an empty list. It prints as the placeholder that it keeps

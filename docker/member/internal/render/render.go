@@ -51,6 +51,8 @@ type rendering struct {
 	loops     loops
 	// The values that this execution has printed, or has passed to a function that cannot take them.
 	unusable []hiddenValue
+	// Whether this execution has listed any member.
+	hasMembers bool
 }
 
 // Execute has no limit on time or memory; see renderWithLimits.
@@ -87,18 +89,23 @@ func (r *rendering) run() error {
 	}
 	parsed.Funcs(r.loops.functions())
 	// Each execution but the last leaves out more members.
+	var unsafe hiddenValue
 	for {
 		var output limitedText
-		r.unusable = nil
+		r.unusable, r.hasMembers = nil, false
 		r.loops.reset()
 		err := parsed.Execute(&output, struct{}{})
 		if r.IsTrial {
 			return r.explain(err)
 		}
 		before := len(r.LeftOut)
-		r.refuse(output.text.String())
+		content := r.withComments(output.text.String())
+		r.refuse(content)
 		for _, hidden := range r.unusable {
 			r.LeftOut[hidden.owner] = cmp.Or(r.LeftOut[hidden.owner], hidden.reason)
+			if hidden.value != "" {
+				unsafe = cmp.Or(unsafe, hidden)
+			}
 		}
 		if len(r.LeftOut) > before {
 			continue
@@ -116,8 +123,12 @@ func (r *rendering) run() error {
 			}
 			return loop.err
 		}
+		// The last file serves better than one without anybody, and no usable member waits for the new one.
+		if err == nil && !r.hasMembers && unsafe.value != "" {
+			return fmt.Errorf("every member would be left out, such as %.60q (%s)", unsafe.owner, unsafe.reason)
+		}
 		if err == nil {
-			r.Content = output.text.String()
+			r.Content = content
 		}
 		return r.explain(err)
 	}
@@ -200,7 +211,7 @@ func (r *rendering) list(groups []any, mustBeReady bool) memberList {
 		isItsGroup := func(name any) bool { return r.unguarded(name) == source.Tags[group.RoleTag] }
 		isWanted := len(groups) == 0 || r.IsTrial || slices.ContainsFunc(groups, isItsGroup)
 		if isWanted && r.LeftOut[source.Name] == "" && (r.described[index].Ready || !mustBeReady) {
-			members = append(members, r.described[index])
+			members, r.hasMembers = append(members, r.described[index]), true
 		}
 	}
 	return members

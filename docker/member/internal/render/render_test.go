@@ -62,6 +62,41 @@ func TestWhatTemplatesRender(t *testing.T) {
 	}
 }
 
+func TestVersionsAndImageNamesArePlain(t *testing.T) {
+	digest := "@sha256:" + strings.Repeat("0f", 32)
+	for _, value := range []string{"1.2.3+b5", "v1.0.0-rc.1+a.b", "1:2.3~rc1-1+deb12u1", "a__b--c", "fd00::1", "ghcr.io/a/b:1", "host:5000/a:1" + digest} {
+		expect.Equal(t, value, IsPlain(value), true)
+	}
+	for _, value := range []string{"", "a\n", "/etc/a", "a/../b", "a//b", "unix:/a", "http://a", "80@host", "fd@3", "+a", "~a", "a/", "-a", "a b", "é"} {
+		expect.Equal(t, value, IsPlain(value), false)
+	}
+}
+
+func TestNoValueInACommentCostsAServer(t *testing.T) {
+	members := []serfrpc.Member{listed("a", "web", 1, "v", "1.2 (beta)\nserver b\\", "q", "x #"), listed("b", "web", 2, "q", "y")}
+	for text, want := range map[string]string{
+		`{{ range members }}server {{ quote .Name }} # {{ .Tag "v" }}` + "\n{{ end }}": "server 'a' # 1.2__beta__server_b_\nserver 'b' # \n",
+		`# {{ self.Tag "v" }} # {{ self.Tag "q" }}`:                                    "# 1.2__beta__server_b_ # x__",
+		// Neither a member nor a string begins a comment.
+		`{{ range members }}{{ json (.Tag "q") }} {{ quote (.Tag "q") }} {{ .Tag "q" }}{{ end }}`: `"y" 'y' y`,
+		`{{ range members }}"a # {{ .Tag "q" }}" a#{{ .Tag "q" }}{{ end }}`:                       `"a # y" a#y`,
+	} {
+		result := Execute(Request{Text: text, Members: members, Self: "a"})
+		expect.Equal(t, text, result.Error+result.Content, want)
+	}
+}
+
+func TestUnsafeValuesNeverEmptyAFile(t *testing.T) {
+	const servers = `{{ range members "web" }}{{ .Name }} {{ .Tag "v" }},{{ end }}`
+	members := []serfrpc.Member{listed("a", "web", 1, "v", "1 2"), listed("b", "web", 2), listed("c", "api", 3)}
+	result := Execute(Request{Text: servers, Members: members})
+	expect.Equal(t, "the error", result.Error, `every member would be left out, such as "a" (its tag "v" is "1 2")`)
+	result = Execute(Request{Text: servers + `{{ (members "api").Names }}`, Members: members})
+	expect.Equal(t, "a file with another group", result.Error+result.Content, "[c]")
+	result = Execute(Request{Text: servers + "none", Members: members[1:]})
+	expect.Equal(t, "a file whose members only lack a tag", result.Error+result.Content, "none")
+}
+
 func TestAMemberWithoutAUsableEndpointHasThePortOfItsGroup(t *testing.T) {
 	ports := map[string]uint16{"lb": 8000, "web": 9000}
 	result := Execute(Request{Text: `{{ (allMembers).Endpoints | join " " }}`, Members: sampleMembers, Ports: ports})
@@ -118,10 +153,11 @@ func TestTheErrorsOfTemplates(t *testing.T) {
 }
 
 var (
-	plainWord    = `\w(?:[\w.:-]*\w)?`
+	plainWord    = `\w(?:[\w.:+~/-]*\w)?`
 	serverLine   = regexp.MustCompile(`^server ` + plainWord + ` 10\.0\.0\.7:\d+ ` + plainWord + `\n$`)
 	quotedLine   = regexp.MustCompile(`^'[^'\\$\pC\x{2028}\x{2029}]*'\n$`)
-	anyWords     = regexp.MustCompile(`^[\w.:,%!=()\[\]{}<>*"& -]*\n$`)
+	anyWords     = regexp.MustCompile(`^[\w.:+~/,%!=()\[\]{}<>*"& -]*\n$`)
+	commentLine  = regexp.MustCompile(`^(#|"a" //)( (` + plainWord + `)?){1,3}\n$`)
 	lineBreaking = regexp.MustCompile(`[\p{Cc}\x{2028}\x{2029}]`)
 )
 
@@ -167,6 +203,11 @@ func expectContained(t *testing.T, name, key, value, endpoint string) {
 			t.Fatalf("%s with %q gives %s, want %q", call, hostile, got, real.String())
 		}
 	}
+	for _, comment := range []string{`# {{ .Name }} {{ .Tag "dc" }} {{ .Endpoint }}`, `"a" // {{ .Tag "dc" }}`} {
+		if got := lineOf(comment); !commentLine.MatchString(got) {
+			t.Fatalf("%s with %q gives %q", comment, hostile, got)
+		}
+	}
 	expect.Equal(t, "a line without its text", lineOf(`{{ .Address }}`), "10.0.0.7\n")
 	var decoded string
 	encoded := strings.TrimSuffix(lineOf(`{{ json (.Tag "dc") }}`), "\n")
@@ -180,7 +221,7 @@ func expectContained(t *testing.T, name, key, value, endpoint string) {
 }
 
 func TestNoMemberCanAddALine(t *testing.T) {
-	parts := strings.Split("a|b1|_|.|:|-| |\t|\n|\r|\x00|\x1b|\x7f|\u0085|\u2028|\u202e|\xff|é|😀|'|\"|\\|#|;|{|}|$|,|=|/|%s|unusable|10.0.0.7:|80", "|")
+	parts := strings.Split("a|b1|_|.|:|-| |\t|\n|\r|\x00|\x1b|\x7f|\u0085|\u2028|\u202e|\xff|é|😀|'|\"|\\|#|;|{|}|$|,|=|/|+|~|@| #|%s|unusable|10.0.0.7:|80", "|")
 	random := rand.New(rand.NewPCG(11, 12))
 	text := func() (text string) {
 		// Often plain, so that one bad value is not hidden by another.

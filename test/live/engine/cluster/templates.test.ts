@@ -95,6 +95,24 @@ test("a member with a hostile tag is left out and reported, and one whose tag is
   await expect.poll(problems, soon).toEqual([]);
 });
 
+test("versions and image names are printed, and unsafe values on all members leave the last file", async () => {
+  await setTags(web1, "dc=1.2.3+b5");
+  await setTags(web2, "dc=ghcr.io/shop/web:1.2");
+  await expect.poll(rendered, soon).toMatch(/ 1\.2\.3\+b5\n.* ghcr\.io\/shop\/web:1\.2\n$/);
+  for (const member of [web1, web2]) await setTags(member, "dc=eu west");
+  const allProblems = async () => (await problems()).join();
+  await expect.poll(allProblems, soon).toContain("every member would be left out");
+  expect(await rendered()).toContain(web2);
+
+  const commented = join(temporaryFolder(), "commented.tmpl");
+  writeFileSync(commented, '{{ range members "web" }}{{ .Name }} # {{ .Tag "dc" }}\n{{ end }}');
+  await apply({ source: commented });
+  expect(await rendered()).toBe(`${web1} # eu_west\n${web2} # eu_west\n`);
+  for (const member of [web1, web2]) await setTags(member, "dc=eu");
+  await expect.poll(rendered, soon).toBe(`${web1} # eu\n${web2} # eu\n`);
+  await apply({ source });
+});
+
 test("a failed check is reported in the program's words, without its secrets", async () => {
   await expect(
     apply({ source, check: ["sh", "-c", "echo wrong $SERF_RPC_AUTH; exit 1"] }),
