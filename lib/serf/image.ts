@@ -1,4 +1,5 @@
 import { hashBuild } from "../docker/images/buildContext.ts";
+import { hashFiles, readHandlerFolder } from "../docker/images/handlerFiles.ts";
 import { ownPath } from "../host/packageFolder.ts";
 import { imageName } from "../naming/names.ts";
 
@@ -28,7 +29,8 @@ export function imageChoice(choice: ImageChoice, fallbacks: FallbackImages): Ima
 
 export function imageRef(prefix: string, choice: ImageChoice): string {
   const { handlerFolder } = choice;
-  const handlers = handlerFolder === undefined ? {} : { handlers: hashBuild(handlerFolder, {}) };
+  const handlers =
+    handlerFolder === undefined ? {} : { handlers: hashFiles(readHandlerFolder(handlerFolder)) };
   return imageName(prefix, hashBuild(buildContext, { ...buildArgsOf(choice), ...handlers }));
 }
 

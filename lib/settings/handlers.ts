@@ -1,7 +1,9 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { listHandlerFolder } from "../docker/images/handlerFiles.ts";
 import { byUsage, setAdvice } from "../host/advice.ts";
 import { isMap } from "../host/json.ts";
+import { sizeOf } from "../host/localFiles.ts";
 import { wholeNumber } from "./values/kinds.ts";
 import { quote, type Report, SettingsReader } from "./values/reader.ts";
 
@@ -220,20 +222,23 @@ export function findHandlers(
   // Other paths are rejected when the settings are parsed.
   if (!userFolder || !isInProject(userFolder)) return { files, errors: [] };
   const setting = `handlerFolder is ${quote(userFolder)}`;
-  const exists = statSync(userFolder, { throwIfNoEntry: false })?.isDirectory() ?? false;
-  const userFiles = exists
-    ? readHandlerFiles(userFolder).map((file) => ({ ...file, folder: userFolder }))
-    : [];
-  const errors = [
-    !exists && `${setting}, but there is no such folder; create it, or name another`,
-    ...userFiles
-      .filter(({ name }) => files.some((file) => file.name === name))
-      .map(
-        ({ name }) =>
-          `${setting}, whose file ${name} has the name of a built-in handler; rename it`,
-      ),
-  ];
-  return { files: [...files, ...userFiles], errors: errors.filter((error) => error !== false) };
+  if (sizeOf(userFolder) !== "folder")
+    return {
+      files,
+      errors: [`${setting}, but there is no such folder; create it, or name another`],
+    };
+  const { files: paths, links, errors } = listHandlerFolder(userFolder);
+  const names = new Set([...paths, ...links.keys()].map((path) => path.split("/")[0]!));
+  const clashes = files
+    .filter(({ name }) => names.has(name))
+    .map(
+      ({ name }) => `${setting}, whose file ${name} has the name of a built-in handler; rename it`,
+    );
+  const userFiles = readHandlerFiles(userFolder, [...names]).map((file) => ({
+    ...file,
+    folder: userFolder,
+  }));
+  return { files: [...files, ...userFiles], errors: [...errors, ...clashes] };
 }
 
 /** Whether a path is relative and stays inside the project. */
@@ -242,14 +247,11 @@ export function isInProject(path: string): boolean {
 }
 
 /** Sorted by name. */
-export function readHandlerFiles(dir: string): HandlerFile[] {
-  return readdirSync(dir)
-    .sort()
-    .flatMap((name) => {
-      // A link may lead to a file that only the members have.
-      const stats = statSync(join(dir, name), { throwIfNoEntry: false });
-      return stats?.isFile() ? { name, isExecutable: (stats.mode & 0o100) !== 0 } : [];
-    });
+export function readHandlerFiles(dir: string, names = readdirSync(dir)): HandlerFile[] {
+  return names.toSorted().flatMap((name) => {
+    const stats = statSync(join(dir, name));
+    return stats.isFile() ? { name, isExecutable: (stats.mode & 0o100) !== 0 } : [];
+  });
 }
 
 /** The middle of the error for a handler without a script; the names of the existing scripts follow. */

@@ -9,6 +9,7 @@ import type { Engine } from "../docker/engine.ts";
 import { parseEngineHost } from "../docker/host.ts";
 import { contextFiles, type ImageSource } from "../docker/images/buildContext.ts";
 import { sshSource } from "../docker/images/builder.ts";
+import { listHandlerFolder } from "../docker/images/handlerFiles.ts";
 import { expandHome, filesBelow, readText, sizeOf } from "../host/localFiles.ts";
 import { onOneLine } from "../host/printable.ts";
 import { projectFolder } from "../host/projectFiles.ts";
@@ -26,9 +27,9 @@ export interface LocalSource {
   readonly path: string;
   /**
    * `file`: only that file is read. `tree`: a file, or all files below a folder. `context`: what a build gets. `mount`: a
-   * file or folder in a container, where links lead to the container's own files.
+   * file or folder in a container, where links lead to the container's own files. `handlers`: a context whose links are followed.
    */
-  readonly kind: "file" | "tree" | "context" | "mount";
+  readonly kind: "file" | "tree" | "context" | "handlers" | "mount";
   /** Of a context. Default: `Dockerfile`. */
   readonly dockerfile?: string | undefined;
 }
@@ -50,7 +51,11 @@ function localSources({ handlerFolder, groups }: Reading): LocalSource[] {
     const paths = workload?.templates.map(({ source }) => source) ?? [];
     return sourcesOf(`groups.${name}.workload.templates`, "file", paths);
   });
-  return [...sourcesOf("handlerFolder", "context", [handlerFolder]), ...ofPrograms, ...ofTemplates];
+  return [
+    ...sourcesOf("handlerFolder", "handlers", [handlerFolder]),
+    ...ofPrograms,
+    ...ofTemplates,
+  ];
 }
 
 function mountSources({ groups }: Reading): LocalSource[] {
@@ -82,6 +87,7 @@ const advice = {
   file: "name another file",
   tree: "name a file or folder without it, and put passwords in secrets",
   context: "name a folder without it, or exclude it in the folder's .dockerignore",
+  handlers: "remove it, or exclude it in the folder's .dockerignore",
   mount: "unless you trust the app with all of them, mount only the folders that it needs.",
 };
 
@@ -147,18 +153,20 @@ function findSecretFile(
   const { kind, dockerfile } = source;
   const root = expandHome(source.path);
   const found = readPaths(source).find(isSecretFile);
-  if (found !== undefined || kind !== "context" || sizeOf(root) !== "folder") return found;
-  return contextFiles(root, dockerfile)
-    .map((file) => join(root, file))
-    .find(isSecretFile);
+  if (found !== undefined || kind === "file" || kind === "tree" || sizeOf(root) !== "folder")
+    return found;
+  const files =
+    kind === "handlers" ? listHandlerFolder(root).files : contextFiles(root, dockerfile);
+  return files.map((file) => join(root, file)).find(isSecretFile);
 }
 
 /** The paths that are opened, so that links in them are followed. The first is the source itself. */
 function readPaths({ path, kind, dockerfile = "Dockerfile" }: LocalSource): string[] {
   const root = expandHome(path);
   if (kind === "file" || sizeOf(root) !== "folder") return [root];
-  const below = kind === "tree" ? filesBelow(root) : [dockerfile];
-  return [root, ...below.map((file) => join(root, file))];
+  const withRoot = (below: readonly string[]) => [root, ...below.map((file) => join(root, file))];
+  if (kind === "handlers") return withRoot(listHandlerFolder(root).outwardLinks);
+  return withRoot(kind === "tree" ? filesBelow(root) : [dockerfile]);
 }
 
 /** Warnings about the size and the content of the files that apps and workloads read. */

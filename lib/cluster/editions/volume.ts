@@ -6,8 +6,9 @@
 import { randomBytes } from "node:crypto";
 import { type ArchiveEntry, putFiles } from "../../docker/archive.ts";
 import type { Engine } from "../../docker/engine.ts";
+import { hashFiles } from "../../docker/images/handlerFiles.ts";
 import { configFolder, type Edition, editionFile, runFolder } from "../../serf/config.ts";
-import { hashFiles, readEdition } from "./handlerFolder.ts";
+import { readEdition } from "./handlerFolder.ts";
 
 const editionsFolder = "editions";
 

@@ -17,7 +17,8 @@ import { buildEnvironmentFor, type Engine } from "../engine.ts";
 import { listContainers, listImages } from "../inventory.ts";
 import { requestIfExists, requestIgnoringGone } from "../requests.ts";
 import { engineArchitecture, execFormatError } from "./architecture.ts";
-import { type ImageSource, contextFiles } from "./buildContext.ts";
+import type { ImageSource } from "./buildContext.ts";
+import { writeHandlerFolder } from "./handlerFiles.ts";
 import { expandHome } from "../../host/localFiles.ts";
 import { type Builder, chooseBuilder, dockerfileOf, sshSource } from "./builder.ts";
 import { removeKeptTags } from "./keptTags.ts";
@@ -98,10 +99,7 @@ function mergedContext({ context, handlerFolder }: ImageBuild, scratch: string):
   if (handlerFolder === undefined) return expandHome(context);
   const folder = join(scratch, "context");
   cpSync(context, folder, { recursive: true });
-  for (const file of contextFiles(handlerFolder)) {
-    const target = join(folder, "handlers", file);
-    cpSync(join(handlerFolder, file), target, { verbatimSymlinks: true });
-  }
+  writeHandlerFolder(handlerFolder, join(folder, "handlers"));
   return folder;
 }
 

@@ -61,6 +61,11 @@ export function hashBuild(
  * (https://docs.docker.com/build/concepts/context/#filename-and-location), so a file counts if either builder sends it.
  */
 export function contextFiles(dir: string, dockerfile = "Dockerfile"): string[] {
+  const { isIgnored, skips } = ignoreRules(dir, dockerfile);
+  return filesBelow(dir, skips).filter((file) => file === dockerfile || !isIgnored(file));
+}
+
+export function ignoreRules(dir: string, dockerfile = "Dockerfile") {
   const specificIgnoreFile = join(dir, `${dockerfile}.dockerignore`);
   const texts = [
     join(dir, ".dockerignore"),
@@ -72,5 +77,5 @@ export function contextFiles(dir: string, dockerfile = "Dockerfile"): string[] {
   const hasExceptions = texts.some((text) => /^\s*!/m.test(text));
   const skips = (folder: string) =>
     !hasExceptions && !dockerfile.startsWith(`${folder}/`) && isIgnored(folder);
-  return filesBelow(dir, skips).filter((file) => file === dockerfile || !isIgnored(file));
+  return { isIgnored, skips };
 }

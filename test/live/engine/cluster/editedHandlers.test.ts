@@ -1,5 +1,5 @@
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { readConfigVolume } from "../../../../lib/cluster/containers/configVolume.ts";
 import { checkHandlers } from "../../../../lib/cluster/imageChecks/handlerCheck.ts";
@@ -100,13 +100,13 @@ test("the first handlerFolder reaches running members, below `files` and above t
     ignored: says,
     ".dockerignore": "ignored",
   });
-  symlinkSync("c", join(handlerFolder, "link"));
+  symlinkSync("b", join(handlerFolder, "link"));
   const handlers = { note: { on: "user", timeout: 120 } };
   await bed.configure({ handlerFolder, handlers });
 
   const inWeb = () =>
     run(web, "echo $(./a; ./b; ./c; ./link; more/a; more/b; lib/image; lib/helper)");
-  await expect.poll(inWeb, wait).toBe("files folder image image files folder image 0");
+  await expect.poll(inWeb, wait).toBe("files folder image folder files folder image 0");
   for (const member of [seed, host])
     await expect
       .poll(() => run(member, "echo $(./a; more/a; ./helper)"), wait)
@@ -114,7 +114,35 @@ test("the first handlerFolder reaches running members, below `files` and above t
   expect(await run(seed, "ls ignored load")).toMatch(/ignored: No such file.*\nload$/);
 });
 
+test("what people keep in the folder works on the members", async () => {
+  const shared = temporaryFolder();
+  write({ "bin/say": "#!/bin/sh\necho linked", "say.sh": "WORD=sourced\r\n" }, shared);
+  symlinkSync(
+    relative(realpathSync(handlerFolder), join(shared, "bin/say")),
+    join(handlerFolder, "out"),
+  );
+  symlinkSync(relative(realpathSync(handlerFolder), shared), join(handlerFolder, "shared"));
+  symlinkSync("me@laptop.1234", join(handlerFolder, ".#note"));
+  write({ "note~": "", empty: "", "node_modules/tool/cli": "#!/bin/sh\necho tool" });
+  mkdirSync(join(handlerFolder, "node_modules/.bin"));
+  symlinkSync("../tool/cli", join(handlerFolder, "node_modules/.bin/tool"));
+  const fromWindows = Buffer.from("\ufeff#!/bin/sh\r\necho wide\r\n", "utf16le");
+  writeFileSync(join(handlerFolder, "my größe"), fromWindows, { mode: 0o600 });
+  await bed.configure({});
+  const script = `. shared/say.sh; echo $(./out; shared/bin/say; "./my größe"; node_modules/.bin/tool; cat empty; ls -A | grep note) $WORD.`;
+  for (const member of members)
+    await expect
+      .poll(() => run(member, script), wait)
+      .toBe("linked linked wide tool note sourced.");
+  const written = (await volume()).get("seed.edition");
+  write({ ".note.swp": "an edit" });
+  await bed.configure({});
+  expect((await volume()).get("seed.edition")).toBe(written);
+  for (const name of ["out", "shared"]) rmSync(join(handlerFolder, name));
+});
+
 test("a removed script uncovers the image's", async () => {
+  rmSync(join(handlerFolder, "link"));
   rmSync(join(handlerFolder, "b"));
   await bed.configure({});
   await expect.poll(() => run(web, "./b"), wait).toBe("image");

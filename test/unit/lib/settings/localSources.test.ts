@@ -203,6 +203,15 @@ describe("hostFolders", () => {
   });
 });
 
+test("handlerFolder is searched for secrets in the folders that its links lead to", () => {
+  write("shared/deep/a");
+  symlinkSync("../shared", "web/shared");
+  const values = valuesOf({}, { handlerFolder: "web" });
+  expect(errorsOf(values)).toEqual([]);
+  linkSync(".serf/passphrase", "shared/deep/b");
+  expect(errorsOf(values).join()).toContain("in which web/shared/deep/b holds");
+});
+
 test("a review names a folder outside the project once", () => {
   for (const file of ["Dockerfile", "a", "b"]) write(`../shop/${file}`);
   const values = valuesOf({ build: "../shop", files: { "/p": `${parent}/shop` } });

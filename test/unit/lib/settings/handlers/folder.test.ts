@@ -13,7 +13,10 @@ beforeAll(() => {
   process.chdir(project);
   write("own", "deploy", 0o755);
   write("own", "notes", 0o644);
-  symlinkSync("/only/in/the/image", "own/link");
+  write("own", "deploy~", 0o755);
+  write("subfolder/load", "a", 0o644);
+  mkdirSync("dangling");
+  symlinkSync("../nothing", "dangling/link");
   write("built-in", "load", 0o755);
   write("copied", "load", 0o755);
 });
@@ -54,6 +57,14 @@ test.each([
   [
     "copied",
     'handlerFolder is "copied", whose file load has the name of a built-in handler; rename it',
+  ],
+  [
+    "subfolder",
+    'handlerFolder is "subfolder", whose file load has the name of a built-in handler; rename it',
+  ],
+  [
+    "dangling",
+    "handlerFolder has dangling/link, which is a link to ../nothing, where there is no file or folder; correct it, or exclude it in dangling/.dockerignore",
   ],
 ])("%s is refused", (folder, expected) => {
   expect(find(folder).errors).toEqual([expected]);
