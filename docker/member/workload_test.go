@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"serf-member/internal/container"
 	"serf-member/internal/expect"
 	"serf-member/internal/workload"
 )
@@ -231,4 +232,29 @@ func TestSecretsReachTheWorkloadAndNotTheLog(t *testing.T) {
 		}
 	}
 	expect.Equal(t, "exec of a missing program", web.run("exec", "missing").code, 127)
+}
+
+func TestALeaveCommandEndsWithItsInput(t *testing.T) {
+	inSandbox(t)
+	web := newMember(t, "web", nil).withWorkload(idle).start()
+	const mark = "/var/lib/serf/.was-ready"
+	web.awaitFile(mark)
+	web.env = append(web.env, "SERF_LEAVING=1")
+	leave := func(script string, isAbandoned bool) int {
+		command := web.command(container.OwnPath, "exec", "sh", "-c", script)
+		input, _ := command.StdinPipe()
+		expect.NoError(t, command.Start())
+		if isAbandoned {
+			web.awaitFile("/begun")
+			input.Close()
+		}
+		command.Wait()
+		return command.ProcessState.ExitCode()
+	}
+	expect.Equal(t, "a command that is abandoned", leave("trap 'touch /undone; exit 0' TERM; touch /begun; sleep 20 & wait", true), 143)
+	expect.Equal(t, "it has cleaned up", web.has("/undone"), true)
+	expect.Equal(t, "a command that reads its input, and fails", leave("cat; exit 3", false), 3)
+	expect.Equal(t, "the mark after a failure", web.has(mark), true)
+	expect.Equal(t, "a command that succeeds", leave("true", false), 0)
+	expect.Equal(t, "the mark after a handover", web.has(mark), false)
 }

@@ -1,7 +1,8 @@
 import { Duplex } from "node:stream";
+import { finished } from "node:stream/promises";
 import { isDeepStrictEqual } from "node:util";
 import { onOneLine } from "../host/printable.ts";
-import { EngineError, type EngineRequest, ignoreRemoved } from "./api.ts";
+import { EngineError, ignoreRemoved } from "./api.ts";
 import type { Engine } from "./engine.ts";
 import { frameReader, type Streams } from "./frames.ts";
 
@@ -18,14 +19,69 @@ export async function execute(
   maxBytes = Infinity,
 ): Promise<string> {
   const { id, start } = await createExec(engine, container, { Cmd: command }, timeout);
-  const { stdout, stderr } = await readOutput(engine, start, maxBytes);
+  const output = outputCollector(maxBytes);
+  await engine.client.request({ ...start, onData: output.add });
+  return await resultOf(engine, id, `${command.join(" ")} in ${container}`, output.text(), timeout);
+}
+
+/** Milliseconds for a program to end after its input has. */
+const stopTime = 10_000;
+
+/**
+ * Runs a program that stops when its input ends, which is at the timeout, or when this process is killed. Docker itself
+ * cannot stop a command.
+ *
+ * @throws EngineError with the end of its output if it fails in time.
+ */
+export async function executeUntil(
+  engine: Engine,
+  container: string,
+  program: Pick<ExecOptions, "Cmd" | "Env">,
+  timeout: number,
+): Promise<"succeeded" | "stopped" | "running"> {
+  const what = `${program.Cmd.join(" ")} in ${container}`;
+  const { id, start } = await createExec(
+    engine,
+    container,
+    { ...program, AttachStdin: true },
+    stopTime,
+  );
+  const output = outputCollector(2 ** 16);
+  const socket = (await engine.client.upgrade(start)).on("data", output.add);
+  const ended = finished(socket, { writable: false }).catch((error: unknown) => {
+    throw new EngineError(what, (error as Error).message);
+  });
+  const endsWithin = (time: number) => {
+    const { promise, resolve }: PromiseWithResolvers<boolean> = Promise.withResolvers();
+    const timer = setTimeout(resolve, time, false);
+    return Promise.race([ended.then(() => true), promise]).finally(() => clearTimeout(timer));
+  };
+  try {
+    if (!(await endsWithin(timeout))) {
+      socket.end();
+      return (await endsWithin(stopTime)) ? "stopped" : "running";
+    }
+    await resultOf(engine, id, what, output.text(), stopTime);
+    return "succeeded";
+  } finally {
+    socket.destroy();
+  }
+}
+
+async function resultOf(
+  engine: Engine,
+  id: string,
+  what: string,
+  { stdout, stderr }: Streams<string>,
+  timeout: number,
+): Promise<string> {
   const path = `/exec/${id}/json`;
   const { ExitCode: code } = (await engine.client.request({ method: "GET", path, timeout })) as {
     ExitCode: number | null;
   };
   if (code === 0) return stdout;
   const reason = (stderr || stdout).trim() || `exit code ${String(code)}`;
-  throw new EngineError(`${command.join(" ")} in ${container}`, reason);
+  throw new EngineError(what, reason);
 }
 
 /** Whether a command that {@link execute} has started in a container, also in another process, is still running. */
@@ -49,20 +105,16 @@ interface InspectedExec {
   readonly ProcessConfig: { readonly entrypoint: string; readonly arguments?: readonly string[] };
 }
 
-async function readOutput(
-  engine: Engine,
-  start: EngineRequest,
-  maxBytes: number,
-): Promise<Streams<string>> {
+/** Keeps the last bytes of each stream. */
+function outputCollector(maxBytes: number) {
   const readFrames = frameReader();
   const append = (kept: Buffer, more: Buffer) => Buffer.concat([kept, more]).subarray(-maxBytes);
   let [stdout, stderr] = [Buffer.alloc(0), Buffer.alloc(0)];
-  const onData = (chunk: Buffer) => {
+  const add = (chunk: Buffer) => {
     const frames = readFrames(chunk);
     [stdout, stderr] = [append(stdout, frames.stdout), append(stderr, frames.stderr)];
   };
-  await engine.client.request({ ...start, onData });
-  return { stdout: stdout.toString(), stderr: stderr.toString() };
+  return { add, text: () => ({ stdout: stdout.toString(), stderr: stderr.toString() }) };
 }
 
 /**
@@ -110,11 +162,17 @@ export async function containerStream(
   return stream;
 }
 
+interface ExecOptions {
+  readonly Cmd: readonly string[];
+  readonly Env?: readonly string[];
+  readonly AttachStdin?: boolean;
+}
+
 /** Creates an exec instance with its output attached. `start` is the request that starts the instance. */
 async function createExec(
   engine: Engine,
   container: string,
-  execOptions: { readonly Cmd: readonly string[]; readonly AttachStdin?: boolean },
+  execOptions: ExecOptions,
   timeout: number,
 ) {
   const path = `/containers/${container}/exec`;

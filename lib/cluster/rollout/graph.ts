@@ -24,6 +24,8 @@ export interface LeavingMember {
   readonly name: string;
   readonly group: string;
   readonly hasData: boolean;
+  /** The groups that it was started after, directly or through others. Default: none. */
+  readonly after?: readonly string[];
   /** Whether only the state still has it. Default: false. */
   readonly isGone?: boolean;
   /** Its workload's `leaveCommand`. Default: it has none. */

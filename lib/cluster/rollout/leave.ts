@@ -1,21 +1,17 @@
 /** Removes the members that leave for good, step by step. Pulumi would delete them all at once, in no fixed order. */
 import { EngineError, engineRetries } from "../../docker/api.ts";
 import type { Engines } from "../../docker/engine.ts";
-import { execute, isExecuting } from "../../docker/exec.ts";
 import type { FoundContainer } from "../../docker/found.ts";
-import { endingOf } from "../../docker/logs.ts";
-import { containerMask } from "../../docker/secrets.ts";
 import { upCommand } from "../../host/advice.ts";
 import { UserError } from "../../host/errors.ts";
 import { poll, retry } from "../../host/poll.ts";
-import { quoted } from "../../host/printable.ts";
 import { pause } from "../../host/run.ts";
 import type { Labels } from "../../naming/labels.ts";
-import { memberProgram } from "../../naming/names.ts";
 import { removeContainers } from "../containers/lifecycle.ts";
 import { describeWorkloads } from "../containers/readiness.ts";
 import { readWorkloads, type WorkloadStates } from "../containers/workloadStates.ts";
 import type { Graph, Handover, LeavingMember } from "./graph.ts";
+import { runLeaveCommand, wasNeverReady } from "./handover.ts";
 
 export interface Departure {
   readonly engines: Engines;
@@ -63,20 +59,36 @@ async function takeStep(
     await retry(() => removeContainers(container.engine, [container]), engineRetries);
     remaining.delete(member);
   };
-  const { name, group, handover } = step.find(({ handover }) => handover) ?? {};
-  if (name === undefined || handover === undefined) {
+  // A member with a command has its step to itself.
+  const [first] = step;
+  if (first?.handover === undefined) {
     await Promise.all(step.map(remove));
     return;
   }
-  const staying = graph.groups.find(({ name }) => name === group)?.members ?? [];
-  const others = [...remaining].filter((other) => other.group === group && other.name !== name);
-  const rest = await awaitReady(namesOf(staying), namesOf(others), 0, handover, departure);
-  await runLeaveCommand(departure.containerOf(name)!, group!, handover);
-  await Promise.all(step.map(remove));
-  departure.announce(`${name} has run its leaveCommand, and has left.`);
+  const { name, group, handover } = first;
+  const staying = namesOf(graph.groups.find(({ name }) => name === group)?.members ?? []);
+  const leaving = namesOf([...remaining].filter((other) => other.group === group));
+  const ready = await awaitReady(staying, leaving, 0, handover, departure);
+  const container = departure.containerOf(name)!;
+  const problem = await runLeaveCommand(container, group, handover);
+  if (problem !== undefined && (ready.includes(name) || !(await wasNeverReady(container)))) {
+    const broken = leaving.filter((other) => other === name || !ready.includes(other));
+    throw new UserError(
+      `In ${name}, groups.${group}.workload.leaveCommand ${problem}\n${upCommand()} runs it again. ` +
+        `To remove broken members without it, first run ` +
+        `\`docker rm --force ${broken.join(" ")}\` on their Docker engine. Their volumes stay.`,
+    );
+  }
+  await remove(first);
+  departure.announce(
+    problem === undefined
+      ? `${name} has run its leaveCommand, and has left.`
+      : `${name} has never been ready, and has left although its leaveCommand has not succeeded.`,
+  );
   // A health check that fails because of the leave needs some time to show that.
   await pause(handover.minUptime * 1000);
-  await awaitReady(namesOf(staying), rest, handover.timeout, handover, departure);
+  const rest = ready.filter((other) => other !== name);
+  await awaitReady(staying, rest, handover.timeout, handover, departure);
 }
 
 const namesOf = (members: readonly { readonly name: string }[]): string[] =>
@@ -117,38 +129,4 @@ async function awaitReady(
     `The members that stay are not ready after ${timeout + minUptime} s, so no further one leaves.` +
       (await describeWorkloads(new Map(reasons))),
   );
-}
-
-/** It is not repeated, not even after a failed request: only its author knows whether that is safe. */
-async function runLeaveCommand(
-  { id, name, engine, isRunning }: FoundContainer,
-  group: string,
-  { command, timeout }: Handover,
-): Promise<void> {
-  const setting = `groups.${group}.workload`;
-  const failure = (problem: string) =>
-    new UserError(
-      `In ${name}, ${setting}.leaveCommand ${problem}\n${upCommand()} runs it again. To remove a member that is broken ` +
-        `without it, first run \`docker rm --force ${name}\` on its Docker engine. Its volumes stay.`,
-    );
-  if (!isRunning)
-    throw failure(`cannot run, since the container does not. \`docker start ${name}\` starts it.`);
-  const words = [memberProgram, "exec", ...command];
-  // Docker cannot stop a command that has timed out, or whose `up` was interrupted.
-  if (await isExecuting(engine, id, words))
-    throw failure(
-      `is still running from an earlier \`up\`. Wait for it, or end it with \`docker restart ${name}\`.`,
-    );
-  const start = Date.now();
-  try {
-    await execute(engine, id, words, timeout * 1000, 2 ** 16);
-  } catch (error) {
-    if (!(error instanceof EngineError)) throw error;
-    if (Date.now() - start >= timeout * 1000)
-      throw failure(
-        `has not ended within ${timeout} s (${setting}.startTimeout), and may still be running.`,
-      );
-    const mask = await containerMask(engine, id);
-    throw failure(`has failed:\n${quoted(endingOf(mask(error.reason), 12))}`);
-  }
 }

@@ -1,9 +1,12 @@
 /** Plans which members leave for good, and in which order. `up` and the review both take the steps from here. */
-import { labelIn, containerType } from "../../naming/resourceTypes.ts";
+import { UserError } from "../../host/errors.ts";
+import { parseJson } from "../../host/json.ts";
+import { labelIn, containerType, type Outputs } from "../../naming/resourceTypes.ts";
 import { groupLabel, roleLabel, workloadLabel } from "../../naming/labels.ts";
 import { compareNames } from "../../serf/members.ts";
 import type { Workload } from "../../settings/program/workload.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
+import type { Dependency } from "../containers/dependencies.ts";
 import { defaultMinUptime } from "../containers/readiness.ts";
 import { dataMountsIn } from "../data/groupVolumes.ts";
 import type { DesiredStack } from "../desiredStack.ts";
@@ -29,7 +32,7 @@ export function handoverOf(
  * mistake in it can be corrected. For a group that is gone, it is the one that the last `up` has recorded.
  */
 export function leavingMembers(
-  { settings, recorded }: Pick<DesiredStack, "settings" | "recorded">,
+  { settings, recorded, extension }: Pick<DesiredStack, "settings" | "recorded" | "extension">,
   declared: ReadonlySet<string>,
 ): LeavingMember[] {
   const stored = commandInputs(
@@ -44,6 +47,8 @@ export function leavingMembers(
       name: String(outputs["name"]),
       group: labelIn(outputs, groupLabel) ?? "",
       hasData: labelIn(outputs, workloadLabel) !== undefined && dataMountsIn(outputs).length > 0,
+      isPlain: labelIn(outputs, workloadLabel) === undefined,
+      after: recordedAfter(outputs),
     }))
     .sort((a, b) => compareNames(a.name, b.name));
   const handoverIn = (group: string) => {
@@ -54,29 +59,82 @@ export function leavingMembers(
       ? handoverOf(workload, settings)
       : stored.find(({ name }) => name === first.name)?.handover;
   };
-  return joiners
+  // A failed change may have left the members of one group with different settings.
+  const byGroup = Map.groupBy(joiners, ({ group }) => group);
+  const afterOf = (group: string) => byGroup.get(group)?.flatMap(({ after }) => after) ?? [];
+  const upstreamOf = (group: string) => {
+    const found = new Set(afterOf(group));
+    for (const other of found) for (const name of afterOf(other)) found.add(name);
+    return [...found].filter((name) => name !== group);
+  };
+  const leaving = joiners
     .filter(({ name }) => !declared.has(name))
-    .map((joiner) => ({ ...joiner, handover: handoverIn(joiner.group) }));
+    .map(({ name, group, hasData }) => ({
+      name,
+      group,
+      hasData,
+      after: upstreamOf(group),
+      handover: handoverIn(group),
+    }));
+  // A group in `after` whose members have no workload has had an app.
+  const isRemovedApp = (group: string) =>
+    byGroup.get(group)?.every(({ name, isPlain }) => isPlain && !declared.has(name)) ?? false;
+  if (extension.hasPrograms) refuseStoppedApps(leaving, isRemovedApp);
+  return leaving;
+}
+
+/** From a container's `SERF_WORKLOAD`, since a removed group has no settings. See `containers/workload.ts`. */
+function recordedAfter({ envs }: Outputs): string[] {
+  const prefix = "SERF_WORKLOAD=";
+  const variables: unknown[] = Array.isArray(envs) ? envs : [];
+  const text = variables.map(String).find((variable) => variable.startsWith(prefix)) ?? "";
+  const { afterGroups = [], after } = (parseJson(text.slice(prefix.length)) ?? {}) as {
+    readonly afterGroups?: readonly string[];
+    readonly after?: { readonly dependencies: readonly Dependency[] };
+  };
+  return [...afterGroups, ...(after?.dependencies ?? []).map(({ host }) => host)];
+}
+
+/** @throws UserError if the release of the other apps would stop a removed app that a `leaveCommand` may need. */
+function refuseStoppedApps(
+  leaving: readonly LeavingMember[],
+  isRemovedApp: (group: string) => boolean,
+): void {
+  for (const { name, after = [], handover } of leaving) {
+    const app = handover && after.find(isRemovedApp);
+    if (app === undefined) continue;
+    throw new UserError(
+      `The app ${app} would stop before the leaveCommand of ${name} has run, which has it in \`after\`. Remove ` +
+        `${name} in one \`up\`, and ${app} in the next.`,
+    );
+  }
 }
 
 /**
- * Members leave from the highest index down, as many at once as there are permits. Of those with data or a `leaveCommand`
- * only one leaves at a time. Those with a command come first, since it may need the other groups.
+ * All handovers come first, one at a time, since a command may need any other group. Among those and among the rest, a group
+ * leaves before the groups in its `after`, from the highest index down. A step has as many members as there are permits, and
+ * at most one with data.
  */
 export function leavingSteps(
   members: readonly LeavingMember[],
   maxUnavailable: number | undefined,
 ): LeavingMember[][] {
-  const isSerial = ({ hasData, handover }: LeavingMember) => hasData || handover !== undefined;
-  const hasRoom = (step: readonly LeavingMember[], member: LeavingMember) =>
-    step.length < permitsOf(false, maxUnavailable) && !(isSerial(member) && step.some(isSerial));
-  const rankOf = ({ handover }: LeavingMember) => (handover ? 0 : 1);
-  const ordered = members.toSorted((a, b) => rankOf(a) - rankOf(b) || compareNames(b.name, a.name));
+  // A group has more groups before it than any of those has.
+  const depthOf = ({ after = [] }: LeavingMember) => after.length;
+  const ordered = members.toSorted(
+    (a, b) => depthOf(b) - depthOf(a) || compareNames(b.name, a.name),
+  );
   const steps: LeavingMember[][] = [];
-  for (const member of ordered) {
-    const step = steps.find((step) => hasRoom(step, member));
+  for (const member of ordered.filter(({ handover }) => !handover)) {
+    const hasRoom = (step: readonly LeavingMember[]) =>
+      step.length < permitsOf(false, maxUnavailable) &&
+      !(member.hasData && step.some(({ hasData }) => hasData));
+    const lastDependent = steps.findLastIndex((step) =>
+      step.some(({ after }) => after?.includes(member.group)),
+    );
+    const step = steps.slice(lastDependent + 1).find(hasRoom);
     if (step === undefined) steps.push([member]);
     else step.push(member);
   }
-  return steps;
+  return [...ordered.filter(({ handover }) => handover).map((member) => [member]), ...steps];
 }

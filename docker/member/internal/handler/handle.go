@@ -145,7 +145,7 @@ func (r handlerRun) finish(timeout time.Duration) (int, string) {
 	deadline := time.Now().Add(timeout)
 	timedOut := fmt.Sprintf("timed out after %.0f s", timeout.Seconds())
 	if !wait.ClosesWithin(r.Exited, timeout) {
-		r.endGroup(syscall.SIGTERM)
+		r.EndGroup(syscall.SIGTERM, time.Second)
 		return exit.TimedOut, timedOut
 	}
 	if container.HasWorkload() {
@@ -153,24 +153,13 @@ func (r handlerRun) finish(timeout time.Duration) (int, string) {
 		r.stderr.Detach()
 	} else {
 		// Signal 0 gives a program that was just started with `setsid PROGRAM &` the time to leave the group.
-		r.endGroup(0)
+		r.EndGroup(0, time.Second)
 		grace := max(time.Until(deadline), time.Second)
 		if !wait.ClosesWithin(r.stdout.Closed, grace) || !wait.ClosesWithin(r.stderr.Closed, time.Second) {
 			return exit.TimedOut, timedOut + ", because a process that it left behind keeps its output open"
 		}
 	}
 	return r.Code, ""
-}
-
-// endGroup sends a signal to the handler's process group, and kills what is left of it a second later.
-func (r handlerRun) endGroup(signal syscall.Signal) {
-	syscall.Kill(-r.PID, signal)
-	for deadline := time.Now().Add(time.Second); syscall.Kill(-r.PID, 0) == nil; time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			syscall.Kill(-r.PID, syscall.SIGKILL)
-			return
-		}
-	}
 }
 
 // RunAsShell is /bin/sh in an image that has none, because Serf starts every handler with `/bin/sh -c`.

@@ -7,6 +7,7 @@ import (
 	"os/signal"
 	"sync"
 	"syscall"
+	"time"
 
 	"serf-member/internal/wait"
 )
@@ -87,6 +88,17 @@ func (p *Process) Stop(signal syscall.Signal) int {
 	p.Signal(signal)
 	<-p.Exited
 	return p.Code
+}
+
+// EndGroup sends a signal to the group of a process that leads one, and kills what is left of it after the grace.
+func (p *Process) EndGroup(signal syscall.Signal, grace time.Duration) {
+	syscall.Kill(-p.PID, signal)
+	for deadline := time.Now().Add(grace); syscall.Kill(-p.PID, 0) == nil; time.Sleep(20 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			syscall.Kill(-p.PID, syscall.SIGKILL)
+			return
+		}
+	}
 }
 
 // FindOrphan returns the name of a process that this one has inherited, or nothing.

@@ -117,6 +117,7 @@ func (w *Workload) FollowChecks() {
 			continue
 		}
 		if !previous.wasReady {
+			markAsReady()
 			close(w.WasReady)
 		}
 		if !w.HasReadyTag() {

@@ -175,7 +175,12 @@ func RunWithEnvironment(arguments []string) int {
 		}
 	}
 	path, err := exec.LookPath(arguments[0])
-	if err == nil {
+	if err == nil && os.Getenv(leavingVariable) != "" {
+		var code int
+		if code, err = runLeaveCommand(path, arguments); err == nil {
+			return code
+		}
+	} else if err == nil {
 		err = syscall.Exec(path, arguments, os.Environ())
 	}
 	exit.Failure(err)

@@ -143,3 +143,32 @@ test("a member is not stopped for its host port before its leaveCommand has run"
     "serf-test-young-1 takes a host port of serf-test-old-1, which would stop before its leaveCommand has run.",
   );
 });
+
+test("removed groups leave after all handovers, and in the reverse order of the `after` that they had", async () => {
+  const group = (after: string[], more = {}) => ({
+    count: 1,
+    workload: { image: "nginx", after, ...more },
+  });
+  const groups = {
+    sink: group([], { port: 80 }),
+    mid: group(["sink"]),
+    a: group(["mid"]),
+    q: { ...group(["sink"], { leaveCommand: "drain" }), count: 2 },
+  };
+  expect((await reviewOf(groups, {})).slice(0, 5)).toEqual(
+    ["q-2", "q-1", "a-1", "mid-1", "sink-1"].map(
+      (name, index) => `${name} leaves step ${index + 1}`,
+    ),
+  );
+});
+
+test("a release does not stop an app that a leaveCommand comes after", async () => {
+  const app = { count: 1, app: { image: "nginx", port: 80 } };
+  const q = { count: 1, workload: { image: "nats", after: ["sink"], leaveCommand: "drain" } };
+  await expect(reviewOf({ sink: app, other: app, q }, { other: app })).rejects.toThrow(
+    "The app sink would stop before the leaveCommand of serf-test-q-1 has run",
+  );
+  expect((await reviewOf({ sink: app, other: app, q }, { sink: app }))[0]).toBe(
+    "q-1 leaves step 1",
+  );
+});

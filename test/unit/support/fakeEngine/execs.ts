@@ -44,6 +44,11 @@ export class Execs {
     // Either side may close the connection at any time.
     const sideOf = (readable: Duplex, writable: Duplex) =>
       Duplex.from({ readable, writable }).on("error", () => undefined);
+    // A leaveCommand has its input only to learn when to stop.
+    if (command[1] === "exec")
+      return Object.assign(sideOf(new PassThrough().end(this.run(id)), input), {
+        unref: () => undefined,
+      });
     const stdio = sideOf(input, output);
     if (container.serve === undefined) stdio.end();
     else container.serve(command, stdio);

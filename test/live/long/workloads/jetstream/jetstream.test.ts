@@ -54,8 +54,7 @@ test("a command that fails or hangs keeps all members, and one that is targeted 
     /In \S+-nats-5, groups.nats.workload.leaveCommand has failed:\s+no quorum.*not left: \S+-5, \S+-4\./s,
   );
   configure(3, { leaveCommand: "sleep 60", startTimeout: 3 });
-  expect(await pulumi.fail("up", ...atOnce)).toContain("has not ended within 3 s");
-  expect(await pulumi.fail("up", ...atOnce)).toContain("is still running from an earlier `up`");
+  expect(await pulumi.fail("up", ...atOnce)).toMatch(/has not ended within 3 s .*was stopped/);
   expect(await pulumi.fail("up", ...atOnce, "--target", containerUrn("nats-5"))).toContain(
     "without its leaveCommand",
   );

@@ -1,5 +1,6 @@
 // A change that is not alone: interruptions, a user's resources, backups, and members that leave.
 import { describe, expect, test, vi } from "vitest";
+import { rolloutSteps } from "../../../../../lib/review/rollout.ts";
 import { randomNumbers } from "../../../../support/random.ts";
 import { type Config, type Group, useModel, type UserResource, type Version } from "./model.ts";
 
@@ -165,10 +166,16 @@ describe("members that leave", () => {
     await up({ ...nats(5), a: plain(first) });
     container("nats-4").isKilled = true;
     expect(await up(nats(2), { maxUnavailable: Infinity })).toMatch(
-      /^In nats-4, groups\.nats\.workload\.leaveCommand has failed:\n.*not running.*`docker rm --force nats-4`.*not left: nats-4, nats-3\.$/s,
+      /^In nats-4, groups\.nats\.workload\.leaveCommand has failed:\n.*not running.*`docker rm --force nats-4`.*not left: nats-4, nats-3, a-3, a-2, a-1\.$/s,
     );
     model().remove("nats-4");
-    expect([await up(nats(2)), model().left]).toEqual([undefined, ["nats-3"]]);
+    expect([await up(nats(2)), model().left]).toEqual([undefined, ["nats-3", "a-3", "a-2", "a-1"]]);
+  });
+
+  test("that are broken are named in one command", async () => {
+    await up(nats(3));
+    for (const name of ["nats-1", "nats-3"]) container(name).isKilled = true;
+    expect(await up({})).toContain("`docker rm --force nats-3 nats-1`");
   });
 
   test("stay if the rest does not become ready again", async () => {
@@ -279,5 +286,72 @@ test.each(seeds)("the invariants hold in the random walk %d", async (seed) => {
       `leaving: the order was ${left.join()}`,
     );
     expect(violations, `step ${step}`).toEqual([]);
+  }
+});
+
+// Nothing leaves that a member may still need. A member without a command goes only after all handovers, a group goes before
+// those in its `after`, and a member that has been ready goes only once its command has succeeded. Nothing else keeps a member.
+test.each(seeds)("groups leave in order, and as reviewed, in the random walk %d", async (seed) => {
+  const random = randomNumbers(seed);
+  const pick = <T>(items: readonly T[]): T => items[Math.floor(random() * items.length)]!;
+  const groupOf = (member: string) => member.split("-")[0]!;
+  for (let step = 0; step < 4; step++) {
+    const maxUnavailable = pick([1, 2, Infinity, Infinity]);
+    const groups: Record<string, Group> = {};
+    for (const letter of ["a", "b", "c", "d"]) {
+      const direct = Object.keys(groups).filter(() => random() < 0.4);
+      const after = [...new Set(direct.flatMap((name) => [name, ...groups[name]!.after!]))];
+      const [count, hasLeaveCommand, hasQuorum] = [pick([1, 2, 3]), random() < 0.5, random() < 0.3];
+      groups[pick(["x", "y", "z"]) + letter] = {
+        count,
+        version: {},
+        after,
+        hasLeaveCommand,
+        hasQuorum,
+      };
+    }
+    model().onLeaveCommand = () => undefined;
+    expect(await up(groups, { maxUnavailable })).toBeUndefined();
+    if (random() < 0.5) {
+      const version = pick([{ startsIn: Infinity }, { exitsAfter: 1 }]);
+      groups["broken"] = { count: 2, version, hasLeaveCommand: true, after: [] };
+      expect(await up(groups, { maxUnavailable })).toBeDefined();
+    }
+
+    const members = [...model().containers.keys()];
+    const hasCommand = (member: string) => groups[groupOf(member)]!.hasLeaveCommand!;
+    const failing = pick([undefined, pick(members)]);
+    model().onLeaveCommand = (name) => {
+      if (name === failing || groupOf(name) === "broken") throw new Error("no");
+    };
+    const error = await up({}, { maxUnavailable });
+    const isBlocked = failing !== undefined && hasCommand(failing) && groupOf(failing) !== "broken";
+    expect(error !== undefined, error).toBe(isBlocked);
+    const { left, graph } = model();
+    if (isBlocked) expect(left).not.toContain(failing);
+    else expect(left.toSorted()).toEqual(members.toSorted());
+
+    const changes = members.map((name) => ({
+      name,
+      group: groupOf(name),
+      role: "joiner" as const,
+      outcome: "leaves" as const,
+      reasons: [],
+    }));
+    const reviewed = rolloutSteps(changes, graph).map((step) => step.map(({ name }) => name));
+    const stepOf = (member: string) => reviewed.findIndex((names) => names.includes(member));
+    const precedes = (a: string, b: string) =>
+      hasCommand(a) === hasCommand(b)
+        ? groups[groupOf(a)]!.after!.includes(groupOf(b))
+        : hasCommand(a);
+    for (const later of members)
+      for (const earlier of members.filter((member) => precedes(member, later))) {
+        expect(stepOf(earlier), `${earlier} before ${later}`).toBeLessThan(stepOf(later));
+        if (left.includes(later)) expect(left.slice(0, left.indexOf(later))).toContain(earlier);
+      }
+    expect(left.map(stepOf)).toEqual(left.map(stepOf).toSorted((a, b) => a - b));
+    expect(Math.max(...reviewed.map(({ length }) => length))).toBeLessThanOrEqual(maxUnavailable);
+    model().onLeaveCommand = () => undefined;
+    expect(await up({}, { maxUnavailable })).toBeUndefined();
   }
 });

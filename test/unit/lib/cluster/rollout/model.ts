@@ -64,6 +64,8 @@ export interface Group {
   /** Whether it has no workload. */
   readonly isPlain?: boolean;
   readonly hasLeaveCommand?: boolean;
+  /** For the order in which groups leave: all that it follows, also through others. */
+  readonly after?: readonly string[];
 }
 
 /** A resource in `index.ts`. Times are in seconds. */
@@ -133,6 +135,10 @@ class Model {
   onLeaveCommand: (name: string) => unknown = () => undefined;
   /** The members that the last `up` has removed for good, in that order. */
   left: string[] = [];
+  /** The graph of the last `up`, which a review gets too. */
+  graph: Graph | undefined;
+  /** The members that have been ready since they were added. */
+  readonly wereReady = new Set<string>();
   runningUserResources = 0;
   /** Called when a user's resource begins. */
   onUserResource: () => unknown = () => undefined;
@@ -243,9 +249,9 @@ class Model {
     const leaving = [...this.containers.values()]
       .filter(({ name, group }) => !this.membersOf(group).includes(name))
       .map(({ name, group }) => {
-        const { hasQuorum = false, hasLeaveCommand } = this.#lastGroups[group]!;
+        const { hasQuorum = false, hasLeaveCommand, after = [] } = this.#lastGroups[group]!;
         const handover = hasLeaveCommand ? { command: ["leave"], timeout, minUptime } : undefined;
-        return { name, group, hasData: hasQuorum, handover };
+        return { name, group, hasData: hasQuorum, handover, after };
       });
     return {
       maxUnavailable,
@@ -265,7 +271,7 @@ class Model {
     Object.assign(this, { taken: new Map(), announced: [], left: [] });
     this.#groups = groups;
     Object.assign(this.#lastGroups, groups);
-    const graph = this.#graphOf(config);
+    const graph = (this.graph = this.#graphOf(config));
     const schedule = new Schedule(graph);
     const stopPulumi = () => run.stop(`Pulumi has stopped. ${describeLeftDown(schedule) ?? ""}`);
     const userTasks = new UserTasks();
@@ -349,6 +355,7 @@ class Model {
 
   #leave(name: string): void {
     if (this.containers.has(name)) this.left.push(name);
+    this.wereReady.delete(name);
     this.remove(name);
   }
 
@@ -375,6 +382,12 @@ class Model {
       },
     });
     this.#engine.answers[`DELETE /containers/${name}`] = () => this.#leave(name);
+    this.#engine.answers[`HEAD /containers/${name}/archive`] = ({ path }) => {
+      const isMark = path.endsWith(".was-ready");
+      if (isMark && !this.wereReady.has(name)) throw new EngineError("HEAD", "no such file", 404);
+      const stat = JSON.stringify({ mode: isMark ? 0o644 : 2 ** 31 + 0o755 });
+      return { "x-docker-container-path-stat": Buffer.from(stat).toString("base64") };
+    };
   }
 
   #isRunning({ isKilled, startedAt }: Container): boolean {
@@ -406,12 +419,14 @@ class Model {
         seconds() >= this.electionUntil &&
         !peers.some((other) => other.version.poisons && other.version !== version);
       container.passesSince = passes ? (container.passesSince ?? seconds()) : undefined;
+      if (this.isReady(container.name)) this.wereReady.add(container.name);
     }
   }
 
   #stateOf(container: Container) {
     const { name, group, version, restarts, startedAt } = container;
     const isReady = this.#groups[group]?.isPlain ? this.#isRunning(container) : this.isReady(name);
+    if (isReady) this.wereReady.add(name);
     const isUnknown = this.#isRunning(container) && version.isUncheckable === true;
     return {
       engine: this.#engine,

@@ -1,0 +1,56 @@
+package workload
+
+// The member's part in a leaveCommand; see lib/cluster/rollout/handover.ts.
+
+import (
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"serf-member/internal/container"
+	"serf-member/internal/logs"
+	"serf-member/internal/proc"
+)
+
+// Tells `exec` that its command is a leaveCommand.
+const leavingVariable = "SERF_LEAVING"
+
+// How long a command has to clean up when it is stopped.
+const leaveGrace = 5 * time.Second
+
+// wasReadyPath returns a file that exists while the member may have something to hand over, also in a later container.
+func wasReadyPath() string { return filepath.Join(container.DataFolder(), ".was-ready") }
+
+func markAsReady() {
+	logs.WarnOf(os.WriteFile(wasReadyPath(), nil, 0o644), "the member may be removed although its leaveCommand fails")
+}
+
+// runLeaveCommand stops the command when its own input ends. Docker cannot stop a command, but closes that input when the
+// deployment gives up or is killed. A member that stays must not go on draining.
+func runLeaveCommand(path string, arguments []string) (int, error) {
+	os.Unsetenv(leavingVariable)
+	command := &exec.Cmd{Path: path, Args: arguments, Stdout: os.Stdout, Stderr: os.Stderr}
+	command.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	process, err := proc.Start(command)
+	if err != nil {
+		return 0, err
+	}
+	defer process.EndGroup(syscall.SIGTERM, leaveGrace)
+	abandoned := make(chan struct{})
+	go func() {
+		io.Copy(io.Discard, os.Stdin)
+		close(abandoned)
+	}()
+	select {
+	case <-abandoned:
+		return 128 + int(syscall.SIGTERM), nil
+	case <-process.Exited:
+		if process.Code == 0 {
+			os.Remove(wasReadyPath())
+		}
+		return process.Code, nil
+	}
+}

@@ -1,0 +1,56 @@
+/** Runs the `leaveCommand` of a member; see docker/member/internal/workload/leave.go. */
+import { EngineError, engineRetries } from "../../docker/api.ts";
+import { statPath } from "../../docker/archive.ts";
+import { executeUntil, isExecuting } from "../../docker/exec.ts";
+import type { FoundContainer } from "../../docker/found.ts";
+import { endingOf } from "../../docker/logs.ts";
+import { containerMask } from "../../docker/secrets.ts";
+import { retry } from "../../host/poll.ts";
+import { quoted } from "../../host/printable.ts";
+import { memberProgram } from "../../naming/names.ts";
+import { eventsFolder as workloadAgentFolder } from "../../serf/config.ts";
+import type { Handover } from "./graph.ts";
+
+/**
+ * It is not repeated, not even after a failed request: only its author knows whether that is safe.
+ *
+ * @returns what has gone wrong, as the rest of a sentence about the command; undefined if it has succeeded.
+ */
+export async function runLeaveCommand(
+  { id, name, engine, isRunning }: FoundContainer,
+  group: string,
+  { command, timeout }: Handover,
+): Promise<string | undefined> {
+  if (!isRunning)
+    return `cannot run, since the container does not. \`docker start ${name}\` starts it.`;
+  const words = [memberProgram, "exec", ...command];
+  const advice = `Wait for it, or end it with \`docker restart ${name}\`.`;
+  try {
+    if (await isExecuting(engine, id, words))
+      return `is still running from an earlier \`up\`. ${advice}`;
+    const end = await executeUntil(
+      engine,
+      id,
+      { Cmd: words, Env: ["SERF_LEAVING=1"] },
+      timeout * 1000,
+    );
+    if (end === "succeeded") return undefined;
+    const late = `has not ended within ${timeout} s (groups.${group}.workload.startTimeout)`;
+    return end === "stopped"
+      ? `${late}, and was stopped.`
+      : `${late}, and is still running. ${advice}`;
+  } catch (error) {
+    if (!(error instanceof EngineError)) throw error;
+    const mask = await containerMask(engine, id);
+    return `has failed:\n${quoted(endingOf(mask(error.reason), 12))}`;
+  }
+}
+
+/** Whether no container of the member has been ready since it was added. Without its folder, that is unknown. */
+export async function wasNeverReady({ id, name, engine }: FoundContainer): Promise<boolean> {
+  const stat = (path: string) =>
+    retry(() => statPath(engine, id, `${workloadAgentFolder}/${name}${path}`), engineRetries);
+  // Go's flag for a folder is the highest bit.
+  const hasFolder = ((await stat(""))?.mode ?? 0) >= 2 ** 31;
+  return hasFolder && (await stat("/.was-ready")) === undefined;
+}
