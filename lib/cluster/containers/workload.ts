@@ -105,6 +105,8 @@ function memberProgramSettings(workload: MemberWorkload) {
     minUptime,
     stopTimeout,
     after,
+    // For the `up` that removes the group; see lib/cluster/rollout/leaveOrder.ts.
+    ...(workload.after.length > 0 && { afterGroups: workload.after.toSorted() }),
     ...(handlerFiles.length > 0 && { handlerFiles }),
   };
 }

@@ -8,7 +8,7 @@ import { containerMask } from "../../docker/secrets.ts";
 import { retry } from "../../host/poll.ts";
 import { quoted } from "../../host/printable.ts";
 import { memberProgram } from "../../naming/names.ts";
-import { eventsFolder as workloadAgentFolder } from "../../serf/config.ts";
+import { workloadAgentFolder } from "../../serf/config.ts";
 import type { Handover } from "./graph.ts";
 
 /**
