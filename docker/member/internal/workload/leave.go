@@ -13,6 +13,7 @@ import (
 	"serf-member/internal/container"
 	"serf-member/internal/logs"
 	"serf-member/internal/proc"
+	"serf-member/internal/wait"
 )
 
 // Tells `exec` that its command is a leaveCommand.
@@ -24,8 +25,11 @@ const leaveGrace = 5 * time.Second
 // wasReadyPath returns a file that exists while the member may have something to hand over, also in a later container.
 func wasReadyPath() string { return filepath.Join(container.DataFolder(), ".was-ready") }
 
-func markAsReady() {
-	logs.WarnOf(os.WriteFile(wasReadyPath(), nil, 0o644), "the member may be removed although its leaveCommand fails")
+// markAsReady ignores a workload that exits at once, which without checks and minUptime is ready for that moment.
+func (w *Workload) markAsReady() {
+	if !wait.ClosesWithin(w.Exited, startTime) {
+		logs.WarnOf(os.WriteFile(wasReadyPath(), nil, 0o644), "the member may be removed although its leaveCommand fails")
+	}
 }
 
 // runLeaveCommand stops the command when its own input ends. Docker cannot stop a command, but closes that input when the

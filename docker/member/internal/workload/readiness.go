@@ -117,7 +117,7 @@ func (w *Workload) FollowChecks() {
 			continue
 		}
 		if !previous.wasReady {
-			markAsReady()
+			go w.markAsReady()
 			close(w.WasReady)
 		}
 		if !w.HasReadyTag() {
