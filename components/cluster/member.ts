@@ -8,10 +8,8 @@ import {
   describeContainer,
 } from "../../lib/cluster/containers/description.ts";
 import { type PortArgs, settledPorts } from "../../lib/cluster/containers/ports.ts";
-import { scratchLabels } from "../../lib/cluster/containers/volumes.ts";
 import { firstGeneration } from "../../lib/cluster/observe/generations.ts";
 import type { Handover } from "../../lib/cluster/rollout/graph.ts";
-import { scratchFolders } from "../../lib/settings/program/volumes.ts";
 import type { Slot } from "../stack/change.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import { fromImageMounts, type ImageMounts } from "./dataVolumes.ts";
@@ -89,8 +87,7 @@ export function declareMember(
   const description = describeContainer(container);
   const role = agentRoles.find((agentRole) => agentRole === group) ?? "joiner";
   const marks = { role, group, generation, engine: engine.name };
-  const scratch = container.workload ? scratchFolders(container.workload) : [];
-  const allLabels = { ...containerLabels(labels, description, marks), ...scratchLabels(scratch) };
+  const allLabels = containerLabels(labels, description, marks);
   const uploads = uploadArgs(secretFiles, container.workload?.uploads);
   const args = {
     ...containerArgs(name, description, allLabels, engine.network.networkName),

@@ -22,6 +22,7 @@ import { agentUser } from "../../serf/config.ts";
 import { type ContainerDescription, hashOf, hostNetwork } from "./description.ts";
 import { type PortArgs, portArgs } from "./ports.ts";
 import { type CommonDescription, isResetEntrypoint } from "./userContainer.ts";
+import { scratchLabels } from "./volumes.ts";
 
 interface ContainerLabelValues {
   readonly role: AgentRole;
@@ -35,7 +36,7 @@ export function containerLabels(
   description: ContainerDescription,
   { role, group, generation, engine }: ContainerLabelValues,
 ): Record<string, string> {
-  const { advertised, workload } = description;
+  const { advertised, workload, scratch = [] } = description;
   return {
     ...labels,
     [roleLabel]: role,
@@ -51,6 +52,7 @@ export function containerLabels(
       [workloadLabel]: workload.source,
       [secretsRevisionLabel]: workload.secretsRevision,
     }),
+    ...scratchLabels(scratch),
     ...(workload?.filesHash !== undefined && { [filesLabel]: workload.filesHash }),
     ...(workload?.templatesHash !== undefined && { [templatesLabel]: workload.templatesHash }),
   };

@@ -17,6 +17,7 @@ import { stopGrace } from "../../serf/stop.ts";
 import { type Metrics, metricsPort } from "../../settings/metrics.ts";
 import { handlersPath } from "../../settings/program/memberPaths.ts";
 import type { PublishedPort } from "../../settings/program/publishedPorts.ts";
+import { scratchFolders } from "../../settings/program/volumes.ts";
 import { privateFolder, privateVolumeOf } from "./privateVolume.ts";
 import type { CommonDescription } from "./userContainer.ts";
 import { type MemberWorkload, workloadOverrides } from "./workload.ts";
@@ -115,6 +116,8 @@ export interface ContainerDescription extends CommonDescription {
   readonly otherNetworks?: readonly string[];
   readonly ports: PublishedPort[];
   readonly advertised?: { readonly memberName: string; readonly port: number };
+  /** The folders of a workload that need not last. Default: none. */
+  readonly scratch?: readonly string[];
   readonly workload?: Pick<
     MemberWorkload,
     "source" | "hostname" | "group" | "user" | "secretsRevision" | "filesHash" | "templatesHash"
@@ -126,7 +129,12 @@ export function describeContainer(container: AgentContainer): ContainerDescripti
   const { workload } = container;
   const agent = describeAgent(container);
   if (workload === undefined) return agent;
-  return { ...agent, ...workloadOverrides(container, workload, agent) };
+  const scratch = scratchFolders(workload);
+  return {
+    ...agent,
+    ...workloadOverrides(container, workload, agent),
+    ...(scratch.length > 0 && { scratch }),
+  };
 }
 
 /** The volume that has the member's `$SERF_DATA`. */

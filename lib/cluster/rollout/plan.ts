@@ -1,6 +1,6 @@
 /** Builds the graph of a change from the members that the program has declared. */
 import { UserError } from "../../host/errors.ts";
-import { scratchLabel, specLabel, workloadLabel } from "../../naming/labels.ts";
+import { specLabel, workloadLabel } from "../../naming/labels.ts";
 import { containerType, labelIn } from "../../naming/resourceTypes.ts";
 import { runningHostAgent } from "../../serf/process.ts";
 import { startArguments } from "../../serf/start.ts";
@@ -10,7 +10,6 @@ import type { Workload } from "../../settings/program/workload.ts";
 import { type PortArgs, recordedPortsOf } from "../containers/ports.ts";
 import { defaultMinUptime, readyTimeouts } from "../containers/readiness.ts";
 import { unnamedVolumesOf } from "../containers/unnamedVolumes.ts";
-import { scratchIn } from "../containers/volumes.ts";
 import { dataMountsIn } from "../data/groupVolumes.ts";
 import type { Generations } from "../observe/generations.ts";
 import { containersOf, type PlannedMember, specOf } from "../plan/agents.ts";
@@ -64,13 +63,7 @@ export function keepsContainer(
   { recorded, generations }: Pick<ChangeInput, "recorded" | "generations">,
   { name, container, engine }: PlannedMember,
 ): boolean {
-  const { outputs = {} } =
-    recorded.resources.find(
-      ({ type, outputs }) => type === containerType && outputs["name"] === name,
-    ) ?? {};
-  const scratch = container.workload ? scratchFolders(container.workload) : [];
   return (
-    scratchIn(labelIn(outputs, scratchLabel)).join() === scratch.join() &&
     recorded.specs.get(name) === specOf(container) &&
     recorded.containers.get(name) === generations.ofContainer(name) &&
     recorded.engines.get(name)?.name === engine

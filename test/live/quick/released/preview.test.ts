@@ -71,6 +71,7 @@ const rebuilt = (image: string) => [
 /** The mount that members without a workload get for their handlers. */
 const tmpfs = 'tmpfs["/etc/serf/handlers"]';
 
+/** Without an engine, the volumes of a workload's new container are unknown, and so is the input of its preparation. */
 const newWorkloadImage = (group: string) => rebuilt(`${group}-workload`);
 const newScheduler = [...rebuilt("clock-image"), "replace clock (image)"];
 const newProxies = [
@@ -122,8 +123,10 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     ...["seed", "joiner-1"].map(
       (member) => `replace ${member} (image, labels[5], labels[6], ${tmpfs})`,
     ),
-    "replace api-1 (envs[4], image, labels[5], labels[7], networksAdvanced)",
-    "replace web-1 (envs[3], image, labels[5], labels[7], networksAdvanced)",
+    "replace api-1 (envs[4], image, labels[5], labels[7], networksAdvanced, volumes)",
+    "replace web-1 (envs[3], image, labels[5], labels[7], networksAdvanced, volumes)",
+    "create web-1-preparation ()",
+    "update api-1-preparation (stdin)",
     ...["api", "web"].flatMap(newWorkloadImage),
     "update host (stdin)",
     "update image-trial (stdin)",
@@ -148,8 +151,9 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     ...["seed", "host", "joiner-1"].map(
       (member) => `replace ${member} (image, labels[5], labels[6], ${tmpfs})`,
     ),
-    "replace api-1 (image, labels[5], labels[8])",
-    "replace db-1 (image, labels[5], labels[7])",
+    "replace api-1 (image, labels[5], labels[8], volumes)",
+    "replace db-1 (image, labels[5], labels[7], volumes)",
+    "update api-1-preparation (stdin)",
     ...["api", "db"].flatMap(newWorkloadImage),
     "update api-templates (stdin)",
     "update api-workload-templates (stdin)",
@@ -186,8 +190,9 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
       (member) => `replace ${member} (image, labels[5], labels[6], ${tmpfs}, volumes[1])`,
     ),
     // The engine has reported these ports in another order.
-    "replace api-1 (image, labels[5], labels[8], ports[0].external, ports[0].ip, ports[1].external, ports[1].ip, volumes[1])",
-    "replace db-1 (image, labels[5], labels[7], volumes[2])",
+    "replace api-1 (image, labels[5], labels[8], ports[0].external, ports[0].ip, ports[1].external, ports[1].ip, volumes)",
+    "replace db-1 (image, labels[5], labels[7], volumes)",
+    "update api-1-preparation (stdin)",
     ...["api", "db"].flatMap(newWorkloadImage),
     ...["api-workload", "db-workload", "image"].map((image) => `update ${image}-handlers (stdin)`),
     "update api-templates (stdin)",
