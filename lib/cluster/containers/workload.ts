@@ -60,7 +60,7 @@ export function workloadOverrides(
   workload: MemberWorkload,
   agent: Overridable,
 ) {
-  const { command, environment, ports, limits, user } = workload;
+  const { command, environment, ports, user } = workload;
   const { source, hostname, group, secretsRevision, filesHash, templatesHash } = workload;
   const variables = {
     ...environment,
@@ -70,7 +70,10 @@ export function workloadOverrides(
     SERF_WORKLOAD: JSON.stringify(memberProgramSettings(workload)),
   };
   return {
-    ...describeUserContainer({ environment: variables, limits }, stopGrace + workload.stopTimeout),
+    ...describeUserContainer(
+      { ...workload, environment: variables },
+      stopGrace + workload.stopTimeout,
+    ),
     command: [...agent.command, ...(command.length > 0 ? ["--", ...command] : [])],
     mounts: agent.mounts.filter(({ path }) => path !== dataFolder),
     isRootReadOnly: false,
