@@ -179,7 +179,8 @@ function uploadsOf(
       .map((file) => (isStaged(file.path) ? { ...file, path: stagedPath(file.path) } : file));
     return uploadArgs(secretFiles, files);
   });
-  return { uploads };
+  // A saved plan must know that the list will be a secret, even while its content is unknown.
+  return { uploads: pulumi.secret(uploads) };
 }
 
 function appArgs({ plan, image }: ContainerContext, { spec }: PlannedContainer) {
