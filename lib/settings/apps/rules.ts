@@ -169,7 +169,6 @@ function certificateError({ balancer, secrets }: Settings): string | undefined {
 /** Problems that visitors of the apps will notice. They do not stop an `up`, which may fix something else. */
 export function appWarnings(settings: Settings, now = new Date()): string[] {
   const { balancer, groups, secrets } = settings;
-  const workloadGroup = groups.find(({ workload }) => workload !== undefined)?.name;
   const name = balancer?.tls?.certificate;
   const pem = name && secrets[name];
   // HAProxy serves the first certificate.
@@ -186,10 +185,6 @@ export function appWarnings(settings: Settings, now = new Date()): string[] {
       balancer.trustedProxies.length === 0 &&
       `balancer.tls.email has certificates ordered, for which the authority asks at port 80 of each host. balancer.port is ${balancer.port} ` +
         `and balancer.address is ${balancer.address}, so something in front has to pass its requests on; or set them to 80 and 0.0.0.0.`,
-    name !== undefined &&
-      workloadGroup !== undefined &&
-      `The private key in secrets.${name} is in the volume with the agents' configuration, where root in ` +
-        `groups.${workloadGroup}.workload can read it. Give workloads a user other than root, or a stack of their own.`,
     ...nameConflictWarnings(settings),
     ...groups.flatMap(tmpfsWarnings),
   ].filter((warning) => typeof warning === "string");
