@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { afterEach, expect, test, vi } from "vitest";
 import { composeLabels } from "../../lib/apps/compose/converted.ts";
-import { FakeEngine, startable } from "../../support/fakeEngine.ts";
+import { FakeEngine, refusal, startable } from "../../support/fakeEngine.ts";
 import { deploy } from "../../support/program.ts";
 
 afterEach(() => vi.restoreAllMocks());
@@ -73,6 +73,7 @@ test("a preview refuses a copy that is older than Compose's last start, and warn
     volumes: { "/a": "shop_a", "/b": "shop_b" },
     startedAt: "2026-01-02T00:00:00.5Z",
   });
+  engine.answers["GET /distribution/db:2/json"] = refusal(500, "no route to host");
   const copy = engine.addVolume("serf-test-db-1-a");
   copy.createdAt = "2026-01-01T00:00:00Z";
   engine.addVolume("serf-test-db-1-b").createdAt = "2026-01-02T00:00:00Z";
