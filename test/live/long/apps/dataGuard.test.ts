@@ -103,3 +103,21 @@ test("a group that gets its name back finds its data", async () => {
   await site.start();
   expect(await rows("old", "/rows")).toBe("old");
 });
+
+test("a folder of the image lasts unless detachedVolumes says that it need not", async () => {
+  const replaceAfterWriting = async (app: object) => {
+    await site.exec("cache", "echo written > /data/rows");
+    site.declare({ cache: db(app) });
+    await site.start();
+    return await rows("cache", "/data");
+  };
+  site.declare({ cache: groups.cache });
+  await site.start();
+  const detachedVolumes = { data: "/data" };
+  expect(await replaceAfterWriting({ detachedVolumes, user: "0" })).toBe("none");
+  await project.expectNoChange(stack);
+  expect(await replaceAfterWriting({ detachedVolumes })).toBe("none");
+  // The volume that was given up has stayed.
+  expect(await replaceAfterWriting({})).toBe("written");
+  await project.expectNoChange(stack);
+});
