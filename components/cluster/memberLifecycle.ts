@@ -1,6 +1,6 @@
 /** Derives from the plan how each member is created and replaced, so that the components do not depend on the plan. */
 import type * as pulumi from "@pulumi/pulumi";
-import type { AgentContainer } from "../../lib/cluster/containers/description.ts";
+import { type AgentContainer, agentVolumeOf } from "../../lib/cluster/containers/description.ts";
 import { recordedPortsOf } from "../../lib/cluster/containers/ports.ts";
 import type {
   MemberFiles,
@@ -51,7 +51,7 @@ export function memberLifecycle(
   };
 }
 
-/** Every workload has the command, since only its image shows whether it has data. */
+/** Every workload has the command, which creates the volume of its agent. */
 function needsPreparation(
   { generations, recordedCommands }: StackPlan,
   { id, displaces = [], container: { ownMounts = [], workload } }: PlannedMember,
@@ -90,7 +90,7 @@ function preparationOf(
   const mounts = [...dataVolumes, ...imageMounts];
   return {
     labels,
-    volumes: workload ? [] : ownMounts.map(({ volume }) => volume),
+    volumes: workload ? [agentVolumeOf(container)] : ownMounts.map(({ volume }) => volume),
     volumeLabels,
     displaces,
     ...(data.length > 0 && {

@@ -65,6 +65,8 @@ func TestAnUpgradeReplaysNothing(t *testing.T) {
 		path := container.SharedFolder + "/snapshot"
 		member.write(path, regexp.MustCompile("event-clock: .*\\n").ReplaceAllString(member.read(path), ""), 0o644)
 		delete(member.config, "replay_on_join")
+		// Serf's rejoin from the snapshot, which replays, races with this join, which does not.
+		member.config["retry_join"] = []string{}
 		member.start()
 		stack.settle()
 	}

@@ -53,7 +53,10 @@ test("a member with a workload is still one container, and the others do not cha
     restart: "always",
     securityOpts: ["no-new-privileges=true"],
     // Not the volume with the other members' data.
-    volumes: [{ containerPath: "/etc/serf/config", readOnly: true }],
+    volumes: [
+      { containerPath: "/etc/serf/config", readOnly: true },
+      { containerPath: "/var/cache/serf", volumeName: "serf-test-data.web.1" },
+    ],
   });
   expect(web.inputs["envs"]).toContain("MODE=test");
   expect(web.inputs).not.toHaveProperty("memory");

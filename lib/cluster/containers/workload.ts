@@ -1,7 +1,14 @@
 /** How the container of a member with a workload differs from that of a plain agent. */
 import { secretPath } from "../../docker/secrets.ts";
-import { agentUser, dataFolder, rpcPort, runFolder } from "../../serf/config.ts";
-import type { Advertised } from "../../serf/start.ts";
+import { type VolumeNames, workloadAgentVolume } from "../../naming/names.ts";
+import {
+  agentUser,
+  dataFolder,
+  rpcPort,
+  runFolder,
+  workloadAgentFolder,
+} from "../../serf/config.ts";
+import type { AgentStart } from "../../serf/start.ts";
 import { stopGrace } from "../../serf/stop.ts";
 import { handlersPath } from "../../settings/program/memberPaths.ts";
 import type { Workload } from "../../settings/program/workload.ts";
@@ -56,7 +63,7 @@ interface Overridable {
  * @param agent the description of the same member without a workload.
  */
 export function workloadOverrides(
-  { name, advertised }: { readonly name: string; readonly advertised?: Advertised | undefined },
+  { name, advertised, volumes }: AgentStart & { readonly volumes: VolumeNames },
   workload: MemberWorkload,
   agent: Overridable,
 ) {
@@ -65,7 +72,7 @@ export function workloadOverrides(
   const variables = {
     ...environment,
     SERF_SELF_NAME: advertised?.memberName ?? name,
-    SERF_DATA: `${dataFolder}/${name}`,
+    SERF_DATA: `${workloadAgentFolder}/${name}`,
     SERF_RPC_ADDR: `127.0.0.1:${rpcPort}`,
     SERF_WORKLOAD: JSON.stringify(memberProgramSettings(workload)),
   };
@@ -75,7 +82,11 @@ export function workloadOverrides(
       stopGrace + workload.stopTimeout,
     ),
     command: [...agent.command, ...(command.length > 0 ? ["--", ...command] : [])],
-    mounts: agent.mounts.filter(({ path }) => path !== dataFolder),
+    mounts: agent.mounts.map((mount) =>
+      mount.path === dataFolder
+        ? { ...mount, volume: workloadAgentVolume(volumes, hostname), path: workloadAgentFolder }
+        : mount,
+    ),
     isRootReadOnly: false,
     // The agent's keys stay in memory, and out of `docker commit`.
     tmpfs: { [runFolder]: `size=1m,mode=0770,gid=${agentUser},noexec,nosuid,nodev` },

@@ -1,7 +1,7 @@
 /** The paths that the stack itself uses in the container of a member with a workload. */
 import { secretsFolder } from "../../docker/secrets.ts";
 import { memberProgram } from "../../naming/names.ts";
-import { configFolder, dataFolder, runFolder } from "../../serf/config.ts";
+import { configFolder, dataFolder, runFolder, workloadAgentFolder } from "../../serf/config.ts";
 import type { SourceFile } from "./fileRules.ts";
 import { isAtOrBelow } from "../values/paths.ts";
 
@@ -27,6 +27,8 @@ const reservedPaths = [
 
 /** The path of the stack's own that a file would be written to, or in place of whose folder it would be. */
 export function reservedPathAt(path: string): string | undefined {
+  // A volume can be mounted inside another, and many programs want one at /var/cache.
+  if (isAtOrBelow(path, workloadAgentFolder)) return workloadAgentFolder;
   return reservedPaths.find((other) => isAtOrBelow(path, other) || isAtOrBelow(other, path));
 }
 

@@ -123,8 +123,8 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     ...["seed", "joiner-1"].map(
       (member) => `replace ${member} (image, labels[5], labels[6], ${tmpfs})`,
     ),
-    "replace api-1 (envs[4], image, labels[5], labels[7], networksAdvanced, volumes)",
-    "replace web-1 (envs[3], image, labels[5], labels[7], networksAdvanced, volumes)",
+    "replace api-1 (envs[1], envs[2], envs[4], image, labels[5], labels[7], networksAdvanced, volumes)",
+    "replace web-1 (envs[0], envs[1], envs[3], image, labels[5], labels[7], networksAdvanced, volumes)",
     "create web-1-preparation ()",
     "update api-1-preparation (stdin)",
     ...["api", "web"].flatMap(newWorkloadImage),
@@ -151,8 +151,8 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     ...["seed", "host", "joiner-1"].map(
       (member) => `replace ${member} (image, labels[5], labels[6], ${tmpfs})`,
     ),
-    "replace api-1 (image, labels[5], labels[8], volumes)",
-    "replace db-1 (image, labels[5], labels[7], volumes)",
+    "replace api-1 (envs[2], envs[3], envs[5], image, labels[5], labels[8], volumes)",
+    "replace db-1 (envs[0], envs[1], image, labels[5], labels[7], volumes)",
     "update api-1-preparation (stdin)",
     ...["api", "db"].flatMap(newWorkloadImage),
     "update api-templates (stdin)",
@@ -190,8 +190,8 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
       (member) => `replace ${member} (image, labels[5], labels[6], ${tmpfs}, volumes[1])`,
     ),
     // The engine has reported these ports in another order.
-    "replace api-1 (image, labels[5], labels[8], ports[0].external, ports[0].ip, ports[1].external, ports[1].ip, volumes)",
-    "replace db-1 (image, labels[5], labels[7], volumes)",
+    "replace api-1 (envs[2], envs[3], envs[5], image, labels[5], labels[8], ports[0].external, ports[0].ip, ports[1].external, ports[1].ip, volumes)",
+    "replace db-1 (envs[0], envs[1], image, labels[5], labels[7], volumes)",
     "update api-1-preparation (stdin)",
     ...["api", "db"].flatMap(newWorkloadImage),
     ...["api-workload", "db-workload", "image"].map((image) => `update ${image}-handlers (stdin)`),

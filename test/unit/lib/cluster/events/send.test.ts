@@ -195,6 +195,7 @@ test.for([firstSeed, firstSeed + 1, firstSeed + 2])(
     const random = randomNumbers(seed);
     const pick = <T>(...choices: T[]) => choices[Math.floor(random() * choices.length)]!;
     const stack = await deployed();
+    let confirmed = { ...stack.payloads };
     const changes = [
       () => stack.add(pick("web", "db")),
       () => stack.members.splice(Math.floor(random() * stack.members.length), 1),
@@ -202,11 +203,12 @@ test.for([firstSeed, firstSeed + 1, firstSeed + 2])(
       () => (stack.payloads["deploy"] = pick("1", "2")),
       () => delete stack.payloads["migrate"],
       () => (stack.handled[pick("web", "db")] = pick([], ["user"], ["user:deploy"], ["query"])),
-      () => undefined,
+      () => (stack.payloads = { ...confirmed }),
+      () => (stack.payloads = { ...confirmed }),
     ];
-    for (let step = 0; step < 150; step++) {
+    for (let step = 0; step < 300; step++) {
       pick(...changes)();
-      const failureRate = pick(0, 0, 0.5);
+      const failureRate = pick(0, 0.5);
       stack.stateOf = () => (random() < failureRate ? "failed" : "succeeded");
       const announced = Object.keys(stack.review);
       if (
@@ -216,6 +218,7 @@ test.for([firstSeed, firstSeed + 1, firstSeed + 2])(
         )
       )
         continue;
+      confirmed = { ...stack.payloads };
       expect(stack.sent).toEqual(announced);
       for (const [event, payload] of Object.entries(stack.payloads))
         for (const member of stack.members.filter((member) => stack.handles(member, event)))

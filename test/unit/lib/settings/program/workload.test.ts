@@ -177,9 +177,11 @@ test("a volume may not hold the stack's files, nor lie among them", () => {
       "neither holds it nor lies in it",
   ]);
   const taken =
-    "/. /etc /etc/serf/handlers /run /var/run /run/secrets /usr/local/libexec /usr/local/bin /x/../var/lib/serf /a:b";
+    "/. /etc /etc/serf/handlers /run /var/run /run/secrets /usr/local/libexec /usr/local/bin /x/../var/lib/serf /var/cache/serf /a:b";
   for (const folder of taken.split(" ")) expect(errorsAt(folder), folder).toHaveLength(1);
-  expect(errorsAt("/var/lib/serfs", "/etc/etcd", "/usr/local/etc", "/run/db")).toEqual([]);
+  expect(
+    errorsAt("/var/lib/serfs", "/var/cache", "/etc/etcd", "/usr/local/etc", "/run/db"),
+  ).toEqual([]);
   expect(errorsAt("/data", "/data/")).toEqual([expect.stringContaining("has /data twice")]);
 });
 
