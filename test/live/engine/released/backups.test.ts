@@ -20,6 +20,8 @@ const backups = [
   { stack: "released-templates", hasAcl: true },
   { stack: "released-site-050", hasAcl: true },
   { stack: "released-metrics", hasAcl: true },
+  { stack: "released-site-060", hasAcl: true },
+  { stack: "released-results", hasAcl: true },
 ];
 
 const folder = temporaryFolder();

@@ -18,6 +18,7 @@ import {
   releasedWithBackups,
   releasedWithMetrics,
   releasedWithReleases,
+  releasedWithResults,
   releasedWithTemplates,
   releasedWithWorkloads,
 } from "../../support/released.ts";
@@ -54,6 +55,11 @@ const recordings: Readonly<Record<string, () => Promise<void>>> = {
     stacks.writeUserFiles(project);
     await recordAll(stacks.withMetrics(await bridgeAddress()), recordBackup);
     await recordAll(stacks.besideMetrics, recordBackup);
+  },
+  [releasedWithResults]: async () => {
+    stacks.writeUserFiles(project);
+    await recordAll(stacks.withResults(await bridgeAddress()), recordBackup);
+    await recordAll(stacks.besideResults, recordBackup);
   },
 };
 

@@ -146,15 +146,29 @@ export const besideMetrics = {
   "released-site-050": besideTemplates["released-site-040"],
 } as const;
 
+/** That site with 0.6.0, with an env file for an app and for the job. */
+export const besideResults = {
+  "released-site-060": {
+    ...besideTemplates["released-site-040"],
+    groups: {
+      ...site.groups,
+      api: { count: 1, app: { ...site.groups.api.app, envFile: "./site.env" } },
+      report: { count: 1, app: { ...site.groups.report.app, envFile: "./site.env" } },
+    },
+  },
+} as const;
+
 /** The user's files that the stacks name, with their contents. */
 const userFiles = {
   "db.tmpl": '{{ (members "db" | atLeast 1).Endpoints | join " " }}\n',
   "api.env": "REGION=north\n",
+  "site.env": "REGION=north\nDB_PASSWORD=password-in-a-file\n",
+  "cache/Dockerfile": `FROM ${pulledImage}\nVOLUME /cache\nCMD ["sleep", "100000"]\n`,
   "handlers/deploy": '#!/bin/sh\necho "deploying $(cat)"\n',
 } as const;
 
 export function writeUserFiles(project: Project): void {
-  mkdirSync(project.path("handlers"), { recursive: true });
+  for (const folder of ["cache", "handlers"]) mkdirSync(project.path(folder), { recursive: true });
   for (const [name, text] of Object.entries(userFiles)) project.write(name, text);
   chmodSync(project.path("handlers/deploy"), 0o755);
 }
@@ -198,6 +212,23 @@ export function withMetrics(advertise: string) {
       handlerFolder: "./handlers",
       handlers: { deploy: "user:deploy" },
       groups: { db, api: { ...api, workload: { ...api.workload, templates } } },
+    },
+  } as const;
+}
+
+/** That cluster with 0.6.0, with a declared event, a handover, and a workload whose image has a VOLUME. */
+export function withResults(advertise: string) {
+  const previous = withMetrics(advertise)["released-metrics"];
+  const { db, api } = previous.groups;
+  return {
+    "released-results": {
+      ...previous,
+      events: [{ name: "deploy", payload: "v1" }],
+      groups: {
+        db: { ...db, workload: { ...db.workload, leaveCommand: "true" } },
+        api,
+        cache: { count: 1, workload: { build: "./cache", stopTimeout: 1 } },
+      },
     },
   } as const;
 }
