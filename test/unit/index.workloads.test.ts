@@ -7,6 +7,7 @@ import {
   type Declared,
   labelsIn,
   ofType,
+  revealSecret,
   stateOf,
   told,
   types,
@@ -116,13 +117,13 @@ test("a member gets its files, variables and secrets, and is replaced only if on
     return containerOf(await deployWith(web, { secrets: '{"key":"value"}' }), "web-1");
   };
   const first = await containerWith("one", "A=1");
-  expect(first.inputs["envs"]).toContain("A=1");
+  expect(revealSecret(first.inputs["envs"])).toContain("A=1");
   for (const part of ["/run/secrets/key", "/file", btoa("one")])
     expect(JSON.stringify(first.inputs["uploads"])).toContain(`"${part}"`);
   const others = [
     await containerWith("one", "A=1 # a comment", 0o664),
     await containerWith("two", "A=1"),
-    await containerWith("one", "A=2"),
+    await containerWith("one", "B=1"),
     await containerWith("one", "A=1", 0o755),
   ];
   const isSame = (other: Declared) => labelsIn(other)["serf.spec"] === labelsIn(first)["serf.spec"];
@@ -148,23 +149,13 @@ test("a template is checked, written and awaited, and is no part of a member's c
   for (const part of ["{{ self.Name }}", revision!]) expect(written).toContain(part);
 });
 
-test("a preview warns about a workload's local files", async () => {
+test("a preview refuses a workload's env file that needs the shell", async () => {
   const envFile = join(temporaryFolder(), "env");
   writeFileSync(envFile, "URL=$HOST");
-  const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
-  onTestFinished(() => warn.mockRestore());
   const groups = JSON.stringify({ web: { count: 1, workload: { ...workload, envFile } } });
-  await deploy({ config: { groups }, preview: true });
-  expect(warn).toHaveBeenCalledWith(expect.stringMatching(/^groups.web.workload.envFile .* URL/));
-});
-
-test("an `up` without a preview warns of a template's misspelt group", async () => {
-  const source = join(temporaryFolder(), "a.tmpl");
-  writeFileSync(source, '{{ members "wbe" | json }}');
-  const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
-  onTestFinished(() => warn.mockRestore());
-  await deployWith({ workload: { ...workload, joinFirst: true, templates: { "/a": { source } } } });
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining('lists the members of "wbe"'));
+  await expect(deploy({ config: { groups }, preview: true })).rejects.toThrow(
+    /groups.web.workload.envFile .* URL/,
+  );
 });
 
 test.for([

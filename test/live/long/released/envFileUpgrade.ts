@@ -16,7 +16,6 @@ interface Site {
 export const printingApp = scriptedGroup(`env | grep Zq7; ${idle}`, {
   envFile: "app.env",
   secretEnvironment: { TOKEN: "token" },
-  minUptime: 1,
   startTimeout: 60,
 });
 
@@ -33,7 +32,7 @@ export function testEnvFileUpgrade(project: Project, stack: string, site: Site):
 
   /** Returns the preview's diff. */
   async function startWithPlan(): Promise<string> {
-    const diff = await command("preview", "--diff", "--save-plan", "plan.json");
+    const diff = await command("preview", "--save-plan", "plan.json");
     await command("start", "--plan", "plan.json");
     expect(project.read("plan.json")).not.toContain("Zq7");
     expect(stateText()).not.toContain("Zq7");

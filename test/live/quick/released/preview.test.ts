@@ -30,6 +30,14 @@ const upgrades: Readonly<Record<string, { maxUnavailable?: number; verdict: stri
     maxUnavailable: 1,
     verdict: "5 members are replaced; at most 1 of 5 is down at a time",
   },
+  "released-results": {
+    maxUnavailable: 1,
+    verdict: "6 members are replaced; at most 1 of 6 is down at a time",
+  },
+  "released-site-060": {
+    maxUnavailable: 1,
+    verdict: "8 members are replaced; at most 1 of 8 is down at a time",
+  },
   "released-site-050": {
     maxUnavailable: 1,
     verdict: "8 members are replaced; at most 1 of 8 is down at a time",
@@ -218,6 +226,45 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "update joiners (environment.SERF_CONFIGURATIONS)",
     "update release (stdin)",
   ],
+  "released-results": [
+    ...newImage,
+    "delete storage-events ()",
+    ...["seed", "host", "joiner-1"].map(
+      (member) => `replace ${member} (image, labels[5], labels[6], volumes[1])`,
+    ),
+    "replace api-1 (envs[2], envs[3], envs[5], image, labels[5], labels[8], volumes)",
+    ...["cache-1", "db-1"].map(
+      (member) => `replace ${member} (envs[0], envs[1], image, labels[5], labels[7], volumes)`,
+    ),
+    // It takes the data in the image's VOLUME along.
+    "create cache-1-preparation ()",
+    ...["api-1", "db-1"].map((member) => `update ${member}-preparation (stdin)`),
+    ...["api", "cache", "db"].flatMap(newWorkloadImage),
+    ...["api-workload", "cache-workload", "db-workload", "image"].map(
+      (image) => `update ${image}-handlers (stdin)`,
+    ),
+    "update api-templates (stdin)",
+    "update api-workload-templates (stdin)",
+    "update image-trial (stdin)",
+    ...["host-config", "joiners"].map((name) => `update ${name} (environment.SERF_CONFIGURATIONS)`),
+  ],
+  // The app and the job with an env file stay.
+  "released-site-060": [
+    ...newImage,
+    ...["seed", "api-1", "db-1", "report-1", "web-1"].map(
+      (member) => `replace ${member} (image, labels[4], labels[5])`,
+    ),
+    ...["balancer-1", "balancer-2"].map(
+      (member) => `replace ${member} (image, labels[4], labels[5], volumes)`,
+    ),
+    "replace balancer-image (build.buildArgs.SERF_IMAGE, name)",
+    "replace balancer-image-removal (stdin, triggers[0])",
+    "create storage-private ()",
+    "update host (stdin)",
+    "update image-trial (stdin)",
+    "update joiners (environment.SERF_CONFIGURATIONS)",
+    "update release (stdin)",
+  ],
 };
 
 /**
@@ -262,6 +309,6 @@ test.concurrent.for(recordedStacks)("%s changes only as listed", async (stack, {
   expect(review).toContain("the upgrade replaces every member once");
   expect(review).not.toContain("The handler");
   if (!stack.includes("site")) return;
-  expect(review).toContain("The proxy of web is replaced");
-  expect(review.includes("The job scheduler is replaced")).toBe(stack !== "released-site-050");
+  expect(review.includes("The proxy of web is replaced")).toBe(stack !== "released-site-060");
+  expect(review.includes("The job scheduler is replaced")).toBe(!/-0[56]0$/.test(stack));
 });
