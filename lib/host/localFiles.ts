@@ -1,8 +1,8 @@
 /** Reads files on this machine that settings name. */
 import { constants } from "node:buffer";
-import { readdirSync, readFileSync, statSync } from "node:fs";
+import { readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { homedir } from "node:os";
-import { join } from "node:path";
+import { isAbsolute, join, relative, sep } from "node:path";
 import { UserError } from "./errors.ts";
 
 /** The state stores the path with `~`, so that the path is valid for every user. */
@@ -63,4 +63,22 @@ export function filesBelow(folder: string, skips?: (subfolder: string) => boolea
       code === "ENAMETOOLONG" ? "it is nested too deeply for the system's limit on paths" : message;
     throw new UserError(`The folder ${folder} cannot be read: ${reason}.`, { cause: error });
   }
+}
+
+/**
+ * The absolute path without links; undefined if it leads nowhere. Unlike Node.js's own function, the system's resolves
+ * `link/..` as a read does.
+ */
+export function realPath(path: string): string | undefined {
+  try {
+    return realpathSync.native(path);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Whether a path is a folder or lies below it. Both are absolute and have no links. */
+export function isWithin(path: string, folder: string): boolean {
+  const way = relative(folder, path);
+  return way.split(sep)[0] !== ".." && !isAbsolute(way);
 }

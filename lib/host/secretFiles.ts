@@ -1,7 +1,8 @@
 /** Recognises the files on this machine that hold a deployment's secrets, by whatever path they are reached. */
-import { realpathSync, statSync } from "node:fs";
-import { isAbsolute, join, relative, resolve, sep } from "node:path";
+import { statSync } from "node:fs";
+import { join, relative, resolve, sep } from "node:path";
 import { pulumiHome } from "./backend.ts";
+import { isWithin, realPath } from "./localFiles.ts";
 import { ownFolder } from "./ownFolder.ts";
 
 /** In any project, these hold the state, the passphrase, Pulumi's logins and the agents' files. */
@@ -67,24 +68,6 @@ export function secretPlaceWithin(
   );
   // The first deployment creates the project's own folder.
   return [...places, join(realPath(".")!, ownFolder)].find((place) => isWithin(place, root));
-}
-
-/**
- * The absolute path without links; undefined if it leads nowhere. Unlike Node.js's own function, the system's resolves
- * `link/..` as a read does.
- */
-export function realPath(path: string): string | undefined {
-  try {
-    return realpathSync.native(path);
-  } catch {
-    return undefined;
-  }
-}
-
-/** Whether a path is a folder or lies below it. Both are absolute and have no links. */
-export function isWithin(path: string, folder: string): boolean {
-  const way = relative(folder, path);
-  return way.split(sep)[0] !== ".." && !isAbsolute(way);
 }
 
 /** The same for all hard links of a file. */

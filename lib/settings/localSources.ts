@@ -10,10 +10,17 @@ import { parseEngineHost } from "../docker/host.ts";
 import { contextFiles, type ImageSource } from "../docker/images/buildContext.ts";
 import { sshSource } from "../docker/images/builder.ts";
 import { listHandlerFolder } from "../docker/images/handlerFiles.ts";
-import { expandHome, filesBelow, readText, sizeOf } from "../host/localFiles.ts";
+import {
+  expandHome,
+  filesBelow,
+  isWithin,
+  readText,
+  realPath,
+  sizeOf,
+} from "../host/localFiles.ts";
 import { onOneLine } from "../host/printable.ts";
 import { projectFolder } from "../host/projectFiles.ts";
-import { isWithin, realPath, secretFileDetector, secretPlaceWithin } from "../host/secretFiles.ts";
+import { secretFileDetector, secretPlaceWithin } from "../host/secretFiles.ts";
 import type { AppGroup } from "./apps/groups.ts";
 import { hostFoldersOf } from "./apps/mounts.ts";
 import { overriddenWarnings } from "./program/envFiles.ts";

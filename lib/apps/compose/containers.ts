@@ -7,9 +7,8 @@ import { findContainers } from "../../docker/inventory.ts";
 import { inspectIfExists } from "../../docker/requests.ts";
 import { unsetAdvice } from "../../host/advice.ts";
 import { UserError } from "../../host/errors.ts";
-import { readText } from "../../host/localFiles.ts";
+import { readText, realPath } from "../../host/localFiles.ts";
 import { onOneLine } from "../../host/printable.ts";
-import { realPath } from "../../host/secretFiles.ts";
 
 export function composeLabel({ labels }: FoundContainer, key: string): string {
   return labels[`com.docker.compose.${key}`] ?? "";

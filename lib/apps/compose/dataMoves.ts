@@ -2,8 +2,7 @@
 import { isAbsolute, posix } from "node:path";
 import { imageVolumeName } from "../../cluster/data/groupVolumes.ts";
 import { isTemporary } from "../../docker/mounts.ts";
-import { sizeOf } from "../../host/localFiles.ts";
-import { isWithin } from "../../host/secretFiles.ts";
+import { isWithin, sizeOf } from "../../host/localFiles.ts";
 import { joinerName, namesOf, project as pulumiProject } from "../../naming/names.ts";
 import { contentOf, hasOwner, overlap } from "./binds.ts";
 import { type Conversion, projectPath, type Service } from "./conversion.ts";

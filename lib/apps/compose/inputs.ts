@@ -6,8 +6,7 @@ import { delimiter, dirname, isAbsolute, resolve } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { mayBeIgnored } from "../../host/gitIgnore.ts";
 import { isMap } from "../../host/json.ts";
-import { expandHome, readText } from "../../host/localFiles.ts";
-import { realPath } from "../../host/secretFiles.ts";
+import { expandHome, readText, realPath } from "../../host/localFiles.ts";
 import { EnvFormatError, parseEnvFile } from "../../settings/program/envFormat.ts";
 import { expand } from "../../settings/program/expansion.ts";
 

@@ -2,9 +2,9 @@
 import { homedir } from "node:os";
 import { join, relative, resolve } from "node:path";
 import { UserError } from "../../host/errors.ts";
-import { filesBelow, sizeOf } from "../../host/localFiles.ts";
+import { filesBelow, isWithin, realPath, sizeOf } from "../../host/localFiles.ts";
 import { onOneLine } from "../../host/printable.ts";
-import { isWithin, realPath, secretFileDetector } from "../../host/secretFiles.ts";
+import { secretFileDetector } from "../../host/secretFiles.ts";
 import type { Conversion, ImportOptions, Service, Subject } from "./conversion.ts";
 import type { Input } from "./inputs.ts";
 

@@ -13,10 +13,8 @@ import {
 } from "node:fs";
 import { dirname, isAbsolute, join, relative } from "node:path";
 import { UserError } from "../../host/errors.ts";
-import { decodedText, filesBelow, sizeOf } from "../../host/localFiles.ts";
+import { decodedText, filesBelow, isWithin, realPath, sizeOf } from "../../host/localFiles.ts";
 import { onOneLine } from "../../host/printable.ts";
-import { projectFolder } from "../../host/projectFiles.ts";
-import { isWithin, realPath } from "../../host/secretFiles.ts";
 import type { ArchiveEntry } from "../archive.ts";
 import { ignoreRules } from "./buildContext.ts";
 
@@ -84,12 +82,11 @@ export function listHandlerFolder(folder: string): Listing {
 
 /** Why members cannot get a copy of a link's target, as the middle of a sentence. */
 function linkProblem(link: string, real: string, roots: readonly string[]): string | undefined {
-  const here = realPath(".")!;
   if (sizeOf(link) === undefined) return ", where there is no file or folder; correct it";
   if (roots.some((root) => isWithin(root, real)))
     return ", a folder that contains it; link to a subfolder";
   // It may mean a file of the image, as in Python's virtual environments.
-  if (isAbsolute(readlinkSync(link)) && !isWithin(real, projectFolder(here) ?? here))
+  if (isAbsolute(readlinkSync(link)) && !isWithin(real, realPath(".")!))
     return ", a path of this machine; make the link relative, call the image's file from a script";
   return undefined;
 }
