@@ -77,11 +77,11 @@ function withVariables(
   };
 }
 
-/** Masking `info`, `production` or `3000` would garble every log. */
+/** Short words, short numbers and versions. Masking `production`, `3000` or `1.2.3` would garble every log. */
+const ordinaryValue = /^([a-z]{0,11}|[A-Z]{0,11}|True|False|\d{0,5}|v?\d{1,4}(\.\d{1,4}){1,3})$/;
+
 function isMasked(name: string, value: string): boolean {
-  return (
-    isNamedSecret(name, value) || !/^([a-z]{0,11}|[A-Z]{0,11}|True|False|\d{0,5})$/.test(value)
-  );
+  return isNamedSecret(name, value) || !ordinaryValue.test(value);
 }
 
 /** A reference sees the lines before it, also those of earlier files, and never the shell. */

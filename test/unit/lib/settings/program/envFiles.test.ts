@@ -88,7 +88,7 @@ test("references cannot blow a small file up", () => {
 });
 
 test("all values of a file are secrets, and all but plain words and numbers are masked", () => {
-  const text = "LEVEL=info\nPORT=3000\nDB_PASSWORD=word\nSTRIPE=sk_1\nSET=a/b";
+  const text = "LEVEL=info\nVERSION=1.2.3\nDB_PASSWORD=word\nSTRIPE=sk_1\nSET=a/b";
   const { app } = groupWith(text, { environment: { SET: "c/d" } });
   expect(secretAssignments(app!)).toEqual(expect.arrayContaining(text.split("\n").slice(0, 4)));
   expect(secretAssignments(app!).join()).not.toContain("SET");
