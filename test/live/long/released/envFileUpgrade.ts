@@ -13,7 +13,7 @@ interface Site {
 }
 
 /** The shell for its secret drops names with a dot, so the command line has that variable too. */
-export const printingApp = scriptedGroup(`env | grep Zq7; ${idle}`, {
+export const printingApp = scriptedGroup(`env | sort; ${idle}`, {
   envFile: "app.env",
   secretEnvironment: { TOKEN: "token" },
   startTimeout: 60,
