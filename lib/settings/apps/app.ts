@@ -25,6 +25,9 @@ const alias = {
   parse: matching(/^[a-zA-Z0-9][\w.-]{0,62}$/),
 };
 
+/** Where the health agent answers in an instance. */
+export const healthAgentPort = 29_746;
+
 const reloadsBalancer = "the balancer reloads without downtime";
 
 export const appSettings = {

@@ -9,7 +9,7 @@ import { programErrors } from "../program/program.ts";
 import { setSecret } from "../secrets.ts";
 import { appTopologyErrors, balancerTopologyErrors, isMultiHost } from "../topologyRules.ts";
 import type { DeploymentFacts, Settings } from "../types.ts";
-import { hasInstances } from "./app.ts";
+import { hasInstances, healthAgentPort } from "./app.ts";
 import type { BalancedApp } from "./balancedApps.ts";
 import type { BalancerTls } from "./balancer.ts";
 import { tmpfsWarnings, uploadErrors } from "./uploadRules.ts";
@@ -58,6 +58,9 @@ function groupErrors(
       settings.balancer === undefined &&
       `${setting}.network is ${network}, but there is no balancer, and nobody else reaches that network; set balancer, for ` +
         `example with ${assignment("balancer.port", 8080)}`,
+    port === healthAgentPort &&
+      hasInstances(app) &&
+      `${setting}.port is ${port}, but the health agent has that port in the same container; choose another`,
     ...uploadErrors(app, settings, facts).map((error) => `${setting}.${error}`),
     appTag in tags &&
       port !== undefined &&

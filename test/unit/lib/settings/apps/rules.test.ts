@@ -134,3 +134,14 @@ test.each([0, 1])("advice %i for a web app and a database makes the web app the 
   const { groups } = parseSettings(values(), place);
   expect(httpRoutes(balancedApps(groups)).map(({ name }) => name)).toEqual(["web"]);
 });
+
+test("an instance cannot have the health agent's port, but a user's own container can", () => {
+  const errorsOf = (app: object) =>
+    settingsErrorsOf({
+      groups: JSON.stringify({ web: { count: 1, app: { ...app, port: 29_746 } } }),
+    });
+  expect(errorsOf({ image: "nginx" })).toEqual([
+    "groups.web.app.port is 29746, but the health agent has that port in the same container; choose another",
+  ]);
+  expect(errorsOf({ container: "api" })).toEqual([]);
+});
