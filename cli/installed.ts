@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /** `npx serf-cluster COMMAND`: runs a command in a project in which this package is installed. */
 import { UserError } from "../lib/host/errors.ts";
-import { foreground } from "../lib/host/foreground.mjs";
+import { foreground, hangUpWithNpm } from "../lib/host/foreground.mjs";
 import { platformError } from "../lib/host/platform.mjs";
 import { print } from "../lib/host/printable.ts";
 import { projectFolder } from "../lib/host/projectFiles.ts";
@@ -33,6 +33,7 @@ const stackCommands = [
 await main(async () => {
   const unsupported = platformError();
   if (unsupported !== undefined) throw new UserError(unsupported);
+  hangUpWithNpm();
   const [name = "", ...args] = process.argv.slice(2);
   if (/^(help|--help|-h)$/.test(name)) {
     print(commandList());

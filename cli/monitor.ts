@@ -3,11 +3,12 @@ import { serfCommands } from "./commandLines/cluster.ts";
 import { clusterEvents, eventJson, eventLine } from "./support/events.ts";
 import { command } from "./support/stack/arguments.ts";
 import { warnIfForeignCluster } from "./support/stack/engineOfStack.ts";
+import { stopSignals } from "../lib/host/foreground.mjs";
 import { print, printHighlighted, printNote } from "../lib/host/printable.ts";
 
 await command(serfCommands.monitor, async ({ options: { json }, ...target }) => {
   const stop = new AbortController();
-  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => stop.abort());
+  for (const signal of stopSignals) process.on(signal, () => stop.abort());
   // The reader closed the pipe, for example `head`.
   process.stdout.on("error", () => stop.abort());
   await warnIfForeignCluster(target);

@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { type Engine, environmentFor, requireEngine } from "../lib/docker/engine.ts";
 import { UserError } from "../lib/host/errors.ts";
+import { stopSignals } from "../lib/host/foreground.mjs";
 import { print, printHighlighted, printNote } from "../lib/host/printable.ts";
 import { pause } from "../lib/host/run.ts";
 import { labelFilters, labelsOf } from "../lib/naming/labels.ts";
@@ -85,7 +86,7 @@ async function showLive(render: () => Promise<string>): Promise<never> {
   }
 }
 
-/** Keeps the page up to date until this process receives SIGINT or SIGTERM. */
+/** Keeps the page up to date until this process is asked to end. */
 async function keepPageUpdated(
   page: PageServer,
   target: CommandStack,
@@ -94,8 +95,7 @@ async function keepPageUpdated(
 ): Promise<void> {
   const stop = new AbortController();
   const { signal } = stop;
-  for (const signalName of ["SIGINT", "SIGTERM"] as const)
-    process.once(signalName, () => stop.abort());
+  for (const signalName of stopSignals) process.on(signalName, () => stop.abort());
   const { stack } = target;
   const prefix = `${namesOf(currentProject(), stack).prefix}-`;
   const events: PageEvent[] = [];

@@ -43,7 +43,9 @@ await main(async () => {
 });
 
 function vitest(args: readonly string[]): Promise<number> {
-  return foreground(process.execPath, [...vitestCommand("run"), ...args]);
+  // Vitest gets a terminal's Ctrl-C itself, and prints no summary after a second one.
+  const signalled = (signal: string) => signal === "SIGINT" && process.stdin.isTTY;
+  return foreground(process.execPath, [...vitestCommand("run"), ...args], { signalled });
 }
 
 /** @returns the setup's error if there is no Docker engine. Any other error is thrown. */

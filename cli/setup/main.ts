@@ -5,10 +5,12 @@ const bugs = [TypeError, ReferenceError, RangeError];
 
 /** Runs a command that returns an exit code. If it throws, exits with `failure` and prints the stack for bugs. */
 export async function main(command: () => Promise<number>, failure = 1): Promise<void> {
-  process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-    // The reader, for example `head`, closed the pipe. The command still finishes its work.
-    if (error.code !== "EPIPE") throw error;
-  });
+  for (const stream of [process.stdout, process.stderr]) {
+    stream.on("error", (error: NodeJS.ErrnoException) => {
+      // The terminal is gone, or a reader such as `head` has closed the pipe. The command still finishes its work.
+      if (error.code !== "EIO" && error.code !== "EPIPE") throw error;
+    });
+  }
   try {
     process.exitCode = await command();
   } catch (error) {

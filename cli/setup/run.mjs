@@ -1,11 +1,12 @@
-// Runs a program of this project: `node cli/setup/run.mjs PROGRAM ARGS…`.
+// Runs a program of this project: `node cli/setup/run.mjs PROGRAM ARGS…`. The npm scripts begin with `exec`, because npm
+// signals only the shell that it has started.
 //
 // This file and its imports must run on Node.js 18 or newer, before any package is installed.
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { foreground } from "../../lib/host/foreground.mjs";
+import { foreground, hangUpWithNpm } from "../../lib/host/foreground.mjs";
 import { withLock } from "../../lib/host/lock.mjs";
 import { platformError } from "../../lib/host/platform.mjs";
 import { proxyEnvironment } from "../../lib/host/proxies.mjs";
@@ -143,27 +144,14 @@ function exitWithError({ message, code, syscall }) {
   process.exit(1);
 }
 
-/**
- * Stops the child when the shell that npm started exits. npm signals only that shell, which does not forward signals.
- *
- * @param {import("node:child_process").ChildProcess} child
- */
-function stopWhenShellExits(child) {
-  if (process.env["npm_lifecycle_event"] === undefined) return;
-  const shell = process.ppid;
-  const timer = setInterval(() => {
-    if (process.ppid === shell) return;
-    clearInterval(timer);
-    child.kill("SIGTERM");
-  }, 500);
-  child.once("exit", () => clearInterval(timer));
-}
-
 const unsupported = platformError();
 if (unsupported !== undefined) {
   console.error(`error: ${unsupported}`);
   process.exit(1);
 }
+// `prestart` asks only for the check above, since Windows has no `exec` and cannot run the other scripts.
+if (process.argv.length === 2) process.exit(0);
+hangUpWithNpm();
 if (!isInstalled()) {
   await withLock(join(root, ".serf", "packages.lock"), async () => {
     if (!isInstalled()) await install();
@@ -175,5 +163,4 @@ checkNodeOptions(node);
 const PATH = [dirname(node), process.env["PATH"]].join(delimiter);
 process.exitCode = await foreground(node, [...compileCacheOptions(), ...typedArguments()], {
   env: { ...process.env, ...proxyEnvironment(process.env), PATH },
-  started: stopWhenShellExits,
 });

@@ -7,8 +7,8 @@ import { summarizeNames } from "../../../lib/serf/members.ts";
 import { defaultOutput, type ProgramOutput, pulumi } from "./stack.ts";
 
 /**
- * Runs an `up` in which the first Ctrl-C finishes the members that are under way. Pulumi must not read from the terminal
- * then, where it would take that key itself. So it prints a line for each change instead of its tree.
+ * Runs an `up` in which the first signal finishes the members that are under way. Pulumi must not read from the terminal
+ * then, where it would take Ctrl-C itself. So it prints a line for each change instead of its tree.
  */
 export async function interruptibleUp(
   args: readonly string[],

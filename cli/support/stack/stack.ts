@@ -1,4 +1,6 @@
 /** Calls Pulumi for the commands. */
+import type { ChildProcess } from "node:child_process";
+import { constants, hostname } from "node:os";
 import { hasOrganizations } from "../../../lib/host/backend.ts";
 import { foreground } from "../../../lib/host/foreground.mjs";
 import { inOrganization } from "../../../lib/host/organization.ts";
@@ -22,19 +24,44 @@ export async function pulumi(
   output: ProgramOutput = defaultOutput(),
 ): Promise<number> {
   const interruption = new AbortController();
-  const signalled = () => {
+  const signalled = (signal: NodeJS.Signals) => {
     interruption.abort();
-    return output.signalled?.();
+    return output.signalled?.(signal);
   };
-  const options = { ...output, env, isApart: true, signalled };
+  let pid: number | undefined;
+  const started = (child: ChildProcess) => {
+    pid = child.pid;
+    output.started?.(child);
+  };
+  // In a session of its own, Pulumi survives the terminal. An editor needs the terminal's session.
+  const options = { ...output, env, detached: !args.includes("edit"), started, signalled };
   const code = await withoutSalts(() => foreground("pulumi", forBackend(args, env), options), env);
+  const isUpdate = ["up", "destroy", "refresh"].includes(args[0] ?? "");
+  if (!isUpdate || !interruption.signal.aborted) return code;
+  if (code === 128 + constants.signals.SIGINT) await releaseLockOf(pid!, args, env);
+  if (code !== 0) return code;
   // If Pulumi is interrupted while it deletes resources, it skips the remaining ones and reports success.
-  const deletes = args[0] === "up" || args[0] === "destroy";
-  if (code !== 0 || !deletes || !interruption.signal.aborted) return code;
   printNote(
     "error: Pulumi was interrupted, and may have skipped resources. Run the command again.",
   );
   return 1;
+}
+
+/**
+ * Pulumi handles signals only while it works on resources. Just before and after, a signal kills it with the stack locked.
+ * No command lists the locks, but the error of one that needs the lock does. Renaming a stack to its own name always fails.
+ * Source: `renameStack` and `checkForLock` in https://github.com/pulumi/pulumi/tree/v3.281.0/pkg/backend/diy
+ */
+async function releaseLockOf(
+  pid: number,
+  args: readonly string[],
+  env: NodeJS.ProcessEnv,
+): Promise<void> {
+  if (hasOrganizations(env) || !args.includes("--stack")) return;
+  const stack = args[args.indexOf("--stack") + 1]!;
+  const reason = await runPulumi(["stack", "rename", stack, "--stack", stack], env).catch(reasonIn);
+  if (reason.includes("locked by 1 lock") && reason.includes(`@${hostname()} (pid ${pid})`))
+    await runPulumi(["cancel", "--yes", "--stack", stack], env);
 }
 
 /**
@@ -50,13 +77,12 @@ function forBackend(args: readonly string[], env: NodeJS.ProcessEnv): readonly s
  * which would kill Pulumi in the middle of a change and leave its child processes running.
  */
 export function defaultOutput(): ProgramOutput {
-  if (process.stdout.isTTY) return {};
+  const via = ({ isTTY }: NodeJS.WriteStream) => (isTTY ? "inherit" : "pipe");
   return {
-    stdio: ["inherit", "pipe", "inherit"],
-    started: ({ stdout }) => {
-      let isPipeOpen = true;
-      process.stdout.once("error", () => (isPipeOpen = false));
-      stdout!.on("data", (text: Buffer) => isPipeOpen && process.stdout.write(text));
+    stdio: ["inherit", via(process.stdout), via(process.stderr)],
+    started: ({ stdout, stderr }) => {
+      stdout?.on("data", (text: Buffer) => process.stdout.write(text));
+      stderr?.on("data", (text: Buffer) => process.stderr.write(text));
     },
   };
 }

@@ -139,7 +139,7 @@ test.skipIf(process.platform !== "linux")(
   async () => {
     expect(await pressCtrlC(0)).toMatch(/Finishing \S+-db-1 first.*No member was left down/s);
     expect(await notRunning()).toEqual([]);
-    expect(await pressCtrlC(0, 0.5)).toMatch(/Finishing \S+-db-1 first.*received; cancelling/s);
+    expect(await pressCtrlC(0, 1.5)).toMatch(/Finishing \S+-db-1 first.*received; cancelling/s);
     await project.succeed("start", "--stack", stack);
     await project.expectNoChange(stack);
   },

@@ -3,8 +3,8 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync } from "node:f
 import { chownSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import { startTimeOf } from "../../../../lib/host/startTime.mjs";
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
+import manifest from "../../../../package.json" with { type: "json" };
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 let project: string;
@@ -154,16 +154,29 @@ test("packages older than in the lock file are replaced", () => {
   expect(list).toContain('"version": "2.0.0"');
 });
 
-test("a program exits when npm is terminated", async () => {
-  const program = "process.once('SIGTERM', () => process.exit()); setInterval(() => {}, 1000);";
-  writeFileSync(join(dir, "program.mjs"), `${program} console.log("pid", process.pid);`);
-  npm({}, "ci", "--ignore-scripts");
-  npm({}, "pkg", "set", "scripts.program=node cli/setup/run.mjs program.mjs");
-  const command = spawn("npm", ["run", "program"], { cwd: dir, env: environment({}) });
-  let output = "";
-  command.stdout.on("data", (text: Buffer) => (output += text.toString()));
-  const pid = () => Number(/^pid (\d+)$/m.exec(output)?.[1]);
-  await expect.poll(pid, { timeout: 20_000 }).toBeGreaterThan(0);
-  command.kill();
-  await expect.poll(() => startTimeOf(pid()), { timeout: 10_000 }).toBeUndefined();
-});
+test.each(["SIGINT", "SIGTERM", "SIGHUP"] as const)(
+  "%s to npm alone reaches the program",
+  async (signal) => {
+    const program = `process.once("${signal}", () => process.exit(console.log("ends"))); setInterval(() => {}, 1000);`;
+    writeFileSync(join(dir, "program.mjs"), `${program} console.log("pid", process.pid);`);
+    npm({}, "ci", "--ignore-scripts");
+    const script = manifest.scripts.start.replace("cli/start.ts", "program.mjs");
+    npm(
+      {},
+      "pkg",
+      "set",
+      `scripts.start=${script}`,
+      `scripts.prestart=${manifest.scripts.prestart}`,
+    );
+    const command = spawn("npm", ["start"], { cwd: dir, env: environment({}) });
+    let output = "";
+    command.stdout.on("data", (text: Buffer) => (output += text.toString()));
+    const pid = () => Number(/^pid (\d+)$/m.exec(output)?.[1]);
+    await expect.poll(pid, { timeout: 20_000 }).toBeGreaterThan(0);
+    onTestFinished(() => {
+      if (!output.includes("ends")) process.kill(pid(), "SIGKILL");
+    });
+    command.kill(signal);
+    await expect.poll(() => output, { timeout: 10_000 }).toContain("ends");
+  },
+);

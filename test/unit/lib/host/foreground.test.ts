@@ -9,8 +9,8 @@ const module = pathToFileURL(resolve("lib/host/foreground.mjs")).href;
 /** Reports when it is ready for signals, and exits with 10 plus the number of signals. */
 const counting = `
   let received = 0;
-  const count = () => setTimeout(() => process.exit(10 + received), 300, received++);
-  for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, count);
+  const count = () => setTimeout(() => process.exit(10 + received), 2000, received++);
+  process.on("SIGINT", count);
   console.log("ready");
   setInterval(() => undefined, 1000);
 `;
@@ -20,7 +20,7 @@ async function received(signal: (pid: number) => void): Promise<number> {
   const program = `
     import { foreground } from ${JSON.stringify(module)};
     const args = ["--eval", ${JSON.stringify(counting)}];
-    process.exitCode = await foreground(process.execPath, args, { isApart: true });
+    process.exitCode = await foreground(process.execPath, args, { detached: true });
   `;
   const args = ["--input-type=module", "--eval", program];
   const parent = spawn(process.execPath, args, {
@@ -34,12 +34,23 @@ async function received(signal: (pid: number) => void): Promise<number> {
   return code - 10;
 }
 
-test("a program without a terminal receives each termination signal once", async () => {
+test("a detached program receives each signal once, as SIGINT", async () => {
   const alone = received((pid) => process.kill(pid, "SIGTERM"));
   const group = received((pid) => process.kill(-pid, "SIGINT"));
   const byEachParent = received((pid) => {
     process.kill(-pid, "SIGINT");
     setTimeout(() => process.kill(pid, "SIGTERM"), 50);
   });
-  expect(await Promise.all([alone, group, byEachParent])).toEqual([1, 1, 1]);
+  const hangUp = received((pid) => process.kill(-pid, "SIGHUP"));
+  expect(await Promise.all([alone, group, byEachParent, hangUp])).toEqual([1, 1, 1, 1]);
+});
+
+test("a later signal is a second one, unless the terminal is closed", async () => {
+  const counts = ["SIGINT", "SIGHUP"].map((second) =>
+    received((pid) => {
+      process.kill(pid, "SIGINT");
+      setTimeout(() => process.kill(pid, second), 1500);
+    }),
+  );
+  expect(await Promise.all(counts)).toEqual([2, 1]);
 });
