@@ -9,14 +9,16 @@ import { pause } from "../lib/host/run.ts";
 import { labelFilters, labelsOf } from "../lib/naming/labels.ts";
 import { namesOf } from "../lib/naming/names.ts";
 import { inspectCommands } from "./commandLines/cluster.ts";
+import { RateMeter } from "./support/drift/rates.ts";
 import { clusterEvents } from "./support/events.ts";
 import { noteKilledRestore } from "./support/killedRestore.ts";
 import { command, type CommandStack } from "./support/stack/arguments.ts";
 import { currentProject } from "./support/stack/state.ts";
 import { applyEvent, type PageEvent, PageServer, pageState } from "./support/status/pageServer.ts";
 import { readStatus } from "./support/status/readStatus.ts";
-import { isHealthy, formatStatus, type Status } from "./support/status/screen.ts";
+import { isHealthy, formatStatus } from "./support/status/screen.ts";
 import { siteUrlOf } from "./support/status/siteUrl.ts";
+import type { Status } from "./support/status/types.ts";
 
 /** Milliseconds between polls: with `--watch`, and on the page between events, to update the request rates. */
 const pollInterval = 2000;
@@ -27,6 +29,9 @@ const pollInterval = 2000;
  */
 const [stateInterval, unhealthyStateInterval] = [30_000, 5000];
 
+/** Milliseconds after which a status counts as out of date, as on the page. */
+const maxAge = 10_000;
+
 const maxEvents = 50;
 
 await command(
@@ -36,7 +41,8 @@ await command(
     if (serve && (json || watch)) {
       throw new UserError(`--serve and --${json ? "json" : "watch"} exclude each other.`);
     }
-    const read = (current: CommandStack) => readStatus(current, countsOthers);
+    const meter = new RateMeter();
+    const read = (current: CommandStack) => readStatus(current, countsOthers, meter);
     const show = (status: Status, { stack, settings }: CommandStack) =>
       formatStatus(stack, status, settings.isUnderMaintenance);
     if (watch) {
@@ -81,8 +87,11 @@ async function showLive(render: () => Promise<string>): Promise<never> {
   for (;;) {
     process.stdout.write("\u001b[H\u001b[2J");
     printHighlighted(screen);
+    const note = `\nNo answer since ${new Date().toLocaleTimeString("en-GB")}; this may be out of date.`;
+    const timer = setTimeout(() => print(note), maxAge);
     await pause(pollInterval);
     screen = await render().catch((error: unknown) => (error as Error).message);
+    clearTimeout(timer);
   }
 }
 
@@ -100,6 +109,7 @@ async function keepPageUpdated(
   const prefix = `${namesOf(currentProject(), stack).prefix}-`;
   const events: PageEvent[] = [];
   let state = stateOf(status);
+  let observedAt = Date.now();
   let wakeUp = Promise.withResolvers<undefined>();
   page.onViewer = () => wakeUp.resolve(undefined);
   signal.addEventListener("abort", () => wakeUp.resolve(undefined));
@@ -138,6 +148,7 @@ async function keepPageUpdated(
       if (Date.now() - readAt > (state.isHealthy ? stateInterval : unhealthyStateInterval))
         void readAgain();
       state = stateOf(await read(target).catch((error: unknown) => error as Error));
+      observedAt = Date.now();
     }
     publish();
     await Promise.race([wakeUp.promise, pause(pollInterval)]);
@@ -145,7 +156,7 @@ async function keepPageUpdated(
 
   /** Without a viewer, the state is not read and may be old. */
   function publish(): void {
-    if (page.isWatched) page.publish({ ...state, events });
+    if (page.isWatched) page.publish({ ...state, events, age: Date.now() - observedAt });
   }
 
   function stateOf(result: Status | Error) {

@@ -8,11 +8,33 @@
 /** How many samples the request rate graph shows. */
 const curveLength = 60;
 
+/** Seconds after which the status counts as unknown. */
+const maxAge = 10;
+
+/** The text of each type of event, with `%` for the names. @type {Record<string, string>} */
+const eventTexts = {
+  user: "Event % was sent",
+  query: "Query % was sent",
+  "member-join": "% joined",
+  "member-leave": "% left",
+  "member-failed": "% failed",
+  "member-update": "The tags of % changed",
+  "member-reap": "The cluster forgot %",
+  "container-start": "Container % started",
+  "container-die": "Container % exited",
+  "container-pause": "Container % was paused",
+  "container-unpause": "Container % was resumed",
+  "container-destroy": "Container % was removed",
+};
+
 /** @type {PageState} */
 let state;
+/** When the status was read, by this browser's clock; 0 before the first one. */
+let observedAt = 0;
+let isConnected = true;
 /** The name of the member whose details are shown. */
 let selected = "";
-/** The requests of the last seconds, the newest last. @type {number[]} */
+/** The request rates of the last polls, the newest last. @type {number[]} */
 const curve = [];
 
 /** @param {string} selector @param {ParentNode} within */
@@ -28,6 +50,20 @@ function setText(selector, text, within) {
   const element = find(selector, within);
   if (element.textContent !== text) element.textContent = text;
 }
+
+/** Like {@link setText}, and shows what is between backticks as code. @param {HTMLElement} element @param {string} text */
+function setSentence(element, text) {
+  if (element.dataset["text"] === text) return;
+  element.dataset["text"] = text;
+  const code = (/** @type {string} */ textContent) =>
+    Object.assign(document.createElement("code"), { textContent });
+  element.replaceChildren(
+    ...text.split(/`([^`]+)`/).map((part, at) => (at % 2 ? code(part) : part)),
+  );
+}
+
+const age = () => Math.floor((Date.now() - observedAt) / 1000);
+const isStale = () => !isConnected || age() >= maxAge;
 
 /**
  * Renders a list from a template. Items that remain keep their elements, and therefore the focus.
@@ -110,7 +146,7 @@ function showMember(element, member) {
   const { name } = member;
   const [health, summary] = healthOf(member);
   const button = /** @type {HTMLButtonElement} */ (element.firstElementChild);
-  button.dataset["state"] = health;
+  button.dataset["state"] = isStale() ? "unknown" : health;
   button.ariaPressed = String(name === selected);
   // The other buttons are reached with the arrow keys.
   button.tabIndex = name === (selected || state.status.members[0]?.name) ? 0 : -1;
@@ -125,9 +161,13 @@ function showGroup(element, members, group) {
   const rates = members.flatMap(({ app }) => app?.rate ?? []);
   element.classList.toggle("busy", rates.length > 0);
   setText("h3", group, element);
-  const alive = members.filter(({ status }) => status === "alive").length;
-  const load = rates.length > 0 ? ` · ${sum(rates)} requests/s` : "";
-  setText("small", `${alive} of ${members.length}${load}`, element);
+  const up = members.filter((member) => ["healthy", "degraded"].includes(healthOf(member)[0]));
+  // Only the rate of a whole group has the requests that reached no instance.
+  const whole = state.status.groups.find(
+    (found) => found.group === group && found.expected === members.length,
+  );
+  const load = rates.length > 0 ? ` · ${whole?.app?.rate ?? sum(rates)} requests/s` : "";
+  setText("small", `${up.length} of ${members.length} up${load}`, element);
   const items = members.map((member) => /** @type {const} */ ([member.name, member]));
   renderList(find("ul", element), "member", items, showMember);
 }
@@ -152,30 +192,49 @@ function showDetail() {
   ]);
 }
 
+function showHeadline() {
+  const title = isStale() ? "The status is unknown." : state.title;
+  document.body.dataset["state"] = isStale()
+    ? "unknown"
+    : state.isHealthy
+      ? "healthy"
+      : "unhealthy";
+  document.title = title.replaceAll("`", "");
+  setSentence(find("h1"), title);
+  const silent = isConnected ? "Docker or the cluster" : "The command that serves this page";
+  const time = age() < 120 ? `${age()} s` : `${Math.floor(age() / 60)} min`;
+  setText(
+    "#age",
+    `${isStale() ? `${silent} does not answer. ` : ""}${observedAt ? `Updated ${time} ago.` : ""}`,
+  );
+}
+
 function show() {
-  const { title, isHealthy, notes, status, siteUrl = "", events } = state;
+  const { notes, status, siteUrl = "", events } = state;
   const { members, groups, otherMembers = [] } = status;
-  document.body.dataset["state"] = isHealthy ? "healthy" : "unhealthy";
-  document.title = title;
-  setText("h1", title);
+  showHeadline();
   Object.assign(find("#site"), { href: siteUrl, hidden: siteUrl === "" });
   setText("#site", siteUrl);
-  const alive = sum(groups.map((group) => group.alive));
+  // The expected members come first. Unlike a group's count, their status does not wait for Serf to notice a stopped container.
+  const expected = sum(groups.map((group) => group.expected));
+  const alive = members.slice(0, expected).filter((member) => member.status === "alive").length;
   const requests = /** @type {[string, string][]} */ ([
     ["requests/s", String(curve.at(-1))],
-    ["failed requests", String(sum(members.map(({ app }) => app?.failed)))],
+    ["failed requests", String(sum(groups.map(({ app }) => app?.failed)))],
   ]);
+  // Without a balancer that answers, nothing is known about requests.
+  const hasRequests = groups.some(({ app }) => app?.rate !== undefined);
+  find("svg").toggleAttribute("hidden", !hasRequests);
+  find("#sums").hidden = groups.length === 0;
   renderRows(find("#sums"), [
-    ["members", `${alive} of ${sum(groups.map(({ expected }) => expected))}`],
-    ...(groups.some(({ app }) => app) ? requests : []),
+    ["members", `${alive} of ${expected}`],
+    ...(hasRequests ? requests : []),
   ]);
   const items = notes.map((note) => /** @type {const} */ ([note.text, note.details]));
   renderList(find("#notes"), "note", items, (element, details, text) => {
-    setText("p", text.replaceAll("`", ""), element);
+    setSentence(find("p", element), text);
     const sentences = [...new Set(details).entries()];
-    renderList(find("ul", element), "sentence", sentences, (item, sentence) => {
-      item.textContent ||= sentence;
-    });
+    renderList(find("ul", element), "sentence", sentences, setSentence);
   });
   const hosts = Map.groupBy(members, ({ host = "Docker host" }) => host);
   renderList(find("main"), "host", [...hosts], (element, hostMembers, host) => {
@@ -191,10 +250,11 @@ function show() {
   );
   renderRows(
     find("#events"),
-    events.map(({ time, type, names }) => [
-      new Date(time).toLocaleTimeString("en-GB"),
-      `${type} ${names.slice(0, 3).map(shortName).join(", ")}${names.length > 3 ? ", …" : ""}`,
-    ]),
+    events.map(({ time, type, names }) => {
+      const subject = names.slice(0, 3).map(shortName).join(", ") + (names.length > 3 ? ", …" : "");
+      const text = (eventTexts[type] ?? `${type} %`).replace("%", () => subject);
+      return [new Date(time).toLocaleTimeString("en-GB"), text];
+    }),
   );
 }
 
@@ -204,10 +264,11 @@ function select(name) {
   show();
 }
 
+find("#close").onclick = () => select("");
 document.addEventListener("keydown", ({ key }) => {
   if (key === "Escape") select("");
   const step = Number(/Right|Down/.test(key)) - Number(/Left|Up/.test(key));
-  const buttons = /** @type {HTMLElement[]} */ ([...document.querySelectorAll("button")]);
+  const buttons = /** @type {HTMLElement[]} */ ([...document.querySelectorAll("main button")]);
   const at = buttons.findIndex((button) => button === document.activeElement);
   if (step !== 0 && at >= 0) buttons.at((at + step) % buttons.length)?.focus();
 });
@@ -217,6 +278,7 @@ source.onmessage = (/** @type {MessageEvent<string>} */ { data }) => {
   /** @type {unknown} */
   const received = JSON.parse(data);
   state = /** @type {PageState} */ (received);
+  [observedAt, isConnected] = [Date.now() - (state.age ?? 0), true];
   curve.push(sum(state.status.groups.map(({ app }) => app?.rate)));
   curve.splice(0, curve.length - curveLength);
   const top = Math.max(10, ...curve);
@@ -225,6 +287,8 @@ source.onmessage = (/** @type {MessageEvent<string>} */ { data }) => {
   show();
 };
 source.onerror = () => {
-  document.body.dataset["state"] = "unknown";
-  setText("h1", "The command that serves this page does not answer.");
+  isConnected = false;
+  if (observedAt) show();
+  else showHeadline();
 };
+setInterval(() => observedAt && show(), 1000);

@@ -26,6 +26,7 @@ export function mergeServers(
     ...(servers.find(({ status }) => status !== "up") ?? servers[0]!),
     sessions: sum(servers, "sessions"),
     rate: sum(servers, "rate"),
+    requests: servers.reduce((total, { requests = 0 }) => total + requests, 0),
     failed: sum(servers, "failed"),
   }));
 }

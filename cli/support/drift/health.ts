@@ -1,5 +1,5 @@
 /** Failures of running workloads, apps, balancers and certificates. Both `status` and `drift` report them. */
-import { balancerStatus } from "../../../lib/apps/balancer/control.ts";
+import { balancerStatus, type Traffic } from "../../../lib/apps/balancer/control.ts";
 import { howOften, isCrashLooping } from "../../../lib/docker/restarts.ts";
 import { runHealthCommand } from "../../../lib/apps/healthCommand.ts";
 import { instanceState } from "../../../lib/apps/instances.ts";
@@ -24,6 +24,7 @@ import {
   runningAgentContainers,
 } from "../../../lib/docker/found.ts";
 import { engineTime } from "../../../lib/docker/engineInfo.ts";
+import { RateMeter } from "./rates.ts";
 import { type DriftRow, engineRow } from "./rows.ts";
 import type { DriftObservation } from "./inspect.ts";
 
@@ -139,11 +140,18 @@ export async function queryContainers<T>(
 }
 
 /** What the balancers report together. */
-export async function readBalancers(balancers: readonly FoundContainer[]) {
-  const found = await queryContainers(balancers, async ({ name, engine }) => ({
-    name,
-    ...(await balancerStatus(engine, name)),
-  }));
+export async function readBalancers(balancers: readonly FoundContainer[], meter = new RateMeter()) {
+  const found = await queryContainers(balancers, async ({ name, engine }) => {
+    const { servers, backends, ...status } = await balancerStatus(engine, name);
+    return {
+      ...status,
+      name,
+      servers: servers?.map((server) =>
+        meter.measure(`${name} ${server.backend} ${server.member} ${server.address}`, server),
+      ),
+      backends: backends?.map((traffic) => meter.measure(`${name} ${traffic.backend}`, traffic)),
+    };
+  });
   const answering = found.filter(
     ({ isConfigured, failure }) => isConfigured && failure === undefined,
   );
@@ -153,6 +161,9 @@ export async function readBalancers(balancers: readonly FoundContainer[]) {
       .filter((name) => !answering.some((other) => other.name === name)),
     unconfigured: found.filter(({ isConfigured }) => !isConfigured).map(({ name }) => name),
     servers: mergeServers(found.flatMap(({ servers }) => (servers ? [servers] : []))),
+    backends: found.flatMap(
+      ({ servers = [], backends }): readonly Traffic[] => backends ?? servers,
+    ),
     connections: mergeConnections(found.flatMap(({ connections }) => connections ?? [])),
     certificates: mergeCertificates(
       found.flatMap(({ certificates }) => (certificates ? [certificates] : [])),

@@ -1,5 +1,5 @@
 /** The status of each member and group, with their apps. */
-import type { BalancedServer } from "../../../lib/apps/balancer/control.ts";
+import type { BalancedServer, Traffic } from "../../../lib/apps/balancer/control.ts";
 import { hasWorkload } from "../../../lib/cluster/containers/readiness.ts";
 import { memberNameOf, type OwnMember, ownMembers } from "../../../lib/cluster/membership/own.ts";
 import { withAgent, membersSeenBy, type View } from "../../../lib/cluster/membership/views.ts";
@@ -48,7 +48,7 @@ interface MemberApp {
   readonly image: string | undefined;
   /** Docker's state if the container is stopped, `down` if it fails its health command, or else the balancer's status. */
   readonly status: string;
-  /** Requests in the last second; undefined if the app is not behind a balancer. */
+  /** Requests a second; undefined if the app is not behind a balancer. */
   readonly rate: number | undefined;
   /** Failed requests since the balancer started counting. */
   readonly failed: number | undefined;
@@ -104,7 +104,9 @@ function workloadOf(
   if (container === undefined || !hasWorkload(container)) return undefined;
   const failure =
     unready.find(({ member }) => member === name)?.failure ??
-    (container.isRunning ? undefined : "is not running");
+    (container.isRunning
+      ? undefined
+      : `is ${container.state === "paused" ? "paused" : "not running"}`);
   return failure === undefined ? { isReady: true } : { isReady: false, failure };
 }
 
@@ -116,7 +118,7 @@ function stoppedState(
 }
 
 /** The balancer omits the prefix that all member names share. */
-function isServerOf({ member }: BalancedServer, name: string): boolean {
+export function isServerOf({ member }: BalancedServer, name: string): boolean {
   return member === name || name.endsWith(`-${member}`);
 }
 
@@ -140,14 +142,18 @@ interface GroupApp {
   readonly running: number | undefined;
   /** How many healthy instances receive requests; undefined if the app is not behind a balancer. */
   readonly up: number | undefined;
-  /** Requests in the last second; undefined if the app is not behind a balancer. */
+  /** Requests a second; undefined if the app is not behind a balancer. */
   readonly rate: number | undefined;
+  /** Failed requests since the balancer started counting, also those that reached no instance. Default: as for `rate`. */
+  readonly failed?: number | undefined;
 }
 
 /** The observed state of a cluster. */
 interface ObservedMembers extends Pick<DriftObservation, "expected" | "members" | "containers"> {
   /** The balancer's servers; undefined if there is no balancer, or it does not respond. */
   readonly servers: readonly BalancedServer[] | undefined;
+  /** What each balancer has counted for each app. Default: the servers. */
+  readonly backends?: readonly Traffic[];
   /** The workloads that are not ready. Default: none. */
   readonly unready?: readonly UnhealthyInstance[];
   /** The instances that fail their health command. Default: none. */
@@ -156,7 +162,14 @@ interface ObservedMembers extends Pick<DriftObservation, "expected" | "members" 
 
 /** The groups in the order of the expected members, and then those that a failed `up` has not removed. */
 export function groupsOf(observed: ObservedMembers): GroupStatus[] {
-  const { expected, members = [], containers, servers, unhealthy = [] } = observed;
+  const {
+    expected,
+    members = [],
+    containers,
+    servers,
+    backends = servers,
+    unhealthy = [],
+  } = observed;
   const isServing = (server: BalancedServer) =>
     server.status === "up" && !unhealthy.some(({ member }) => isServerOf(server, member));
   const alive = new Set(members.filter(({ status }) => status === "alive").map(({ name }) => name));
@@ -182,6 +195,7 @@ export function groupsOf(observed: ObservedMembers): GroupStatus[] {
     const groupServers = isBalanced
       ? servers?.filter(({ backend }) => backend === group)
       : undefined;
+    const traffic = groupServers && backends?.filter(({ backend }) => backend === group);
     const workloads = wanted.flatMap(({ name }) => workloadOf(observed, name) ?? []);
     const unexpected = others.filter(({ labels }) => labels[groupLabel] === group).length;
     const hasInstances = instances.length > 0;
@@ -189,7 +203,8 @@ export function groupsOf(observed: ObservedMembers): GroupStatus[] {
       images: [...new Set(instances.flatMap(({ labels }) => labels[appLabel] ?? []))],
       running: hasInstances ? instances.filter(({ isRunning }) => isRunning).length : undefined,
       up: groupServers?.filter(isServing).length,
-      rate: groupServers?.reduce((sum, { rate }) => sum + rate, 0),
+      rate: traffic?.reduce((sum, { rate }) => sum + rate, 0),
+      failed: traffic?.reduce((sum, { failed }) => sum + failed, 0),
     };
     return {
       group,

@@ -9,14 +9,8 @@ import type { AddressInfo } from "node:net";
 import { memberNameOf } from "../../../lib/cluster/membership/own.ts";
 import { ownPath } from "../../../lib/host/packageFolder.ts";
 import { onOneLine, printable } from "../../../lib/host/printable.ts";
-import {
-  formatHeadline,
-  isHealthy,
-  noStatus,
-  type Note,
-  statusNotes,
-  type Status,
-} from "./screen.ts";
+import { formatHeadline, isHealthy, noStatus, type Note, statusNotes } from "./screen.ts";
+import type { Status } from "./types.ts";
 
 /** A fixed port, so that an open page reconnects when the command is restarted. */
 const defaultPort = 7380;
@@ -125,6 +119,8 @@ export interface PageState {
   readonly status: Status;
   /** Default: the stack has no balancer. */
   readonly siteUrl?: string | undefined;
+  /** Milliseconds since the status was read. The browser may have another clock. Default: 0. */
+  readonly age?: number;
   /** The newest first. */
   readonly events: readonly PageEvent[];
 }
@@ -144,8 +140,9 @@ export function pageState(
   isUnderMaintenance: boolean,
 ): Omit<PageState, "events"> {
   if (result instanceof Error) {
-    const title = printable(result.message);
-    return { title, prefix, isHealthy: false, notes: [], status: noStatus };
+    const [title = "", ...lines] = printable(result.message).split(/\n+/);
+    const notes = lines.slice(-1).map((text) => ({ text, details: lines.slice(0, -1) }));
+    return { title, prefix, isHealthy: false, notes, status: noStatus };
   }
   return {
     title: printable(formatHeadline(stack, result)),

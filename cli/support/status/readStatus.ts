@@ -5,7 +5,14 @@ import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
 import { ownCommand, upCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { formatTable } from "../../../lib/host/table.ts";
-import { roleLabel, schedulerRole } from "../../../lib/naming/labels.ts";
+import {
+  groupLabel,
+  isAgentRole,
+  portProxyRole,
+  roleLabel,
+  schedulerRole,
+} from "../../../lib/naming/labels.ts";
+import { balancerGroup } from "../../../lib/settings/apps/groups.ts";
 import {
   readBalancers,
   restartedInstances,
@@ -15,23 +22,29 @@ import {
   unreadyWorkloads,
 } from "../drift/health.ts";
 import { type DriftObservation, unrecorded } from "../drift/inspect.ts";
+import type { RateMeter } from "../drift/rates.ts";
 import { type DeployedTopology, topologyOf } from "../drift/topology.ts";
 import { stackContainers } from "../stack/clusters.ts";
 import { notUpError, type Stack } from "../stack/state.ts";
 import { jobsOf } from "./jobs.ts";
 import { groupsOf, membersOf, measureReachability } from "./members.ts";
-import type { Status } from "./screen.ts";
+import type { Status } from "./types.ts";
 
 /**
  * @param countsOthers whether failed members of other stacks make this one unhealthy.
+ * @param meter of a command that reads the status repeatedly.
  * @throws UserError if no `up` has completed.
  */
-export async function readStatus(target: Stack, countsOthers = false): Promise<Status> {
+export async function readStatus(
+  target: Stack,
+  countsOthers = false,
+  meter?: RateMeter,
+): Promise<Status> {
   const { stack, stateError } = target;
   if (stateError !== undefined) throw new UserError(stateError);
   const topology = topologyOf(target);
   if (topology.isComplete) {
-    const status = await statusOf(await topology.inspect(), topology);
+    const status = await statusOf(await topology.inspect(), topology, meter);
     const volumes = await topology.listVolumes();
     const unretired = await findUnretired(target.engines, target.settings.value("importedFrom"));
     const failed = status.otherMembers?.filter((member) => member.status === "failed") ?? [];
@@ -69,13 +82,17 @@ async function incompleteError(target: Stack): Promise<UserError> {
   );
 }
 
-async function statusOf(observed: DriftObservation, topology: DeployedTopology): Promise<Status> {
+async function statusOf(
+  observed: DriftObservation,
+  topology: DeployedTopology,
+  meter?: RateMeter,
+): Promise<Status> {
   const { members = [], others, peers = [], containers, views, balancers, faults } = observed;
   const schedulers = containers.filter(
     ({ labels, isRunning }) => labels[roleLabel] === schedulerRole && isRunning,
   );
   const [
-    { servers, connections, certificates, silent, unconfigured },
+    { servers, backends, connections, certificates, silent, unconfigured },
     reachability,
     jobs,
     restarted,
@@ -85,7 +102,7 @@ async function statusOf(observed: DriftObservation, topology: DeployedTopology):
     releases,
     staleKey,
   ] = await Promise.all([
-    readBalancers(balancers),
+    readBalancers(balancers, meter),
     measureReachability(members, views),
     jobsOf(schedulers),
     restartedInstances(containers),
@@ -95,7 +112,7 @@ async function statusOf(observed: DriftObservation, topology: DeployedTopology):
     topology.readReleases(containers),
     staleKeyNote(observed),
   ]);
-  const withServers = { ...observed, servers, unready, unhealthy };
+  const withServers = { ...observed, servers, backends, unready, unhealthy };
   return {
     groups: groupsOf(withServers),
     members: membersOf(withServers, reachability),
@@ -109,6 +126,7 @@ async function statusOf(observed: DriftObservation, topology: DeployedTopology):
     unready,
     ...(unbound.length > 0 && { unbound }),
     ...releases,
+    ...(isSiteDown(observed) && { isSiteDown: true }),
     silent,
     unconfigured,
     faults,
@@ -116,4 +134,16 @@ async function statusOf(observed: DriftObservation, topology: DeployedTopology):
     connections,
     certificates,
   };
+}
+
+function isSiteDown({ expected, containers }: DriftObservation): boolean {
+  // A Swarm that does not answer has no containers, and nothing is known then.
+  if (containers.length === 0 || expected.every(({ tags }) => tags["role"] !== balancerGroup))
+    return false;
+  const own = containers.filter(({ labels }) => labels[groupLabel] === balancerGroup);
+  const balancers = own.filter(({ labels }) => isAgentRole(labels[roleLabel]));
+  const proxies = own.filter(({ labels }) => labels[roleLabel] === portProxyRole);
+  return [balancers, ...(proxies.length > 0 ? [proxies] : [])].some((needed) =>
+    needed.every(({ isRunning }) => !isRunning),
+  );
 }

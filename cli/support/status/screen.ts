@@ -1,71 +1,20 @@
-import type {
-  BalancedServer,
-  HostCertificate,
-  OpenConnections,
-} from "../../../lib/apps/balancer/control.ts";
+import type { HostCertificate } from "../../../lib/apps/balancer/control.ts";
 import { unretiredWarning } from "../../../lib/apps/compose/containers.ts";
-import type { OpenReleases } from "../../../lib/apps/release/marks.ts";
 import { isOverdue } from "../../../lib/apps/servers.ts";
 import { lateAddressAdvice } from "../../../lib/cluster/containers/lateAddress.ts";
-import { peerNotes, type PeerStatus } from "../../../lib/cluster/membership/peers.ts";
-import {
-  describeTemplateProblems,
-  type TemplateProblem,
-} from "../../../lib/cluster/templates/report.ts";
+import { peerNotes } from "../../../lib/cluster/membership/peers.ts";
+import { describeTemplateProblems } from "../../../lib/cluster/templates/report.ts";
 import { ownCommand, stackTitle, upCommand } from "../../../lib/host/advice.ts";
 import { onOneLine } from "../../../lib/host/printable.ts";
 import { formatTable } from "../../../lib/host/table.ts";
 import { type Member, summarizeNames } from "../../../lib/serf/members.ts";
-import type { RestartedInstance, UnboundContainer, UnhealthyInstance } from "../drift/health.ts";
-import type { DriftRow } from "../drift/rows.ts";
+import { balancerGroup } from "../../../lib/settings/apps/groups.ts";
 import type { VolumeStatus } from "../drift/topology.ts";
+import { withoutRepeats } from "./causes.ts";
 import { describeCertificate, describeDrift, describeServer } from "./details.ts";
-import { jobNotes, jobRows, type JobStatus } from "./jobs.ts";
-import { groupRows, type GroupStatus, type MemberStatus, otherMemberRows } from "./members.ts";
-
-/** What `npm run status` shows, and prints as JSON. */
-export interface Status extends Partial<OpenReleases> {
-  readonly groups: readonly GroupStatus[];
-  readonly members: readonly MemberStatus[];
-  /** The members with which the stack shares its cluster. Default: it is not advertised. */
-  readonly otherMembers?: readonly Member[] | undefined;
-  /** Those of them that have failed, if that counts as unhealthy. Default: it does not. */
-  readonly failedOtherMembers?: readonly Member[];
-  /** Default: the stack has none. */
-  readonly peers?: readonly PeerStatus[];
-  /** What to do, if the cluster has a newer gossip key than the stack. Default: it does not. */
-  readonly staleKey?: string;
-  /** The volumes with the groups' data that containers mount. Default: none. */
-  readonly volumes?: readonly VolumeStatus[];
-  /** Default: there are none. */
-  readonly jobs?: readonly JobStatus[];
-  /** Why a scheduler cannot list its jobs; a sentence each. Default: all can. */
-  readonly schedulerErrors?: readonly string[];
-  /** The instances that Docker has restarted. Default: none. */
-  readonly restarted?: readonly RestartedInstance[];
-  /** The instances that fail their health command. Default: none. */
-  readonly unhealthy?: readonly UnhealthyInstance[];
-  /** The members whose workload is not ready. Default: none. */
-  readonly unready?: readonly UnhealthyInstance[];
-  /** The containers that Docker could not start for lack of an address. Default: none. */
-  readonly unbound?: readonly UnboundContainer[];
-  /** The files of templates that are not up to date, or leave out members. Default: none. */
-  readonly templateProblems?: readonly TemplateProblem[];
-  /** The balancers that run, but in which HAProxy does not answer. Default: none. */
-  readonly silent?: readonly string[];
-  /** Those of them that wait for their first release. Default: none. */
-  readonly unconfigured?: readonly string[];
-  /** The containers of the imported Compose project that run or can start again. Default: none. */
-  readonly unretired?: readonly string[];
-  /** The instances that get no requests. */
-  readonly waiting: readonly BalancedServer[];
-  /** The balancer's connections; undefined if there is no balancer, or it does not respond. */
-  readonly connections?: OpenConnections | undefined;
-  /** The HTTPS certificates; undefined if the balancer does not respond or is an older version. */
-  readonly certificates?: readonly HostCertificate[] | undefined;
-  /** What the next `up` would repair. */
-  readonly faults: readonly DriftRow[];
-}
+import { jobNotes, jobRows } from "./jobs.ts";
+import { groupRows, type GroupStatus, otherMemberRows } from "./members.ts";
+import type { Status } from "./types.ts";
 
 export const noStatus: Status = { groups: [], members: [], waiting: [], faults: [] };
 
@@ -98,11 +47,14 @@ export interface Note {
 /** @param isUnderMaintenance whether the balancer answers every request with its maintenance page. */
 export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[] {
   const { groups, jobs = [], connections, certificates = [] } = status;
-  const { waiting, faults } = withoutStoppedApps(status);
+  const { waiting, faults } = withoutRepeats(status);
   const { unfinished = [], unreleased = [], rejected = [], unconfigured = [] } = status;
   const notes: Note[] = [];
   const addNote = (text: string, details: Note["details"] = []) => notes.push({ text, details });
-  if (isUnderMaintenance) {
+  if (status.isSiteDown) {
+    const reason = pausedIn(balancerGroup, status) ?? "the balancer does not run";
+    addNote(`The site is down: ${reason}. ${upCommand()} brings it back.`);
+  } else if (isUnderMaintenance) {
     addNote("Every request gets the maintenance page, until `balancer.maintenance` is false.");
   }
   if (status.unretired !== undefined) addNote(unretiredWarning(status.unretired));
@@ -134,7 +86,7 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
     addNote(
       unreleased.includes(group)
         ? `${group} has not been released yet. Fix the error that the last \`up\` reported, and run ${upCommand()} again.`
-        : `${group} is down: no instance runs. ${upCommand()} brings it back.`,
+        : `${group} is down: ${pausedIn(group, status) ?? "no instance runs"}. ${upCommand()} brings it back.`,
     );
   }
   if (unfinished.length > 0) {
@@ -206,17 +158,13 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
   return notes;
 }
 
-/** An app of which no instance runs has a note of its own, which its servers and containers would only repeat. */
-function withoutStoppedApps(status: Status): Pick<Status, "waiting" | "faults"> {
-  const isStopped = (name: string) =>
-    status.groups.some(({ group, app }) => group === name && app?.running === 0);
-  const containers = status.members
-    .filter(({ group }) => isStopped(group))
-    .map(({ name }) => `container ${name}-app-`);
-  return {
-    waiting: status.waiting.filter(({ backend }) => !isStopped(backend)),
-    faults: status.faults.filter(({ what }) => !containers.some((name) => what.startsWith(name))),
-  };
+/** Says which instances or balancers of a group are paused; undefined if none is. */
+function pausedIn(group: string, { members }: Status): string | undefined {
+  const paused = members
+    .filter((member) => member.group === group && (member.app ?? member).status === "paused")
+    .map(({ name }) => name);
+  if (paused.length === 0) return undefined;
+  return `${summarizeNames(paused)} ${paused.length === 1 ? "is" : "are"} paused`;
 }
 
 function namesByAddress(found: readonly Pick<Member, "name" | "address">[] = []) {

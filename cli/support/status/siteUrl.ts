@@ -4,7 +4,7 @@ import { balancerGroup } from "../../../lib/settings/apps/groups.ts";
 import { withAutoPorts } from "../../../lib/settings/autoPorts.ts";
 import { readConfigured } from "../../../lib/settings/settings.ts";
 import type { Stack } from "../stack/state.ts";
-import type { Status } from "./screen.ts";
+import type { Status } from "./types.ts";
 
 /** Undefined unless the stack's configuration has a balancer, and that is deployed. */
 export function siteUrlOf(target: Stack, { members }: Status): string | undefined {

@@ -118,15 +118,27 @@ export interface BalancerStatus {
   readonly failure?: string;
   /** Missing if HAProxy does not answer or the balancer is outdated, like `connections`. */
   readonly servers?: readonly BalancedServer[] | undefined;
+  /** Each app as a whole, with the requests that reached no instance. */
+  readonly backends?: readonly Traffic[];
   readonly connections?: OpenConnections;
   /** Missing until HAProxy has started. */
   readonly certificates?: readonly HostCertificate[];
 }
 
-/** An instance of an app as the balancer sees it. */
-export interface BalancedServer {
+/** The requests to an app or to one of its instances. HAProxy counts from its last start or reload. */
+export interface Traffic {
   /** The group of the app. */
   readonly backend: string;
+  /** Requests a second. HAProxy reports those of the last second. */
+  readonly rate: number;
+  /** Missing if the balancer is outdated. */
+  readonly requests?: number;
+  /** Those that got a status of 500 or above, or no answer. */
+  readonly failed: number;
+}
+
+/** An instance of an app as the balancer sees it. */
+export interface BalancedServer extends Traffic {
   /** The instance, for example `web-1`, or the member that names it. */
   readonly member: string;
   readonly address: string;
@@ -137,10 +149,6 @@ export interface BalancedServer {
   readonly check: string;
   /** How many requests or connections it has at the moment. */
   readonly sessions: number;
-  /** The requests of the last second. */
-  readonly rate: number;
-  /** The requests that it has answered with a status of 500 or above, or not at all, since HAProxy began to count. */
-  readonly failed: number;
 }
 
 /** The connections of clients at the port that has the most. */

@@ -14,7 +14,7 @@ test("the page shows a killed member within two seconds", async (context) => {
   await page.getByRole("heading", { name: `Stack ${stack} is healthy.` }).waitFor();
   // The first event shows that the engine is streaming them.
   await docker(["kill", `serf-${stack}-joiner-1`]);
-  await page.getByText("container-die joiner-1").first().waitFor();
+  await page.getByText("Container joiner-1 exited").first().waitFor();
 
   await docker(["kill", `serf-${stack}-joiner-2`]);
   const begin = Date.now();

@@ -1,5 +1,8 @@
-import { expect, test } from "vitest";
-import { PageServer, pageState } from "../../../cli/support/status/pageServer.ts";
+import { once } from "node:events";
+import { get, type IncomingMessage } from "node:http";
+import { expect, onTestFinished, test } from "vitest";
+import { PageServer, type PageState, pageState } from "../../../cli/support/status/pageServer.ts";
+import { noStatus } from "../../../cli/support/status/screen.ts";
 import { docker } from "../../support/docker.ts";
 import { remainsOf } from "../support/inspect.ts";
 import { projectWith } from "../support/stack.ts";
@@ -50,12 +53,136 @@ test("the page shows a killed member, and how to repair it", async (context) => 
   expect(await page.getByRole("link").getAttribute("href")).toBe("http://127.0.0.1:18152");
   await docker(["kill", `serf-${stack}-web-2`]);
   await member.filter({ hasText: "exited" }).waitFor();
-  await page.getByText("container-die web-2").first().waitFor();
+  await page.getByText("Container web-2 exited").first().waitFor();
   await page.getByText(`The next npm start -- --stack ${stack} repairs:`).waitFor();
   await page.getByText(`The container serf-${stack}-web-2 has exited.`).waitFor();
-  await page.getByText("member-failed web-2").first().waitFor();
+  await page.locator("#events").getByText("web-2 failed").first().waitFor();
+  expect(await project.exit(1, "status", "--stack", stack)).toMatch(
+    /repairs:\n\n.*web-2 has exited\.\n$/,
+  );
   await project.succeed("start", "--stack", stack);
   await isHealthy();
+});
+
+test("the page counts a burst and the requests that no instance answers, and says when the site is down", async (context) => {
+  const page = await open(context);
+  const sumOf = async (name: string) =>
+    Number(await page.locator("#sums li", { hasText: name }).locator("span").textContent());
+  // On a reused connection, HAProxy may close it instead of answering 503.
+  const request = async () => {
+    const [response] = (await once(
+      get("http://127.0.0.1:18152", { agent: false }),
+      "response",
+    )) as [IncomingMessage];
+    return response.resume().statusCode;
+  };
+  const burst = () => Promise.all(Array.from({ length: 20 }, request));
+  const notes = () => page.locator("#notes :is(p, li)").allTextContents();
+  const soon = { timeout: 60_000, interval: 100 };
+  await page.getByText("2 of 2 up").waitFor();
+  // Just after a poll, so that HAProxy's own rate has forgotten it by the next one.
+  await page.getByText("Updated 1 s ago").waitFor();
+  await page.getByText("Updated 0 s ago").waitFor();
+  await burst();
+  await expect.poll(() => sumOf("requests/s"), soon).toBeGreaterThan(1);
+
+  const instances = (
+    await docker(["ps", `--filter=name=serf-${stack}-web-.-app`, "--format={{.Names}}"])
+  )
+    .trim()
+    .split("\n")
+    .sort();
+  await docker(["pause", instances[0]!]);
+  await page.getByText("1 of 2 up").waitFor();
+  await expect
+    .poll(notes, soon)
+    .toEqual([expect.stringContaining("repairs:"), `The container ${instances[0]!} is paused.`]);
+  await docker(["unpause", instances[0]!]);
+
+  await docker(["kill", ...instances]);
+  await page.getByText("0 of 2 up").waitFor();
+  const failed = await sumOf("failed requests");
+  expect(new Set(await burst())).toEqual(new Set([503]));
+  await expect.poll(() => sumOf("failed requests"), soon).toBe(failed + 20);
+  await expect.poll(notes, soon).toEqual([expect.stringMatching(/^web is down: no instance runs/)]);
+
+  await docker(["kill", `serf-${stack}-balancer-1`]);
+  await page.locator("#events").getByText("balancer-1 failed").waitFor();
+  await expect
+    .poll(notes, soon)
+    .toEqual([
+      expect.stringMatching(/^The site is down: the balancer does not run/),
+      expect.stringMatching(/^web is down/),
+    ]);
+  expect(await page.locator("#sums").textContent()).not.toContain("requests");
+});
+
+/** Serves a healthy group of this many members. */
+async function serveGroup(count: number, more: Partial<PageState> = {}) {
+  const server = await PageServer.start(0);
+  onTestFinished(() => server.stop());
+  const members = Array.from({ length: count }, (_, index) => ({
+    name: `web-${index + 1}`,
+    group: "web",
+    host: undefined,
+    address: "10.0.0.1",
+    status: "alive",
+    tags: {},
+    app: undefined,
+    seenBy: {},
+  }));
+  const state = pageState("fixed", "serf-", { ...noStatus, members }, false);
+  const publish = () => server.publish({ ...state, events: [], ...more });
+  publish();
+  return { server, publish };
+}
+
+test("a status that is old, or whose command is gone, does not look healthy", async (context) => {
+  const { server, publish } = await serveGroup(1);
+  const page = await open(context, server.url);
+  const look = async () => [
+    await page.title(),
+    await page.getByRole("button").getAttribute("data-state"),
+  ];
+  const [live, stale] = [
+    ["Stack fixed is healthy.", "healthy"],
+    ["The status is unknown.", "unknown"],
+  ];
+  await page.getByText(/^Updated \d s ago/).waitFor();
+  expect(await look()).toEqual(live);
+  await page.getByText(/^Docker or the cluster does not answer\. Updated \d\d s ago/).waitFor();
+  expect(await look()).toEqual(stale);
+  publish();
+  await expect.poll(look, { timeout: 8000 }).toEqual(live);
+  server.stop();
+  await page.getByText("The command that serves this page does not answer.").waitFor();
+  expect(await look()).toEqual(stale);
+});
+
+test("on a phone with a large font, the page fits and details open on the screen", async (context) => {
+  const { server } = await serveGroup(12, {
+    notes: [{ text: "Run `npm start -- --stack a-stack-with-a-long-name` again.", details: [] }],
+    events: [{ time: new Date().toISOString(), type: "user", names: ["deploy"] }],
+  });
+  const page = await open(context, server.url, { viewport: { width: 360, height: 640 } });
+  const member = page.getByRole("button", { name: "web-2" });
+  const { height } = (await member.boundingBox())!;
+  const browser = await page.context().newCDPSession(page);
+  await browser.send("Page.setFontSizes", { fontSizes: { standard: 24 } });
+  await expect
+    .poll(async () => (await member.boundingBox())!.height)
+    .toBeGreaterThan(height * 1.25);
+  expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(360);
+  expect(await page.locator("code").textContent()).toMatch(/^npm start .*-name$/);
+  await page.getByText("Event deploy was sent").waitFor();
+
+  await member.click();
+  const detail = page.getByRole("region", { name: "The chosen member" });
+  const box = (await detail.boundingBox())!;
+  expect(box.y).toBeGreaterThan(0);
+  expect(Math.round(box.y + box.height)).toBeLessThanOrEqual(640);
+  await page.getByRole("button", { name: "Close" }).click();
+  await detail.waitFor({ state: "hidden" });
 });
 
 test("a hundred members fit, are navigable by keyboard, and their data is never rendered as markup", async (context) => {

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// The rows of `show stat` for servers and for frontends; see section 9.3 of HAProxy's management guide.
-const showServers, showFrontends = "show stat -1 4 -1", "show stat -1 1 -1"
+// The rows of `show stat` for servers, backends and frontends; see section 9.3 of HAProxy's management guide.
+const showServers, showBackends, showFrontends = "show stat -1 4 -1", "show stat -1 2 -1", "show stat -1 1 -1"
 
 // A status is the result of the command status.
 type status struct {
@@ -19,6 +19,7 @@ type status struct {
 	Failure string `json:"failure,omitempty"`
 	// The rest is omitted if it is unknown.
 	Servers      []report             `json:"servers,omitzero"`
+	Backends     []traffic            `json:"backends,omitzero"`
 	Connections  *connections         `json:"connections,omitempty"`
 	Certificates *[]certificateReport `json:"certificates,omitempty"`
 }
@@ -43,6 +44,9 @@ func (b *balancer) status() status {
 		found.Connections = busiest(frontends)
 		found.Servers, err = readReports()
 	}
+	if err == nil {
+		found.Backends, err = readTraffic()
+	}
 	if err != nil {
 		found.Failure = "HAProxy does not answer: " + err.Error()
 	}
@@ -59,6 +63,27 @@ func busiest(frontends []row) *connections {
 	return found
 }
 
+// The traffic of a backend includes the requests that reached no server; see Traffic in lib/apps/balancer/control.ts.
+type traffic struct {
+	Backend  string `json:"backend"`
+	Rate     int    `json:"rate"`
+	Requests int    `json:"requests"`
+	Failed   int    `json:"failed"`
+}
+
+func readTraffic() ([]traffic, error) {
+	rows, err := current.table(showBackends, ',')
+	var found []traffic
+	for _, row := range rows {
+		failed := number(row["hrsp_5xx"])
+		if row["mode"] == "tcp" {
+			failed = number(row["econ"]) + number(row["eresp"])
+		}
+		found = append(found, traffic{row["pxname"], number(row["rate"]), number(row["stot"]), failed})
+	}
+	return found, err
+}
+
 // A report is the status of a server; see BalancedServer in lib/apps/balancer/control.ts.
 type report struct {
 	server
@@ -72,6 +97,7 @@ type report struct {
 	Check    string `json:"check"`
 	Sessions int    `json:"sessions"`
 	Rate     int    `json:"rate"`
+	Requests int    `json:"requests"`
 	Failed   int    `json:"failed"`
 }
 
@@ -119,6 +145,7 @@ func reportOf(row row) report {
 		Status:   statusOf(row["status"]),
 		Sessions: number(row["scur"]) + number(row["qcur"]),
 		Rate:     number(row["rate"]),
+		Requests: number(row["stot"]),
 		Failed:   number(row["hrsp_5xx"]) + number(row["eresp"]),
 	}
 	if found.Address == noAddress {

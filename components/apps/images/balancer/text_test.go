@@ -37,7 +37,7 @@ func TestNamesOfServers(t *testing.T) {
 }
 
 func reportIn(t *testing.T, line string) report {
-	rows, err := parseTable("# pxname,svname,qcur,scur,status,rate,check_status,check_code,last_chk,check_desc,addr,eresp,hrsp_5xx,\n"+line+",\n", ',')
+	rows, err := parseTable("# pxname,svname,qcur,scur,status,rate,check_status,check_code,last_chk,check_desc,addr,eresp,hrsp_5xx,stot,\n"+line+",\n", ',')
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,12 +46,12 @@ func reportIn(t *testing.T, line string) report {
 
 func TestReports(t *testing.T) {
 	for line, expected := range map[string]string{
-		"web,web-1:0123456789ab:80,1,2,UP,7,L7OK,200,OK,Layer7 check passed,10.0.0.9:80,1,4": `{"backend":"web","member":"web-1",` +
-			`"address":"10.0.0.9","port":80,"status":"up","check":"","sessions":3,"rate":7,"failed":5}`,
+		"web,web-1:0123456789ab:80,1,2,UP,7,L7OK,200,OK,Layer7 check passed,10.0.0.9:80,1,4,9": `{"backend":"web","member":"web-1",` +
+			`"address":"10.0.0.9","port":80,"status":"up","check":"","sessions":3,"rate":7,"requests":9,"failed":5}`,
 		"own,agent-1_10.0.0.8:81,0,0,no check,0,,,,,10.0.0.8:81": `{"backend":"own","member":"agent-1",` +
-			`"address":"10.0.0.8","port":81,"status":"up","check":"","sessions":0,"rate":0,"failed":0}`,
+			`"address":"10.0.0.8","port":81,"status":"up","check":"","sessions":0,"rate":0,"requests":0,"failed":0}`,
 		"web,web-1:a:80,0,0,DOWN,0,L4CON,,Network is unreachable,,255.255.255.255:80": `{"backend":"web","member":"web-1",` +
-			`"address":"","port":80,"status":"down","check":"its container does not run","sessions":0,"rate":0,"failed":0}`,
+			`"address":"","port":80,"status":"down","check":"its container does not run","sessions":0,"rate":0,"requests":0,"failed":0}`,
 	} {
 		if encoded, _ := json.Marshal(reportIn(t, line)); string(encoded) != expected {
 			t.Errorf("%s: %s", line, encoded)

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from "vitest";
-import type { Status } from "../../../../cli/support/status/screen.ts";
+import type { Status } from "../../../../cli/support/status/types.ts";
 import { poll } from "../../../../lib/host/poll.ts";
 import { pause } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
@@ -85,7 +85,7 @@ describe.each(["configured", "imaged"])("the app %s", (group) => {
     expect(await answers(group)).toEqual([[second], [second]]);
     expect((await load.end()).failures).toHaveProperty("404");
     expect(await project.exit(1, "status", "--stack", stack)).toMatch(
-      new RegExp(`${first} at \\S+ is down: it fails its health command`),
+      new RegExp(`${first} is unhealthy: it fails its `),
     );
     await make(first, "healthy", repair);
     expect(await answers(group)).toEqual([both, both]);

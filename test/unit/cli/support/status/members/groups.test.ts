@@ -56,7 +56,7 @@ test("groups have their members, and their app as it runs and as the balancer se
       group: "web",
       expected: 2,
       alive: 1,
-      app: { images: ["nginx:1", "nginx:2"], running: 2, up: 1, rate: 4 },
+      app: { images: ["nginx:1", "nginx:2"], running: 2, up: 1, rate: 4, failed: 2 },
     },
   ]);
 });
@@ -79,7 +79,7 @@ test("the table has the columns of apps only if the stack has an app", () => {
 test("an app whose containers are the user's own is shown as the balancer sees it", () => {
   const servers = [server("web-1", "up")];
   const [, web] = groupsOf({ expected, members: expected, containers: [], servers });
-  expect(web!.app).toEqual({ images: [], running: undefined, up: 1, rate: 2 });
+  expect(web!.app).toEqual({ images: [], running: undefined, up: 1, rate: 2, failed: 1 });
   expect(formatStatus("dev", { ...noStatus, groups: [web!] })).toMatch(
     /web +2 of 2 +your own +1 +2$/,
   );
