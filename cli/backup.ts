@@ -45,14 +45,14 @@ await command(appCommands.backup, async ({ positionals: [group = "", typed = ""]
     }
     const { prefix } = namesOf(project, target.stack);
     const provideImage = (engine: Engine) => attributesImage(engine, target);
-    const hasResumed = await interruptible((signal) =>
+    await interruptible((signal) =>
       writeBackup({ group, prefix, volumes, provideImage }, file, signal).finally(() =>
         rejoinMembers(target.engines, labels, group),
       ),
     );
     const megabytes = (Number(sizeOf(file)) / 2 ** 20).toFixed(1);
     print(`Wrote ${volumes.map(({ name }) => name).join(", ")} to ${typed} (${megabytes} MB).`);
-    return hasResumed ? 0 : 1;
+    return 0;
   });
 });
 

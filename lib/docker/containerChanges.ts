@@ -2,7 +2,6 @@
 import { retry } from "../host/poll.ts";
 import { EngineError } from "./api.ts";
 import type { Engine } from "./engine.ts";
-import { inspect } from "./inventory.ts";
 
 /** Milliseconds. Enough for a busy engine to notice that a container has exited. */
 const retryTimeout = 5000;
@@ -16,22 +15,6 @@ export function setRestartPolicy(
   const body = { RestartPolicy: { Name: policy } };
   return retryWhileExiting(async () => {
     await engine.client.request({ method: "POST", path: `/containers/${container}/update`, body });
-  });
-}
-
-/** Does nothing if the container has exited and Docker does not restart it. */
-export function pauseContainer(engine: Engine, container: string): Promise<void> {
-  return retryWhileExiting(async () => {
-    if (!(await inspect(engine, container)).State.Running) return;
-    await engine.client.request({ method: "POST", path: `/containers/${container}/pause` });
-  });
-}
-
-/** Does nothing if the container is not paused. */
-export function unpauseContainer(engine: Engine, container: string): Promise<void> {
-  return retryWhileExiting(async () => {
-    if ((await inspect(engine, container)).State.Status !== "paused") return;
-    await engine.client.request({ method: "POST", path: `/containers/${container}/unpause` });
   });
 }
 

@@ -146,7 +146,7 @@ export class ScheduledMember {
     const { wasPaused, displaces } = this.planned;
     // It has no container yet, but stands for the running one that it stops.
     if (displaces && this.phase === "waiting") return;
-    // A pause that began during this `up` is somebody's work in progress. An older one was left by a backup that was killed.
+    // A pause that began during this `up` is somebody's work in progress. An older one was forgotten.
     this.health = health === "paused" && wasPaused ? "unready" : health;
     this.restarts = restarts;
     this.#downSince = this.isDown ? (this.#downSince ?? now) : undefined;

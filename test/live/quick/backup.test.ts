@@ -9,6 +9,7 @@ import { inspect } from "../../../lib/docker/inventory.ts";
 import { pause, run } from "../../../lib/host/run.ts";
 import { docker } from "../../support/docker.ts";
 import { randomNumbers } from "../../support/random.ts";
+import { attributesImage } from "../support/backups.ts";
 import { busyboxImage } from "../support/baseImages.ts";
 import { temporaryFolder } from "../support/stack.ts";
 
@@ -42,8 +43,7 @@ const source: BackupSource = {
   group: "db",
   prefix,
   volumes: [{ name: volume, labels: {}, engine }],
-  // Compiling it takes too long here; test/live/engine/data/backupContent.test.ts covers the attributes.
-  provideImage: () => Promise.reject(new Error("not needed")),
+  provideImage: attributesImage,
 };
 
 /** Runs `work` once, before the first request that matches. */
@@ -66,7 +66,8 @@ beforeAll(async () => {
   const count = `n=$(cat last); while :; do n=$((n + 1)); echo $n 1<>first; echo $n 1<>last; usleep 5000; done`;
   await docker(["run", "--rm", ...shell, fill], 60_000);
   await docker(["create", `--name=${writer}`, ...shell, count], 60_000);
-});
+  await attributesImage();
+}, 600_000);
 
 beforeEach(reset);
 
@@ -168,27 +169,32 @@ test.each([
   expect(readdirSync(folder)).toEqual([]);
 });
 
-test.each([
-  ["DELETE /containers/", true],
-  ["DELETE /images/", true],
-  ["POST .*/unpause", false],
-])(
-  "a complete backup is kept if %s times out, and the advice cleans up",
-  async (request, hasResumed) => {
-    const printed = vi.spyOn(console, "error");
-    onTestFinished(() => printed.mockRestore());
-    await startWriter();
-    before(new RegExp(`^${request}`), () => Promise.reject(new Error("did not answer in time")));
-    expect(await backUp()).toBe(hasResumed);
-    await expectConsistentBackup();
-    const advice = [...printed.mock.calls.join().matchAll(/`docker ([^`]+)`/g)].map(
-      ([, command]) => command!,
-    );
-    expect(advice).not.toEqual([]);
-    for (const command of advice) await docker(command.split(" "), 60_000);
-    expect(await writerStatus()).toBe("running");
-  },
-);
+test("there is no backup if a file changes unseen during the copy", async () => {
+  await startWriter();
+  before(beforeCopy, async () =>
+    docker(
+      ["run", "--rm", `--volume=${volume}:/data`, await busyboxImage(), "touch", "/data/first"],
+      60_000,
+    ),
+  );
+  await expect(backUp()).rejects.toThrow("changed during the copy");
+  expect(readdirSync(folder)).toEqual([]);
+});
+
+test("a complete backup is kept if a helper's removal times out, and the advice cleans up", async () => {
+  const printed = vi.spyOn(console, "error");
+  onTestFinished(() => printed.mockRestore());
+  await startWriter();
+  before(/^DELETE /, () => Promise.reject(new Error("did not answer in time")));
+  await backUp();
+  await expectConsistentBackup();
+  const advice = [...printed.mock.calls.join().matchAll(/`docker ([^`]+)`/g)].map(
+    ([, command]) => command!,
+  );
+  expect(advice).not.toEqual([]);
+  for (const command of advice) await docker(command.split(" "), 60_000);
+  expect(await writerStatus()).toBe("running");
+});
 
 test("a complete backup is kept if its name is taken meanwhile", async () => {
   const partial = `${file}.${process.pid}.partial`;

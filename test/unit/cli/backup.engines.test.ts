@@ -7,7 +7,7 @@ import "../../../cli/backup.ts";
 import "../../../cli/restore.ts";
 import type { Engines } from "../../../lib/docker/engine.ts";
 import { labels } from "../support/cluster.ts";
-import { type FakeContainer, refusal } from "../support/fakeEngine.ts";
+import type { FakeContainer } from "../support/fakeEngine.ts";
 import { temporaryFolder } from "../support/temporaryFolder.ts";
 
 // A group whose volumes are on several engines.
@@ -34,7 +34,7 @@ beforeEach(() => {
   engines = newEngines();
   writers = engines.map((engine, position) => {
     engine.fill(volumeOf(position), { rows: `of ${position}` }, labels);
-    return engine.addWriter("db", {
+    return engine.addContainer("db", {
       labels: { ...labels, "serf.role": "app", "serf.group": "db" },
       volumes: { "/data": volumeOf(position) },
     });
@@ -67,11 +67,6 @@ test("there is no file if the first engine's writer runs during the last copy", 
   engines[2].duringCopy = () => (writers[0]!.state = "running");
   await expect(backUp()).rejects.toThrow("ran during the copy");
   expect([readdirSync(folder), states()]).toEqual([[], "running,running,running"]);
-});
-
-test("the command fails if a writer stays paused on any engine", async () => {
-  engines[1].answers["POST /containers/db/unpause"] = refusal(400, "frozen");
-  expect(await backUp()).toBe(1);
 });
 
 test("a file that ends with the part of an engine is refused", async () => {

@@ -7,7 +7,6 @@ import { beforeEach, expect, test, vi } from "vitest";
 import "../../../cli/backup.ts";
 import { verifyArchive } from "../../../lib/cluster/data/backup/archive.ts";
 import { labels } from "../support/cluster.ts";
-import { refusal } from "../support/fakeEngine.ts";
 import { memberIn, runAgent } from "../support/fakeMembers.ts";
 import { temporaryFolder } from "../support/temporaryFolder.ts";
 
@@ -34,15 +33,18 @@ beforeEach(() => {
   vi.stubEnv("INIT_CWD", folder);
   engine = new CopyingEngine("a");
   engine.fill(volume, { rows: "1" }, labels);
-  engine.addWriter("db", { labels: app("db"), volumes: { "/data": volume } });
+  engine.addContainer("db", { labels: app("db"), volumes: { "/data": volume } });
 });
 
 const backUp = (group = "db", ...others: CopyingEngine[]) =>
   invoke("backup", [group, "db.tar.gz"], { engines: [engine, ...others] });
 
 test("a backup has the user's volumes too, and neither takes nor pauses a group with a similar name", async () => {
-  engine.addWriter("db-too", { labels: app("db"), volumes: { "/own": "serf-test-db-2-own" } });
-  engine.addWriter("db-2", { labels: app("db-2"), volumes: { "/data": "serf-test-db-2-1-data" } });
+  engine.addContainer("db-too", { labels: app("db"), volumes: { "/own": "serf-test-db-2-own" } });
+  engine.addContainer("db-2", {
+    labels: app("db-2"),
+    volumes: { "/data": "serf-test-db-2-1-data" },
+  });
   expect(await backUp()).toBe(0);
   const [{ volumes }] = await verifyArchive(join(folder, "db.tar.gz"));
   expect(volumes.map(({ name }) => name)).toEqual(["db-1-data", "db-2-own"]);
@@ -101,15 +103,9 @@ test("a copy that a member has left on another engine is named as missing", asyn
   ]);
 });
 
-test("the command fails if the app stays paused, but keeps the backup", async () => {
-  engine.answers["POST /containers/db/unpause"] = refusal(400, "frozen");
-  expect(await backUp()).toBe(1);
-  expect(readdirSync(folder)).toEqual(["db.tar.gz"]);
-});
-
 test("members with a workload are paused, and have rejoined when the command ends", async () => {
   const member = (role: string) => ({ ...labels, "serf.role": role, "serf.group": "kv" });
-  const kv = engine.addWriter("kv-1", {
+  const kv = engine.addContainer("kv-1", {
     labels: { ...member("joiner"), "serf.workload": "kv:1" },
     addresses: { cluster: "172.30.0.3" },
     volumes: { "/data": "serf-test-kv-1-data", [configFolder]: "serf-test-config" },

@@ -1,11 +1,13 @@
 // Saves and restores what Docker's archives leave out of a volume: ACLs and other extended attributes.
 //
 // It runs in the container through which a backup is copied, with the argument save or restore. A restore in place
-// has more actions; see aside.go. The paths and the report are shared with lib/cluster/data/backup.
+// has more actions; see aside.go. The paths and the report are shared with lib/cluster/data/backup. The action pause
+// runs beside a container that writes to the volumes.
 package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"strings"
 )
@@ -50,12 +52,18 @@ type report struct {
 	// The files with holes, and the size of the holes in bytes.
 	Sparse    finding `json:"sparse"`
 	HoleBytes int64   `json:"holeBytes"`
+	// Differs between two runs of save if a file has changed between them.
+	Fingerprint uint32 `json:"fingerprint"`
 	// The container's user namespace, in the format of user_namespaces(7).
 	UIDMap string `json:"uidMap"`
 	GIDMap string `json:"gidMap"`
 }
 
 func main() {
+	if os.Args[1] == "pause" {
+		fmt.Println(pause(os.Args[2]))
+		os.Exit(1)
+	}
 	result := report{UIDMap: textOf("/proc/self/uid_map"), GIDMap: textOf("/proc/self/gid_map")}
 	action := map[string]func(*report) error{
 		"save":      save,

@@ -4,6 +4,8 @@ import (
 	"bufio"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -35,11 +37,17 @@ func save(result *report) error {
 			result.Failed.add(path)
 			return nil
 		}
+		info, err := entry.Info()
+		if err != nil {
+			result.Failed.add(path)
+			return nil
+		}
+		result.Fingerprint = crc32.Update(result.Fingerprint, crc32.IEEETable, fmt.Append(nil, info.Sys().(*syscall.Stat_t).Ctim))
 		// Links have neither ACLs nor user attributes, and Docker leaves sockets out.
 		if entry.Type()&(fs.ModeSymlink|fs.ModeSocket) != 0 {
 			return nil
 		}
-		if holes := holeBytes(path, entry); holes > 0 {
+		if holes := holeBytes(path, info); holes > 0 {
 			result.Sparse.add(path)
 			result.HoleBytes += holes
 		}
@@ -84,9 +92,8 @@ func attributesOf(path string, buffer []byte) (records []record, isComplete bool
 	return records, isComplete
 }
 
-func holeBytes(path string, entry fs.DirEntry) int64 {
-	info, err := entry.Info()
-	if err != nil || !info.Mode().IsRegular() {
+func holeBytes(path string, info fs.FileInfo) int64 {
+	if !info.Mode().IsRegular() {
 		return 0
 	}
 	missing := info.Size() - info.Sys().(*syscall.Stat_t).Blocks*512

@@ -27,6 +27,7 @@ export interface AttributeReport {
   readonly failed: Finding;
   readonly sparse: Finding;
   readonly holeBytes: number;
+  readonly fingerprint: number;
   readonly uidMap: string;
   readonly gidMap: string;
 }
@@ -47,7 +48,7 @@ export async function provideAttributesImage(
   const image = `serf-base/attributes:${hashBuild(context, {})}`;
   if ((await findImage(engine, image)) !== undefined) return image;
   const builder = await chooseBuilder();
-  printNote(`Building ${image}, which copies ACLs and extended attributes. That is needed once.`);
+  printNote(`Building ${image}, which backups and restores use. That is needed once.`);
   const buildArgs = builder === undefined ? {} : { BUILDER_IMAGE: builder };
   await buildImage(engine, { context, image, buildArgs, labels: {} });
   return image;

@@ -25,20 +25,15 @@ export interface BackupSource {
   readonly provideImage: ProvideImage;
 }
 
-/**
- * The file exists only once the backup is complete and verified, and is never overwritten.
- *
- * @returns whether all containers that were paused are running again.
- */
+/** The file exists only once the backup is complete and verified, and is never overwritten. */
 export async function writeBackup(
   source: BackupSource,
   file: string,
   signal: AbortSignal,
-): Promise<boolean> {
+): Promise<void> {
   const partial = `${file}.${process.pid}.partial`;
-  let hasResumed: boolean;
   try {
-    hasResumed = await writeArchive(source, partial, signal);
+    await writeArchive(source, partial, signal);
     await verifyArchive(partial, "no backup was written");
   } catch (error) {
     await rm(partial, { force: true });
@@ -53,14 +48,13 @@ export async function writeBackup(
       `The backup is complete, but could not get its name (${(error as Error).message}); it is in ${partial}.`,
     );
   }
-  return hasResumed;
 }
 
 /** The volumes on one engine. */
 interface Part {
   readonly engine: Engine;
   readonly volumes: readonly FoundVolume[];
-  /** The image that copies attributes, or why the engine cannot have it. */
+  /** The image that pauses writers and copies attributes, or why the engine cannot have it. */
   readonly image: string | Error;
 }
 
@@ -73,16 +67,16 @@ async function writeArchive(
   source: BackupSource,
   file: string,
   signal: AbortSignal,
-): Promise<boolean> {
+): Promise<void> {
   const parts: Part[] = [];
   for (const volumes of Map.groupBy(source.volumes, ({ engine }) => engine.name).values()) {
     const { engine } = volumes[0]!;
-    // A backup without attributes is better than none.
+    // Where no writer runs, a backup without attributes is better than none.
     const image = await source.provideImage(engine).catch((error: unknown) => error as Error);
     signal.throwIfAborted();
     parts.push({ engine, volumes, image });
   }
-  return await withContainers(source, parts, (open) =>
+  await withContainers(source, parts, (open) =>
     whileAllPaused(open, async () => {
       for (const position of open.keys()) await copyPart(source, open, position, file, signal);
     }),
@@ -106,16 +100,13 @@ function withContainers<T>(
 }
 
 /** Members that replicate their data agree only if none runs between the first copy and the last. */
-async function whileAllPaused(
+function whileAllPaused(
   [part, ...others]: readonly OpenPart[],
   copyAll: () => Promise<void>,
-): Promise<boolean> {
-  if (part === undefined) return await copyAll().then(() => true);
+): Promise<void> {
+  if (part === undefined) return copyAll();
   const names = part.volumes.map(({ name }) => name);
-  const resumed: boolean[] = [];
-  const work = async () => void resumed.push(await whileAllPaused(others, copyAll));
-  resumed.push(await whilePaused(part.engine, names, part.container, work));
-  return resumed.every(Boolean);
+  return whilePaused(part.engine, names, part.image, () => whileAllPaused(others, copyAll));
 }
 
 async function copyPart(
@@ -127,7 +118,7 @@ async function copyPart(
 ): Promise<void> {
   const { group } = source;
   const { engine, volumes, image, container } = parts[position]!;
-  const details =
+  const { fingerprint, ...details } =
     image instanceof Error
       ? withoutAttributes(image)
       : await saveAttributes(engine, container, signal);
@@ -155,9 +146,16 @@ async function copyPart(
     // The fastest level, since the writers are paused meanwhile.
     return pipeline(entries, createGzip({ level: 1 }), output, { signal });
   });
+  if (fingerprint === undefined) return;
+  if ((await runAttributes(engine, container, signal)).fingerprint === fingerprint) return;
+  throw new UserError(
+    `A file of ${group} changed during the copy, for example through \`docker exec\`, so no backup was written. Try again.`,
+  );
 }
 
-type Details = Pick<Manifest, "hasAttributes" | "omissions" | "idMaps">;
+type Details = Pick<Manifest, "hasAttributes" | "omissions" | "idMaps"> & {
+  readonly fingerprint?: number;
+};
 
 async function saveAttributes(
   engine: Engine,
@@ -169,6 +167,7 @@ async function saveAttributes(
     const report = await runAttributes(engine, container, signal);
     const idMaps = { uid: parseIdMap(report.uidMap), gid: parseIdMap(report.gidMap) };
     return {
+      fingerprint: report.fingerprint,
       hasAttributes: report.copied.count > 0,
       omissions: omissionsOf(report),
       // A rootless engine has maps too, but archives the IDs that containers see.

@@ -39,24 +39,32 @@ export async function withVolumes<T>(
     Source: volume,
     Target: `/${volumesFolder}/${name}`,
   }));
-  const body = {
-    Image: image,
-    Cmd: program?.command ?? ["-"],
-    Labels: { [copierLabel]: "true" },
-    HostConfig: { NetworkMode: "none", Mounts: mounts },
-  };
+  const spec = { Image: image, Cmd: program?.command ?? ["-"], HostConfig: { Mounts: mounts } };
   let container: string | undefined;
   try {
-    container = await createContainer(engine, body);
+    container = await createHelper(engine, spec);
     return await work(container);
   } finally {
-    if (container !== undefined) await cleanUp(engine, "container", container);
-    if (program === undefined) await cleanUp(engine, "image", image);
+    if (container !== undefined) await removeTemporary(engine, "container", container);
+    if (program === undefined) await removeTemporary(engine, "image", image);
   }
 }
 
+/** @param spec the body of the engine's request. */
+export function createHelper(
+  engine: Engine,
+  spec: Readonly<Record<string, unknown>> & { readonly HostConfig: object },
+): Promise<string> {
+  const HostConfig = { ...spec.HostConfig, NetworkMode: "none" };
+  return createContainer(engine, { ...spec, Labels: { [copierLabel]: "true" }, HostConfig });
+}
+
 /** An engine that has just copied a lot may be slow to answer. That must not undo the copy, or hide why it failed. */
-async function cleanUp(engine: Engine, kind: "container" | "image", id: string): Promise<void> {
+export async function removeTemporary(
+  engine: Engine,
+  kind: "container" | "image",
+  id: string,
+): Promise<void> {
   await requestIgnoringGone(engine, { method: "DELETE", path: `/${kind}s/${id}?force=1` }).catch(
     (error: unknown) => {
       printNote(

@@ -1,13 +1,13 @@
 /** Keeps containers from writing to volumes while they are copied. */
-import { ignoreRemoved } from "../../../docker/api.ts";
-import { pauseContainer, unpauseContainer } from "../../../docker/containerChanges.ts";
 import type { Engine } from "../../../docker/engine.ts";
 import type { FoundContainer, InspectedContainer } from "../../../docker/found.ts";
 import { findContainers, listContainers } from "../../../docker/inventory.ts";
 import { inspectIfExists } from "../../../docker/requests.ts";
 import { UserError } from "../../../host/errors.ts";
-import { print, printNote } from "../../../host/printable.ts";
+import { poll } from "../../../host/poll.ts";
+import { onOneLine, print } from "../../../host/printable.ts";
 import {
+  copierLabel,
   jobRole,
   labelsOf,
   projectLabel,
@@ -15,62 +15,82 @@ import {
   schedulerRole,
   stackLabel,
 } from "../../../naming/labels.ts";
+import { pauseProcesses, type Resume } from "./pause.ts";
 
 type State = InspectedContainer["State"];
 
 /**
  * Pauses every running container that can write to one of the volumes, until `copy` has finished.
  *
- * @param copier the container through which they are copied.
- * @returns whether all are running again.
- * @throws UserError if one ran anyway: Docker cannot pause a container that is stopped or waits for its restart.
+ * @param image that of the program that pauses them, or why the engine cannot have it.
+ * @throws UserError if one ran anyway: a container that is stopped or waits for its restart cannot be paused.
  */
 export async function whilePaused(
   engine: Engine,
   volumes: readonly string[],
-  copier: string,
+  image: string | Error,
   copy: () => Promise<void>,
-): Promise<boolean> {
-  const paused: FoundContainer[] = [];
-  let resumed: boolean[];
+): Promise<void> {
+  const writers = await findWriters(engine, volumes);
+  const paused = new Map<FoundContainer, Resume>();
+  const before = new Map<string, State | undefined>();
+  const ran: FoundContainer[] = [];
   try {
-    const writers = await findWriters(engine, volumes, copier);
-    const before = new Map<string, State | undefined>();
     for (const writer of writers) {
       // The listed state may be out of date: jobs can start until the scheduler is paused.
-      if ((await stateOf(engine, writer))?.Status === "running") {
-        print(`Pausing ${writer.name} until the copy is complete.`);
-        paused.push(writer);
-        await pauseContainer(engine, writer.id).catch(ignoreRemoved);
-      }
-      before.set(writer.id, await stateOf(engine, writer));
+      const resume = (await isRunning(writer)) && (await pauseWriter(writer, image));
+      if (resume) paused.set(writer, resume);
+      else before.set(writer.id, await stateOf(writer));
     }
     await copy();
-    const added = (await findWriters(engine, volumes, copier)).filter(({ id }) => !before.has(id));
-    for (const writer of [...writers, ...added]) {
-      if (!mayHaveRun(before.get(writer.id), await stateOf(engine, writer))) continue;
-      throw new UserError(
-        `${writer.name} ran during the copy, so no backup was written. Try again; if it keeps restarting, run ` +
-          `\`docker stop ${writer.name}\` first.`,
-      );
+    const isNew = ({ id }: FoundContainer) => !writers.some((writer) => writer.id === id);
+    for (const writer of [...writers, ...(await findWriters(engine, volumes)).filter(isNew)]) {
+      if (!paused.has(writer) && mayHaveRun(before.get(writer.id), await stateOf(writer)))
+        ran.push(writer);
     }
   } finally {
-    resumed = await Promise.all(paused.map(resume));
+    await Promise.all(
+      [...paused].map(async ([writer, resume]) => (await resume()) || ran.push(writer)),
+    );
   }
-  return resumed.every(Boolean);
+  if (ran[0] === undefined) return;
+  throw new UserError(
+    `${ran[0].name} ran during the copy, so no backup was written. Try again; if it keeps restarting, run ` +
+      `\`docker stop ${ran[0].name}\` first.`,
+  );
+}
+
+/** Milliseconds for a busy engine to notice that a container has exited. */
+const exitDelay = 2000;
+
+/** Undefined if the container has exited meanwhile. */
+async function pauseWriter(
+  writer: FoundContainer,
+  image: string | Error,
+): Promise<Resume | undefined> {
+  const { engine, id, name } = writer;
+  print(`Pausing ${name} until the copy is complete.`);
+  try {
+    if (image instanceof Error) throw image;
+    return await pauseProcesses(engine, image, id);
+  } catch (error) {
+    if (!(await poll(() => isRunning(writer), { until: (runs) => !runs, timeout: exitDelay })))
+      return undefined;
+    throw new UserError(
+      `${name} cannot be paused (${onOneLine((error as Error).message)}), so no backup was written. Fix that, or run ` +
+        `\`docker stop ${name}\` first.`,
+    );
+  }
 }
 
 /** The containers that can write to a volume, running or not. A scheduler that could start one comes first. */
-async function findWriters(
-  engine: Engine,
-  volumes: readonly string[],
-  copier: string,
-): Promise<FoundContainer[]> {
+async function findWriters(engine: Engine, volumes: readonly string[]): Promise<FoundContainer[]> {
   const writers: FoundContainer[] = [];
   for (const container of await findContainers(engine, { volume: volumes })) {
+    if (copierLabel in container.labels) continue;
     const { Mounts = [] } = (await inspectIfExists(engine, container.id)) ?? {};
     const canWrite = Mounts.some(({ Name = "", RW }) => RW && volumes.includes(Name));
-    if (canWrite && container.id !== copier) writers.push(container);
+    if (canWrite) writers.push(container);
   }
   const job = writers.find(({ labels }) => labels[roleLabel] === jobRole);
   if (job === undefined) return writers;
@@ -88,19 +108,10 @@ function mayHaveRun(before: State | undefined, after: State | undefined): boolea
   return [before.Status, after.Status].includes("running") || after.StartedAt !== before.StartedAt;
 }
 
-async function stateOf(engine: Engine, { id }: FoundContainer): Promise<State | undefined> {
+async function stateOf({ engine, id }: FoundContainer): Promise<State | undefined> {
   return (await inspectIfExists(engine, id))?.State;
 }
 
-/** A failure here must not cost the backup, which may be complete. */
-async function resume({ id, name, engine }: FoundContainer): Promise<boolean> {
-  try {
-    await unpauseContainer(engine, id).catch(ignoreRemoved);
-    return true;
-  } catch (error) {
-    printNote(
-      `${name} may still be paused (${(error as Error).message}); run \`docker unpause ${name}\`.`,
-    );
-    return false;
-  }
+async function isRunning(writer: FoundContainer): Promise<boolean> {
+  return (await stateOf(writer))?.Status === "running";
 }

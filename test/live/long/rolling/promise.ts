@@ -91,13 +91,7 @@ export function testPromises(project: Project, stack: string, place: () => Place
       "{{.Action}}",
       ...["name", "serf.role", "signal", "serf.workload"].map(attribute),
     ].join(" ");
-    const events = await eventsDuring(
-      stack,
-      ["kill", "start", "pause", "unpause"],
-      format,
-      work,
-      place().hosts,
-    );
+    const events = await eventsDuring(stack, ["kill", "start"], format, work, place().hosts);
     const downUntil = new Map<string, number>();
     const steps: Set<string>[] = [];
     for (const [time, action, name = "", role = "", signal, workload] of events.map((event) =>
@@ -106,12 +100,12 @@ export function testPromises(project: Project, stack: string, place: () => Place
       // The other signals make an agent reload.
       const isReload = action === "kill" && signal !== "15" && signal !== "9";
       if (!["seed", "joiner", "host"].includes(role) || isReload) continue;
-      if (action === "start" || action === "unpause") {
-        downUntil.set(name, Number(time) + (workload && action === "start" ? minUptime : 0));
+      if (action === "start") {
+        downUntil.set(name, Number(time) + (workload ? minUptime : 0));
         continue;
       }
       if ([...downUntil.values()].every((until) => until <= Number(time))) steps.push(new Set());
-      steps.at(-1)!.add(action === "pause" ? "backup" : name.slice(prefix.length));
+      steps.at(-1)!.add(name.slice(prefix.length));
       downUntil.set(name, Infinity);
     }
     expect(
@@ -151,10 +145,12 @@ export function testPromises(project: Project, stack: string, place: () => Place
       await expect
         .poll(running.output, { timeout: 120_000 })
         .toMatch(/db-workload\S* (creating|updating)/);
-      await project.succeed("backup", "--stack", stack, "db", "db.tar.gz");
+      expect(await project.succeed("backup", "--stack", stack, "db", "db.tar.gz")).toMatch(
+        /Waiting for the up.*Pausing/s,
+      );
       expect(await running.ended).toMatchObject({ code: 0 });
     });
-    expect(steps).toEqual([...db, "backup"]);
+    expect(steps).toEqual(db);
   });
 
   test("members that serve but are not ready go one after the other", async () => {

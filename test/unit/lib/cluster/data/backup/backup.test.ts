@@ -23,7 +23,7 @@ beforeEach(() => {
   engine.fill("serf-test-db-1-data", { rows: "1" }, { "serf.path": "/data" });
   engine.fill("serf-test-db-0-logs", { log: "2" });
   writers = engine.volumes.map(({ name }) =>
-    engine.addWriter(`${name}-writer`, { volumes: { "/mnt": name } }),
+    engine.addContainer(`${name}-writer`, { volumes: { "/mnt": name } }),
   );
 });
 
@@ -32,13 +32,13 @@ async function backUp({
   signal = new AbortController().signal,
 } = {}) {
   const source = { group: "db", prefix: "serf-test", volumes: await listVolumes(engine) };
-  return await writeBackup({ ...source, provideImage }, file(), signal);
+  await writeBackup({ ...source, provideImage }, file(), signal);
 }
 
 test("a backup is a private file with all volumes, which are copied while their writers are paused", async () => {
   let during: unknown;
   engine.duringCopy = () => (during = states());
-  expect(await backUp()).toBe(true);
+  await backUp();
   expect(during).toEqual(["paused", "paused"]);
   expect(states()).toEqual(["running", "running"]);
   expect(engine.containers).toEqual(writers);
@@ -57,9 +57,11 @@ test("a backup is a private file with all volumes, which are copied while their 
 
 test.each([
   ["a writer has run", () => (writers[1]!.state = "running"), "ran during the copy"],
+  ["a file has changed", () => (engine.report = { fingerprint: 2 }), "changed during the copy"],
   ["the file is incomplete", () => truncateSync(partial(), 40), "is not a complete backup"],
   ["the copy fails", () => expect.unreachable("no space left"), "no space left"],
 ])("there is no file if %s, and the app continues", async (_, change, message) => {
+  engine.report = { fingerprint: 1 };
   engine.duringCopy = change;
   await expect(backUp()).rejects.toThrow(message);
   expect(readdirSync(folder)).toEqual([]);
@@ -85,6 +87,7 @@ test("the manifest tells a restore that there are ACLs, and which are missing", 
 
 test.each(["image", "program"])("a backup without ACLs says so if the %s fails", async (part) => {
   engine.report = { error: "failed" };
+  for (const writer of writers) writer.state = "exited";
   await backUp(part === "image" ? { provideImage: () => Promise.reject(new Error("failed")) } : {});
   expect((await verifyArchive(file()))[0].omissions).toEqual([expect.stringContaining("no ACLs")]);
   expect(engine.printed.join()).toMatch(/cannot be read: failed.*no ACLs/);

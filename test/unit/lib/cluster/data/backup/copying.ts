@@ -8,10 +8,12 @@ import { pack } from "tar-stream";
 import { afterEach, vi } from "vitest";
 import { type Manifest, manifestFile } from "../../../../../../lib/cluster/data/backup/archive.ts";
 import type { AttributeReport } from "../../../../../../lib/cluster/data/backup/attributes.ts";
+import type { Resume } from "../../../../../../lib/cluster/data/backup/pause.ts";
 import type * as transfer from "../../../../../../lib/cluster/data/backup/transfer.ts";
 import { filesOfArchive } from "../../../../../../lib/docker/archive.ts";
+import type { Engine } from "../../../../../../lib/docker/engine.ts";
 import type { FoundLabels } from "../../../../../../lib/docker/found.ts";
-import { type FakeContainer, FakeEngine } from "../../../../support/fakeEngine.ts";
+import { FakeEngine } from "../../../../support/fakeEngine.ts";
 import { writeArchive } from "../../../../support/fakeEngine/archives.ts";
 import { temporaryFolder } from "../../../../support/temporaryFolder.ts";
 
@@ -22,6 +24,13 @@ vi.mock(import("../../../../../../lib/cluster/data/backup/transfer.ts"), async (
   };
   return { ...(await original()), copy };
 });
+
+vi.mock(import("../../../../../../lib/cluster/data/backup/pause.ts"), () => ({
+  pauseProcesses: (engine: Engine, _: string, id: string) => {
+    if (!(engine instanceof CopyingEngine)) throw new Error("Only a CopyingEngine can pause.");
+    return Promise.resolve(engine.pause(id));
+  },
+}));
 
 afterEach(() => {
   vi.unstubAllEnvs();
@@ -48,9 +57,16 @@ export class CopyingEngine extends FakeEngine {
     useClient("echo empty-image");
     Object.assign(this.answers, {
       "POST /containers/create": ({ body }) => {
-        const { HostConfig } = body as { HostConfig: { Mounts: Record<string, string>[] } };
+        const { HostConfig, Labels: labels } = body as {
+          HostConfig: { Mounts: Record<string, string>[] };
+          Labels: FoundLabels;
+        };
         const mounts = HostConfig.Mounts.map(({ Source, Target }) => [Target!, Source!] as const);
-        this.addContainer("copier", { volumes: Object.fromEntries(mounts), state: "created" });
+        this.addContainer("copier", {
+          labels,
+          volumes: Object.fromEntries(mounts),
+          state: "created",
+        });
         return { Id: "copier" };
       },
       "PUT /containers/copier/archive": async ({ body }) => {
@@ -64,12 +80,15 @@ export class CopyingEngine extends FakeEngine {
     } satisfies FakeEngine["answers"]);
   }
 
-  /** Adds a container that can be paused. */
-  addWriter(name: string, fields: Partial<FakeContainer>): FakeContainer {
-    const container = this.addContainer(name, fields);
-    this.answers[`POST /containers/${name}/pause`] = () => (container.state = "paused");
-    this.answers[`POST /containers/${name}/unpause`] = () => (container.state = "running");
-    return container;
+  /** A real engine would go on reporting the container as running. */
+  pause(id: string): Resume {
+    const container = this.containers.find((found) => found.id === id)!;
+    container.state = "paused";
+    return () => {
+      const hasLasted = container.state === "paused" && this.containers.includes(container);
+      if (hasLasted) container.state = "running";
+      return Promise.resolve(hasLasted);
+    };
   }
 
   fill(volume: string, files: Files, labels?: FoundLabels): void {

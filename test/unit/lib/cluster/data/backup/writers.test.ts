@@ -1,8 +1,8 @@
 import { CopyingEngine } from "./copying.ts";
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
 import { whilePaused } from "../../../../../../lib/cluster/data/backup/writers.ts";
 import { labels } from "../../../../support/cluster.ts";
-import { type FakeContainer, refusal } from "../../../../support/fakeEngine.ts";
+import type { FakeContainer } from "../../../../support/fakeEngine.ts";
 import { inspectedContainer } from "../../../../support/fakeEngine/forms.ts";
 
 const volumes = { "/data": "data" };
@@ -10,15 +10,13 @@ const volumes = { "/data": "data" };
 let engine: CopyingEngine;
 beforeEach(() => {
   engine = new CopyingEngine();
-  engine.addWriter("copier", { volumes });
+  engine.addContainer("copier", { volumes, labels: { "serf.copier": "true" } });
 });
 
 const states = () => Object.fromEntries(engine.containers.map(({ name, state }) => [name, state]));
 
 const copyWhile = (change: () => unknown) =>
-  whilePaused(engine, ["data", "logs"], "copier", () =>
-    Promise.resolve().then(() => void change()),
-  );
+  whilePaused(engine, ["data", "logs"], "image", () => Promise.resolve().then(() => void change()));
 
 /** Changes what the engine reports of a container from now on. */
 function report(container: FakeContainer, edit: (found: Inspected) => object): void {
@@ -29,36 +27,34 @@ function report(container: FakeContainer, edit: (found: Inspected) => object): v
 type Inspected = ReturnType<typeof inspectedContainer>;
 
 test("every running container that can write to a volume is paused for the copy, and no other", async () => {
-  engine.addWriter("db", { volumes });
-  engine.addWriter("shipper", { volumes: { "/logs": "logs" } });
-  engine.addWriter("unrelated", { volumes: { "/data": "other" } });
-  engine.addWriter("stopped", { volumes, state: "exited" });
-  engine.addWriter("pausedByUser", { volumes, state: "paused" });
-  report(engine.addWriter("reader", { volumes }), (found) => ({
+  engine.addContainer("db", { volumes });
+  engine.addContainer("shipper", { volumes: { "/logs": "logs" } });
+  engine.addContainer("unrelated", { volumes: { "/data": "other" } });
+  engine.addContainer("stopped", { volumes, state: "exited" });
+  engine.addContainer("pausedByUser", { volumes, state: "paused" });
+  report(engine.addContainer("reader", { volumes }), (found) => ({
     ...found,
     Mounts: found.Mounts.map((mount) => ({ ...mount, RW: false })),
   }));
   const before = states();
   let during: unknown;
-  expect(await copyWhile(() => (during = states()))).toBe(true);
+  await copyWhile(() => (during = states()));
   expect(during).toEqual({ ...before, db: "paused", shipper: "paused" });
   expect(states()).toEqual(before);
 });
 
 test("the stack's scheduler is paused before a job that it could start", async () => {
   const scheduler = { ...labels, "serf.role": "clock" };
-  engine.addWriter("job", { volumes, labels: { ...labels, "serf.role": "job" } });
-  engine.addWriter("scheduler", { labels: scheduler });
-  engine.addWriter("foreign", { labels: { ...scheduler, "serf.stack": "other" } });
+  engine.addContainer("job", { volumes, labels: { ...labels, "serf.role": "job" } });
+  engine.addContainer("scheduler", { labels: scheduler });
+  engine.addContainer("foreign", { labels: { ...scheduler, "serf.stack": "other" } });
+  const pause = vi.spyOn(engine, "pause");
   await copyWhile(() => undefined);
-  expect(engine.changes.filter((change) => change.endsWith("/pause"))).toEqual([
-    "POST /containers/scheduler/pause",
-    "POST /containers/job/pause",
-  ]);
+  expect(pause.mock.calls).toEqual([["scheduler"], ["job"]]);
 });
 
 test("the writers are resumed if the copy fails", async () => {
-  const db = engine.addWriter("db", { volumes });
+  const db = engine.addContainer("db", { volumes });
   const fail = () => {
     throw new Error("no space left");
   };
@@ -67,10 +63,15 @@ test("the writers are resumed if the copy fails", async () => {
 });
 
 test("nothing is copied if a writer cannot be paused, and the others are resumed", async () => {
-  const first = engine.addWriter("first", { volumes });
-  engine.addWriter("second", { volumes });
-  engine.answers["POST /containers/second/pause"] = refusal(400, "no freezer");
-  await expect(copyWhile(() => expect.unreachable())).rejects.toThrow("no freezer");
+  const first = engine.addContainer("first", { volumes });
+  engine.addContainer("second", { volumes });
+  const pause = engine.pause.bind(engine);
+  vi.spyOn(engine, "pause").mockImplementation((id) =>
+    id === "first" ? pause(id) : expect.unreachable("no ptrace"),
+  );
+  await expect(copyWhile(() => expect.unreachable())).rejects.toThrow(
+    /second cannot be paused.*no ptrace/,
+  );
   expect(first.state).toBe("running");
 });
 
@@ -90,29 +91,32 @@ test.each<[string, FakeContainer["state"], (db: FakeContainer) => unknown]>([
   ["starts", "created", (db) => (db.state = "running")],
   ["starts and exits", "exited", runOnce],
 ])("the copy does not count if a writer %s", async (_, state, change) => {
-  const db = engine.addWriter("db", { volumes, state });
+  const db = engine.addContainer("db", { volumes, state });
   await expect(copyWhile(() => change(db))).rejects.toThrow(
     "db ran during the copy, so no backup was written",
   );
 });
 
 test.each(["running", "exited"] as const)("nor if there is a new one that is %s", async (state) => {
-  await expect(copyWhile(() => engine.addWriter("new", { volumes, state }))).rejects.toThrow(
+  await expect(copyWhile(() => engine.addContainer("new", { volumes, state }))).rejects.toThrow(
     "new ran during the copy",
   );
 });
 
 test("Pulumi may create a container and remove a stopped one meanwhile", async () => {
-  const previous = engine.addWriter("previous", { volumes, state: "exited" });
-  const replace = () => [remove(previous), engine.addWriter("next", { volumes, state: "created" })];
-  expect(await copyWhile(replace)).toBe(true);
+  const previous = engine.addContainer("previous", { volumes, state: "exited" });
+  const replace = () => [
+    remove(previous),
+    engine.addContainer("next", { volumes, state: "created" }),
+  ];
+  await expect(copyWhile(replace)).resolves.toBeUndefined();
 });
 
-test("a writer that stays paused is reported, and the others are resumed", async () => {
-  engine.addWriter("first", { volumes });
-  engine.addWriter("second", { volumes });
-  engine.answers["POST /containers/first/unpause"] = refusal(400, "frozen");
-  expect(await copyWhile(() => undefined)).toBe(false);
-  expect(states()).toMatchObject({ first: "paused", second: "running" });
-  expect(engine.printed.join()).toContain("`docker unpause first`");
+test("a writer may exit while it is being paused", async () => {
+  const job = engine.addContainer("job", { volumes });
+  vi.spyOn(engine, "pause").mockImplementation(() => {
+    job.state = "exited";
+    throw new Error("cannot join PID of a non running container");
+  });
+  await expect(copyWhile(() => undefined)).resolves.toBeUndefined();
 });

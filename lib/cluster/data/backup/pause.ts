@@ -1,0 +1,77 @@
+/**
+ * Pauses a container's processes with `components/cluster/images/attributes/pause.go`.
+ *
+ * `docker pause` also freezes an `exec` that is just starting, such as a health check. The engine then waits for that
+ * process for ever, and can neither inspect nor resume the container.
+ */
+import { on } from "node:events";
+import type { Engine } from "../../../docker/engine.ts";
+import { frameReader } from "../../../docker/frames.ts";
+import { startContainer } from "../../../docker/requests.ts";
+import { createHelper, removeTemporary } from "./transfer.ts";
+
+/** Resumes the processes, and returns whether they were paused until then. */
+export type Resume = () => Promise<boolean>;
+
+/** Milliseconds. The program ends the pause if it gets no input for a minute. */
+const [heartbeatInterval, answerTimeout] = [5000, 60_000];
+
+export async function pauseProcesses(
+  engine: Engine,
+  image: string,
+  container: string,
+): Promise<Resume> {
+  const helper = await createHelper(engine, {
+    Image: image,
+    Cmd: ["pause", container],
+    // The input ends with the connection, so also when this process is killed.
+    OpenStdin: true,
+    StdinOnce: true,
+    HostConfig: { PidMode: `container:${container}`, CapAdd: ["SYS_PTRACE"] },
+  });
+  let program: Awaited<ReturnType<typeof attach>> | undefined;
+  const end = () => {
+    program?.close();
+    return removeTemporary(engine, "container", helper);
+  };
+  try {
+    const { nextLine, write } = (program = await attach(engine, helper));
+    await startContainer(engine, helper);
+    const answer = await nextLine();
+    if (answer !== "paused") throw new Error(answer || "the program that pauses it has ended");
+    return async () => {
+      write("\n");
+      return (await nextLine().finally(end)) === "resumed";
+    };
+  } catch (error) {
+    await end();
+    throw error;
+  }
+}
+
+async function attach(engine: Engine, helper: string) {
+  const path = `/containers/${helper}/attach?stream=1&stdin=1&stdout=1`;
+  const socket = await engine.client.upgrade({ method: "POST", path });
+  // A connection that has failed has no more lines.
+  socket.on("error", () => undefined);
+  const chunks = on(socket, "data", { close: ["end", "close"] });
+  const readFrames = frameReader();
+  const heartbeat = setInterval(() => socket.write("."), heartbeatInterval);
+  const close = () => {
+    clearInterval(heartbeat);
+    socket.destroy();
+  };
+  /** Empty if none comes. */
+  const nextLine = async () => {
+    const timer = setTimeout(close, answerTimeout);
+    let line = "";
+    while (!line.endsWith("\n")) {
+      const next = await chunks.next().catch(() => undefined);
+      if (next === undefined || next.done) break;
+      line += readFrames((next.value as [Buffer])[0]).stdout.toString();
+    }
+    clearTimeout(timer);
+    return line.trim();
+  };
+  return { nextLine, close, write: (text: string) => void socket.write(text) };
+}
