@@ -33,27 +33,30 @@ await command(appCommands.backup, async ({ positionals: [group = "", typed = ""]
   // First, since they also explain why a group has nothing to back up.
   for (const note of omissionsOf(target, group)) printNote(note);
   // An `up` would start containers that are not paused.
-  return await betweenChanges({ engine: target.engine, labels, purpose: "backup" }, async () => {
-    await settleKilledRestore(target);
-    const { taken: volumes, leftOut } = volumesToBackUp(
-      target.stack,
-      group,
-      await stackData(target, group),
-    );
-    for (const { name, engine } of leftOut) {
-      printNote(`The backup lacks the unused volume ${name} on the engine ${engine.name!}.`);
-    }
-    const { prefix } = namesOf(project, target.stack);
-    const provideImage = (engine: Engine) => attributesImage(engine, target);
-    await interruptible((signal) =>
-      writeBackup({ group, prefix, volumes, provideImage }, file, signal).finally(() =>
-        rejoinMembers(target.engines, labels, group),
-      ),
-    );
-    const megabytes = (Number(sizeOf(file)) / 2 ** 20).toFixed(1);
-    print(`Wrote ${volumes.map(({ name }) => name).join(", ")} to ${typed} (${megabytes} MB).`);
-    return 0;
-  });
+  return await betweenChanges(
+    { engines: target.engines, labels, purpose: "backup" },
+    async (claim) => {
+      await settleKilledRestore(target, claim);
+      const { taken: volumes, leftOut } = volumesToBackUp(
+        target.stack,
+        group,
+        await stackData(target, group),
+      );
+      for (const { name, engine } of leftOut) {
+        printNote(`The backup lacks the unused volume ${name} on the engine ${engine.name!}.`);
+      }
+      const { prefix } = namesOf(project, target.stack);
+      const provideImage = (engine: Engine) => attributesImage(engine, target);
+      await interruptible((signal) =>
+        writeBackup({ group, prefix, volumes, provideImage, claim }, file, signal).finally(() =>
+          rejoinMembers(target.engines, labels, group),
+        ),
+      );
+      const megabytes = (Number(sizeOf(file)) / 2 ** 20).toFixed(1);
+      print(`Wrote ${volumes.map(({ name }) => name).join(", ")} to ${typed} (${megabytes} MB).`);
+      return 0;
+    },
+  );
 });
 
 /** Names the data that an app can write, but that is not in volumes of its group. */

@@ -1,7 +1,8 @@
 /** `npm run restore`: fills the volumes of a group from a backup. */
 import { isNamedAfter, verifyArchive } from "../lib/cluster/data/backup/archive.ts";
-import { restoreBackup } from "../lib/cluster/data/backup/restore.ts";
+import { restoreInPlace } from "../lib/cluster/data/backup/inPlace.ts";
 import { volumesToRestore } from "../lib/cluster/data/backup/selection.ts";
+import type { Claim } from "../lib/cluster/data/claim.ts";
 import { betweenChanges } from "../lib/apps/release/lock.ts";
 import type { Engine } from "../lib/docker/engine.ts";
 import { listContainers } from "../lib/docker/inventory.ts";
@@ -94,17 +95,17 @@ await command(
       labels,
       provideImage,
     };
-    const fillEmptyVolumes = async () => {
-      const restored = await interruptible((signal) =>
-        restoreBackup(file, parts, replacement, signal),
+    const fillEmptyVolumes = async (claim: Claim) => {
+      const { restored } = await interruptible((signal) =>
+        restoreInPlace({ ...replacement, previousFile: undefined, claim }, signal),
       );
       print(`Restored ${restored.join(", ")}. ${upCommand(stack)} starts ${group} with this data.`);
     };
     if (isInPlace && !(await confirmReplacement(target, replacement, yes))) return 1;
-    const lock = { engine: target.engine, labels: replacement.owner.labels };
-    await betweenChanges({ ...lock, purpose: "restore" }, async () => {
-      await settleKilledRestore(target);
-      await (isInPlace ? replaceData(target, replacement) : fillEmptyVolumes());
+    const lock = { engines: target.engines, labels: replacement.owner.labels };
+    await betweenChanges({ ...lock, purpose: "restore" }, async (claim) => {
+      await settleKilledRestore(target, claim);
+      await (isInPlace ? replaceData(target, replacement, claim) : fillEmptyVolumes(claim));
     });
     return 0;
   },

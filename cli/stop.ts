@@ -6,6 +6,7 @@ import { UserError } from "../lib/host/errors.ts";
 import { claimantOf } from "../lib/cluster/neighbourTable/demand.ts";
 import { releaseEntries } from "../lib/cluster/neighbourTable/limits.ts";
 import { betweenChanges } from "../lib/apps/release/lock.ts";
+import { withDataLock } from "../lib/cluster/data/dataLock.ts";
 import { pinNamedImages } from "../lib/docker/images/pinned.ts";
 import { deployCommands } from "./commandLines/deploy.ts";
 import { confirmDefaultStack } from "./support/stack/question.ts";
@@ -19,7 +20,7 @@ import { findKilledRestore, settleKilledRestore } from "./support/killedRestore.
 import { removeLost } from "./support/lostState.ts";
 import { refuseOtherEngine, refuseProtected } from "./support/destroyChecks.ts";
 import { recordCurrentEngine } from "./support/up.ts";
-import { print } from "../lib/host/printable.ts";
+import { print, printNote } from "../lib/host/printable.ts";
 import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 
 await command(deployCommands.stop, async ({ options, isNamed, ...selected }) => {
@@ -42,22 +43,20 @@ await command(deployCommands.stop, async ({ options, isNamed, ...selected }) => 
   // The last `up` may have been that of an earlier version, or of another file.
   for (const each of target.engines)
     await pinNamedImages(each, owner.labels, target.settings.groups);
+  const lock = { engines: target.engines, labels: owner.labels, onWait: printNote };
   if (await findKilledRestore(target))
-    await betweenChanges({ engine: target.engine, labels: owner.labels, purpose: "restore" }, () =>
-      settleKilledRestore(target),
+    await betweenChanges({ ...lock, purpose: "restore" }, (claim) =>
+      settleKilledRestore(target, claim),
     );
   if (isUp) {
-    const code = await destroy(
-      hasMoved ? await recordCurrentEngine(target) : target,
-      removesData,
-      states,
-    );
+    const current = hasMoved ? await recordCurrentEngine(target) : target;
+    const code = await withDataLock(lock, "destroy", () => destroy(current, removesData, states));
     if (code !== 0) return code;
   } else {
     // Objects that the current state created but did not record need no --state option.
     const { [stateLabel]: currentStateId = [] } = owner.labels;
     const consent = { yes, removesData, states: [...states, currentStateId].flat() };
-    const lost = await removeLost(target, consent);
+    const lost = await withDataLock(lock, "destroy", () => removeLost(target, consent));
     if (lost === undefined) return 1;
     removed.push(...lost);
   }

@@ -1,6 +1,5 @@
 /** Removes a stack's Docker objects by its state. */
 import { awaitRunningRelease } from "../../lib/apps/release/lock.ts";
-import { awaitBackup } from "../../lib/cluster/data/dataLock.ts";
 import { preparedVariable } from "../../lib/apps/teardown.ts";
 import {
   type DockerObjects,
@@ -18,7 +17,7 @@ import type { Engines } from "../../lib/docker/engine.ts";
 import { readInventories } from "../../lib/docker/inventory.ts";
 import { ownCommand } from "../../lib/host/advice.ts";
 import { UserError } from "../../lib/host/errors.ts";
-import { print, printNote } from "../../lib/host/printable.ts";
+import { print } from "../../lib/host/printable.ts";
 import { ofAnyState, type Owner, owns, stateLabel } from "../../lib/naming/labels.ts";
 import { type RecordedResource, volumeType } from "../../lib/naming/resourceTypes.ts";
 import { unlabelledData } from "./data.ts";
@@ -37,7 +36,8 @@ import {
 import { refreshOptions } from "./up.ts";
 
 /**
- * Destroys a state's resources, and the objects it created but did not record. Returns Pulumi's exit code.
+ * Destroys a state's resources, and the objects it created but did not record. Returns Pulumi's exit code. The caller
+ * holds the data lock.
  *
  * @param states the identities of other states, or `none`, whose volumes may be removed too.
  */
@@ -48,7 +48,6 @@ export async function destroy(
 ): Promise<number> {
   const { stack, env, resources, engine, engines } = target;
   const owner = ownerOf(target);
-  await awaitBackup({ engine, labels: owner.labels, onWait: printNote }, true);
   await awaitRunningRelease(owner.labels);
   await checkVolumes(target, owner);
   const found = await ownObjects(owner, engines);

@@ -1,4 +1,4 @@
-/** What the commands do about a restore in place that was killed. */
+/** What the commands do about a restore that was killed. */
 import {
   type Journal,
   readJournal,
@@ -6,6 +6,7 @@ import {
   settleRestore,
   unsettledNote,
 } from "../../lib/cluster/data/backup/journal.ts";
+import type { Claim } from "../../lib/cluster/data/claim.ts";
 import { printNote } from "../../lib/host/printable.ts";
 import { namesOf, project } from "../../lib/naming/names.ts";
 import { attributesImage } from "./attributesImage.ts";
@@ -20,9 +21,9 @@ export async function noteKilledRestore(target: Stack): Promise<void> {
   if (journal !== undefined) printNote(unsettledNote(journal));
 }
 
-/** The caller holds the lock. */
-export async function settleKilledRestore(target: Stack): Promise<void> {
+export async function settleKilledRestore(target: Stack, claim: Claim): Promise<void> {
   const journal = await settleRestore({
+    claim,
     engines: target.engines,
     owner: ownerOf(target),
     prefix: namesOf(project, target.stack).prefix,

@@ -15,6 +15,7 @@ import {
   restoreInPlace,
 } from "../../lib/cluster/data/backup/inPlace.ts";
 import { awaitReturn } from "../../lib/cluster/data/backup/rejoin.ts";
+import type { Claim } from "../../lib/cluster/data/claim.ts";
 import type { FoundContainer } from "../../lib/docker/found.ts";
 import { ownCommand, upCommand } from "../../lib/host/advice.ts";
 import { UserError } from "../../lib/host/errors.ts";
@@ -27,6 +28,8 @@ import { interruptible } from "./interruptible.ts";
 import { noteKilledRestore } from "./killedRestore.ts";
 import { confirmAtTerminal } from "./stack/question.ts";
 import type { Stack } from "./stack/state.ts";
+
+type SavingReplacement = Replacement & { readonly previousFile: string };
 
 /** Beside the backup, where the user already keeps such data. */
 export function previousFileFor(group: string, file: string): string {
@@ -42,7 +45,7 @@ function inPlaceCommand({ stack }: Stack, group: string, file: string, more = ""
 /** @throws UserError if the present data cannot be saved, or the restore would not reach it. */
 export async function confirmReplacement(
   target: Stack,
-  replacement: Replacement,
+  replacement: SavingReplacement,
   isSure: boolean,
 ): Promise<boolean> {
   const { group, file, previousFile } = replacement;
@@ -86,11 +89,14 @@ export async function confirmReplacement(
   );
 }
 
-/** The caller holds the lock. */
-export async function replaceData(target: Stack, replacement: Replacement): Promise<void> {
+export async function replaceData(
+  target: Stack,
+  replacement: SavingReplacement,
+  claim: Claim,
+): Promise<void> {
   const { group, file, previousFile } = replacement;
   const { started, hasSaved } = await interruptible((signal) =>
-    restoreInPlace(replacement, signal),
+    restoreInPlace({ ...replacement, claim }, signal),
   );
   print(`${group} has the data of ${file}.`);
   const undoAdvice = hasSaved && `To go back, run ${inPlaceCommand(target, group, previousFile)}.`;

@@ -106,10 +106,10 @@ export async function planStack<Plan, Chosen extends Topology>(
   const wanted = { ...members, services: await topology.planServices(members, layer) };
 
   const observed = isReachable
-    ? await reconcileAndObserve(cluster, wanted, choice, layer, topology)
+    ? await reconcileAndObserve(cluster, wanted, choice, layer, topology, lock)
     : undefined;
   await checkKeysAndPeers(cluster, wanted, observed);
-  await lock.releaseIfInline();
+  await lock.endPlanning();
 
   const plan = completePlan(cluster, wanted, choice, observed, lock);
   await checkWorkloadData(plan, observed?.inventory.containers);
@@ -149,9 +149,10 @@ async function reconcileAndObserve(
   { builder }: EngineChoice,
   layer: Layer<unknown>,
   topology: Topology,
+  lock: UpLock,
 ): Promise<ObservedCluster> {
   await checkEngines(cluster, wanted, builder, layer);
-  await settleKilledRestore(wanted);
+  await settleKilledRestore(wanted, lock);
   const removed = removedEngines(wanted.recorded.engineHosts, wanted.engines);
   const found = await topology.readObjects([...wanted.engines, ...removed], wanted.owner);
   const inventory = await reconcile(cluster, wanted, found, layer, topology);

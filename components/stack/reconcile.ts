@@ -29,6 +29,7 @@ import type { Layer } from "./layer.ts";
 import type { SettingsSource } from "./loadSettings.ts";
 import { isReadOnlyRun } from "./runMode.ts";
 import type { Topology } from "./topology.ts";
+import type { UpLock } from "./upLock.ts";
 
 /** Repairs what Pulumi cannot, and returns the inventory as it is afterwards; in a preview, as it would be. */
 export async function reconcile(
@@ -52,7 +53,7 @@ export async function reconcile(
 }
 
 /** Comes before the engines are read: a new container must not start on the volumes of a restore that was killed. */
-export async function settleKilledRestore(wanted: DesiredStack): Promise<void> {
+export async function settleKilledRestore(wanted: DesiredStack, lock: UpLock): Promise<void> {
   const {
     engines,
     names: { prefix },
@@ -65,7 +66,8 @@ export async function settleKilledRestore(wanted: DesiredStack): Promise<void> {
   if (isReadOnlyRun()) return void pulumi.log.warn(unsettledNote(journal));
   const builder = Promise.resolve(settings.builderImage ?? fallbacks.builderImage);
   const provideImage = (engine: Engine) => provideAttributesImage(engine, () => builder);
-  const settled = await settleRestore({ engines, owner, prefix, provideImage });
+  const claim = await lock.hold(wanted);
+  const settled = await settleRestore({ engines, owner, prefix, provideImage, claim });
   if (settled !== undefined) void pulumi.log.warn(settledNote(settled));
 }
 

@@ -1,5 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
-import { awaitBackup, lockData } from "../../lib/cluster/data/dataLock.ts";
+import type { Claim } from "../../lib/cluster/data/claim.ts";
+import {
+  awaitBackup,
+  type DataLock,
+  type HeldLock,
+  lockData,
+} from "../../lib/cluster/data/dataLock.ts";
 import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
 import { isStartedByPulumi } from "../../lib/host/packageFolder.ts";
 import { appLabel, workloadLabel } from "../../lib/naming/labels.ts";
@@ -8,27 +14,38 @@ import { isReadOnlyRun } from "./runMode.ts";
 
 /** An `up`'s hold on the lock that keeps it apart from backups, from before it inspects the engines. It usually lasts until the last change. */
 export class UpLock {
-  #unlock: (() => Promise<void>) | undefined;
+  #held: HeldLock | undefined;
 
-  async take(
-    input: Pick<DesiredStack, "settings" | "engines" | "owner" | "recorded">,
-  ): Promise<void> {
-    const { settings, engines, owner } = input;
-    if (settings.swarm === "services" || !mayHaveData(input)) return;
-    const onWait = (sentence: string) => void pulumi.log.info(sentence);
-    const lock = { engine: engines[0], labels: owner.labels, onWait };
-    if (isReadOnlyRun()) await awaitBackup(lock, false);
-    else this.#unlock = await lockData(lock, "up");
+  async take(input: LockInput & Pick<DesiredStack, "settings" | "recorded">): Promise<void> {
+    if (input.settings.swarm === "services" || !mayHaveData(input)) return;
+    if (isReadOnlyRun()) await awaitBackup(lockOf(input));
+    else await this.hold(input);
+  }
+
+  /** Takes the lock even for a stack without data, unless it is held already. */
+  async hold(input: LockInput): Promise<Claim> {
+    return (this.#held ??= await lockData(lockOf(input), "up"));
   }
 
   /** An inline program does not learn that Pulumi has stopped, and would keep the lock for as long as its process runs. */
-  async releaseIfInline(): Promise<void> {
+  async endPlanning(): Promise<void> {
+    await this.#held?.confirm();
     if (!isStartedByPulumi()) await this.release();
   }
 
   async release(): Promise<void> {
-    await this.#unlock?.();
+    await this.#held?.release();
   }
+}
+
+type LockInput = Pick<DesiredStack, "engines" | "owner">;
+
+function lockOf({ engines, owner }: LockInput): DataLock {
+  const onLoss = ({ message }: Error) => {
+    // An uncaught error ends the program. The process of an inline program is the user's.
+    if (isStartedByPulumi()) void Promise.reject(new pulumi.RunError(message));
+  };
+  return { engines, labels: owner.labels, onWait: (text) => void pulumi.log.info(text), onLoss };
 }
 
 /** Only apps and workloads have data, also those that this `up` removes. */

@@ -1,4 +1,4 @@
-import { awaitBackup } from "../cluster/data/dataLock.ts";
+import { withDataLock } from "../cluster/data/dataLock.ts";
 import { migrateAnonymousVolumes } from "../cluster/data/unnamedData.ts";
 import { refuseBlockingContainers, type TeardownInput } from "../cluster/teardown/teardown.ts";
 import { printNote } from "../host/printable.ts";
@@ -16,8 +16,9 @@ export const preparedVariable = "SERF_DESTROY_PREPARED";
 export async function prepareDestroy(input: TeardownInput): Promise<void> {
   const { labels, engines } = input;
   if (process.env[preparedVariable]) return;
-  await awaitBackup({ engine: engines[0], labels, onWait: printNote }, true);
-  await awaitRunningRelease(labels);
-  await refuseBlockingContainers(input);
-  await Promise.all(engines.map((engine) => migrateAnonymousVolumes(engine, labels)));
+  await withDataLock({ engines, labels, onWait: printNote }, "destroy", async () => {
+    await awaitRunningRelease(labels);
+    await refuseBlockingContainers(input);
+    await Promise.all(engines.map((engine) => migrateAnonymousVolumes(engine, labels)));
+  });
 }

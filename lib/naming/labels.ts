@@ -79,7 +79,7 @@ export const creatorLabel = "serf.creator";
 /** On the temporary container through which a backup or a restore reaches volumes. */
 export const copierLabel = "serf.copier";
 
-/** On the volume that holds the record of a restore in place; see `lib/cluster/data/backup/journal.ts`. */
+/** On the volume that holds the record of a restore, and on the container that keeps it; see `lib/cluster/data/backup/journal.ts`. */
 export const restoreLabel = "serf.restore";
 
 // On a job's container: the time zone and schedule in the format of `lib/settings/apps/schedule.ts`, and the timeout of

@@ -3,8 +3,9 @@
  * for it.
  */
 import { existsSync } from "node:fs";
-import { lockData } from "../../cluster/data/dataLock.ts";
-import type { Engine } from "../../docker/engine.ts";
+import type { Claim } from "../../cluster/data/claim.ts";
+import { withDataLock } from "../../cluster/data/dataLock.ts";
+import type { Engines } from "../../docker/engine.ts";
 import { printNote } from "../../host/printable.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { lockPath } from "../../naming/locks.ts";
@@ -15,16 +16,13 @@ export function withReleaseLock<T>(labels: Labels, work: () => Promise<T>): Prom
 }
 
 /** For a backup or a restore. The locks are taken in the order in which an `up` takes them. */
-export async function betweenChanges<T>(
-  { engine, labels, purpose }: { engine: Engine; labels: Labels; purpose: "backup" | "restore" },
-  work: () => Promise<T>,
+export function betweenChanges<T>(
+  { engines, labels, purpose }: { engines: Engines; labels: Labels; purpose: "backup" | "restore" },
+  work: (claim: Claim) => Promise<T>,
 ): Promise<T> {
-  const unlock = await lockData({ engine, labels, onWait: printNote }, purpose);
-  try {
-    return await withReleaseLock(labels, work);
-  } finally {
-    await unlock();
-  }
+  return withDataLock({ engines, labels, onWait: printNote }, purpose, (claim) =>
+    withReleaseLock(labels, () => work(claim)),
+  );
 }
 
 /** Waits until no release of this state runs on this machine. */

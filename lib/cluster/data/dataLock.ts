@@ -1,76 +1,144 @@
 /**
- * Keeps a backup, a restore and an `up` of one stack apart, whichever user and machine they run on. Otherwise an `up` would
- * take the members that a backup has paused for broken.
+ * Keeps the backups and restores of a stack apart from each other, and from its `up` and its destroy, whichever user and
+ * machine they run on.
  *
  * Whoever wants the lock creates an empty volume as a claim, and has the lock if it then finds no other claim. A volume
- * needs no image, so this also works for a stack that is down. Labels cannot change, so a holder renews its claim by
- * creating another. The claims lack the stack's labels, with which they would pass for its data.
+ * needs no image, so this also works for a stack that is down. Labels cannot change, so a holder shows that it lives by
+ * creating further volumes. All lack the stack's labels, with which they would pass for its data.
  */
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import { engineRetries, ignoreEngineError } from "../../docker/api.ts";
-import type { Engine } from "../../docker/engine.ts";
+import { type Engine, type Engines, requireEngine } from "../../docker/engine.ts";
 import { engineTime } from "../../docker/engineInfo.ts";
 import type { FoundVolume } from "../../docker/found.ts";
 import { listVolumes } from "../../docker/inventory.ts";
-import { createVolume, removeIfExists } from "../../docker/requests.ts";
+import { createVolume } from "../../docker/requests.ts";
+import { upCommand } from "../../host/advice.ts";
+import { UserError } from "../../host/errors.ts";
 import { poll, retry } from "../../host/poll.ts";
 import { onOneLine } from "../../host/printable.ts";
 import { startTimeOf } from "../../host/startTime.mjs";
 import { type Labels, projectLabel, stackLabel } from "../../naming/labels.ts";
+import { type Claim, mountIfExists, revokeClaim } from "./claim.ts";
 
 export interface DataLock {
-  /** The stack's first engine. */
-  readonly engine: Engine;
+  /** The first one decides who holds the lock. */
+  readonly engines: Engines;
   readonly labels: Labels;
   /** Gets a sentence when a wait begins. */
   readonly onWait: (sentence: string) => void;
+  /** Is called when a renewal finds the claim removed. Default: the holder's next step fails. */
+  readonly onLoss?: (error: UserError) => void;
 }
 
-type Purpose = "backup" | "restore" | "up";
+export interface HeldLock extends Claim {
+  readonly release: () => Promise<void>;
+}
 
-/** In milliseconds. A process on another machine counts as killed when its claim is that old. */
+type Purpose = "backup" | "restore" | "up" | "destroy";
+
+/** In milliseconds. A process on another machine counts as killed when its newest volume is that old. */
 const [renewalInterval, maxClaimAge] = [10_000, 60_000];
 
-/** Waits for the lock. @returns the function that releases it. */
-export async function lockData(lock: DataLock, purpose: Purpose): Promise<() => Promise<void>> {
-  const { engine } = lock;
-  const own = new Set<string>();
+/** Waits for the lock. */
+export async function lockData(lock: DataLock, purpose: Purpose): Promise<HeldLock> {
+  const [first, ...others] = lock.engines;
+  const claim = `serf-lock-${randomUUID()}`;
+  const labels = claimLabels(lock, purpose, claim);
+  const create = (engine: Engine, name: string) =>
+    retry(() => createVolume(engine, name, labels), engineRetries);
+  const isForeign = (volume: FoundVolume) => holderOf(volume) !== claim;
+  const confirm = async () => {
+    if ((await listClaims(lock, first)).some(({ name }) => name === claim)) return;
+    throw new UserError(
+      `This ${purpose} has lost the stack's lock, and has stopped: another command takes over after a minute without a ` +
+        `sign of life. Run ${upCommand()}, which starts whatever is still stopped.`,
+    );
+  };
+
+  await Promise.all(others.map(requireEngine));
+  await awaitNone(lock, async () => {
+    await create(first, claim);
+    const { live, abandoned } = await readClaims(lock);
+    // Pulumi's own lock keeps an `up` and a destroy apart.
+    const rivals = live.filter(
+      (other) =>
+        isForeign(other) &&
+        (copies(purpose) || [purpose, "backup", "restore"].includes(purposeOf(other))),
+    );
+    const remaining = [...rivals, ...(await revokeAll(abandoned.filter(isForeign)))];
+    if (remaining.length > 0) await revokeClaim(first, claim);
+    return remaining;
+  });
+
+  let renewals: string[] = [];
   const withdraw = async (names: readonly string[]) => {
-    for (const name of names) if (await removeClaim(engine, name)) own.delete(name);
+    for (const name of names)
+      if (await revokeClaim(first, name)) renewals = renewals.filter((other) => other !== name);
   };
   const renew = async () => {
-    const [name, previous] = [`serf-lock-${randomUUID()}`, [...own]];
-    own.add(name);
-    await retry(() => createVolume(engine, name, claimLabels(lock, purpose)), engineRetries);
+    await confirm();
+    const [name, previous] = [`serf-lock-${randomUUID()}`, renewals];
+    renewals = [...previous, name];
+    await create(first, name);
     await withdraw(previous);
   };
-  const tryToLock = async () => {
-    await renew();
-    const others = (await liveClaims(lock, true)).filter(({ name }) => !own.has(name));
-    if (others.length > 0) await withdraw([...own]);
-    return others;
-  };
-  await awaitNone(lock, tryToLock);
   let renewal = Promise.resolve();
   const timer = setInterval(() => {
-    renewal = renewal.then(renew).catch(ignoreEngineError);
+    renewal = renewal.then(renew).catch((error: unknown) => {
+      if (error instanceof UserError) {
+        clearInterval(timer);
+        lock.onLoss?.(error);
+      } else ignoreEngineError(error);
+    });
   }, renewalInterval).unref();
-  return async () => {
+  // What cannot be removed counts until this process ends, or it is too old.
+  const release = async () => {
     clearInterval(timer);
     await renewal;
-    await withdraw([...own]);
+    for (const engine of lock.engines.toReversed()) await revokeClaim(engine, claim);
+    await withdraw(renewals);
   };
+
+  try {
+    for (const engine of others) {
+      await create(engine, claim);
+      await awaitNone(lock, async () => {
+        const earlier = (await listClaims(lock, engine)).filter(isForeign);
+        // Otherwise those could be a successor's.
+        await confirm();
+        return await revokeAll(earlier);
+      });
+    }
+  } catch (error) {
+    await release();
+    throw error;
+  }
+  return { mounts: [mountIfExists(claim, "/claim")], confirm, release };
 }
 
-/**
- * Waits for a running backup or restore, without taking the lock.
- *
- * @param mayChange whether the claims of killed processes are removed.
- */
-export function awaitBackup(lock: DataLock, mayChange: boolean): Promise<void> {
+/** Runs `work` with the lock. If that is lost, the error says so, and not which step has failed because of it. */
+export async function withDataLock<T>(
+  lock: DataLock,
+  purpose: Purpose,
+  work: (claim: Claim) => Promise<T>,
+): Promise<T> {
+  const held = await lockData(lock, purpose);
+  try {
+    return await work(held);
+  } catch (error) {
+    await held.confirm().catch(ignoreEngineError);
+    throw error;
+  } finally {
+    await held.release();
+  }
+}
+
+/** Waits for a running backup or restore, and changes nothing. */
+export function awaitBackup(lock: DataLock): Promise<void> {
   return awaitNone(lock, async () =>
-    (await liveClaims(lock, mayChange)).filter(({ labels }) => labels[purposeLabel] !== "up"),
+    (await readClaims(lock)).live.filter((claim) => copies(purposeOf(claim))),
   );
 }
 
@@ -79,9 +147,11 @@ async function awaitNone({ onWait }: DataLock, read: () => Promise<FoundVolume[]
   await poll(read, {
     until: (claims) => claims.length === 0,
     between: ([claim]) => {
-      const { [purposeLabel]: purpose = "", [hostLabel]: host = "" } = claim!.labels;
+      const host = claim!.labels[hostLabel] ?? "";
       if (!isExplained)
-        onWait(onOneLine(`Waiting for the ${purpose} of this stack that runs on ${host}.`));
+        onWait(
+          onOneLine(`Waiting for the ${purposeOf(claim!)} of this stack that runs on ${host}.`),
+        );
       isExplained = true;
     },
     // Two that ask at the same moment both withdraw, and must not ask together again.
@@ -90,6 +160,7 @@ async function awaitNone({ onWait }: DataLock, read: () => Promise<FoundVolume[]
 }
 
 const lockLabel = "serf.lock";
+const holderLabel = "serf.lock.holder";
 const purposeLabel = "serf.lock.purpose";
 const hostLabel = "serf.lock.host";
 const bootLabel = "serf.lock.boot";
@@ -99,36 +170,48 @@ const startLabel = "serf.lock.start";
 /** Without the state's identity: a restore may precede the state. */
 const lockName = ({ labels }: DataLock): string => `${labels[projectLabel]}/${labels[stackLabel]}`;
 
-/** Host names repeat. The start of process 1 also tells machines apart, and containers on one machine. */
-const thisBoot = (): string => String(startTimeOf(1));
+const holderOf = ({ name, labels }: FoundVolume): string => labels[holderLabel] ?? name;
+const purposeOf = ({ labels }: FoundVolume): string => labels[purposeLabel] ?? "";
+const copies = (purpose: string): boolean => purpose === "backup" || purpose === "restore";
 
-function claimLabels(lock: DataLock, purpose: Purpose): Record<string, string> {
+/**
+ * Host names repeat. The start of process 1 also tells machines apart, and containers on one machine. Where it is not
+ * known, every claim counts as another machine's.
+ */
+const thisBoot = (): string | undefined =>
+  process.platform === "linux" ? startTimeOf(1) : undefined;
+
+function claimLabels(lock: DataLock, purpose: Purpose, holder: string): Record<string, string> {
   return {
     [lockLabel]: lockName(lock),
+    [holderLabel]: holder,
     [purposeLabel]: purpose,
     [hostLabel]: hostname(),
-    [bootLabel]: thisBoot(),
+    [bootLabel]: thisBoot() ?? "",
     [pidLabel]: String(process.pid),
     [startLabel]: String(startTimeOf(process.pid)),
   };
 }
 
-async function liveClaims(lock: DataLock, mayChange: boolean): Promise<FoundVolume[]> {
-  const { engine } = lock;
+async function listClaims(lock: DataLock, engine: Engine): Promise<FoundVolume[]> {
   const volumes = await retry(() => listVolumes(engine), engineRetries);
-  const claims = volumes.filter(({ labels }) => labels[lockLabel] === lockName(lock));
-  const now = await engineTime(engine);
-  const isAlive = ({ labels, created = now }: FoundVolume) =>
+  return volumes.filter(({ labels }) => labels[lockLabel] === lockName(lock));
+}
+
+async function readClaims(lock: DataLock): Promise<Record<"live" | "abandoned", FoundVolume[]>> {
+  const claims = await listClaims(lock, lock.engines[0]);
+  const now = await engineTime(lock.engines[0]);
+  const showsLife = ({ labels, created = now }: FoundVolume) =>
     labels[hostLabel] === hostname() && labels[bootLabel] === thisBoot()
       ? startTimeOf(Number(labels[pidLabel])) === labels[startLabel]
       : now - created < maxClaimAge;
-  const abandoned = mayChange ? claims.filter((claim) => !isAlive(claim)) : [];
-  await Promise.all(abandoned.map(({ name }) => removeClaim(engine, name)));
-  return claims.filter(isAlive);
+  const holders = claims.filter(showsLife).map(holderOf);
+  const live = claims.filter((claim) => holders.includes(holderOf(claim)));
+  return { live, abandoned: claims.filter((claim) => !live.includes(claim)) };
 }
 
-/** @returns false if the request fails. The claim then counts until its process ends, or it is too old. */
-async function removeClaim(engine: Engine, name: string): Promise<boolean> {
-  const removal = removeIfExists(engine, `/volumes/${name}`).then(() => true);
-  return (await removal.catch(ignoreEngineError)) ?? false;
+/** @returns those that are still there. */
+async function revokeAll(claims: readonly FoundVolume[]): Promise<FoundVolume[]> {
+  const areGone = await Promise.all(claims.map(({ engine, name }) => revokeClaim(engine, name)));
+  return claims.filter((_, index) => !areGone[index]);
 }

@@ -12,6 +12,7 @@ import { randomNumbers } from "../../support/random.ts";
 import { attributesImage } from "../support/backups.ts";
 import { busyboxImage } from "../support/baseImages.ts";
 import { temporaryFolder } from "../support/stack.ts";
+import { noClaim } from "../../support/noClaim.ts";
 
 // A backup has the files of one moment or does not exist, whenever a container that writes to them starts.
 
@@ -44,6 +45,7 @@ const source: BackupSource = {
   prefix,
   volumes: [{ name: volume, labels: {}, engine }],
   provideImage: attributesImage,
+  claim: noClaim,
 };
 
 /** Runs `work` once, before the first request that matches. */

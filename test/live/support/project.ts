@@ -17,7 +17,7 @@ import { clientEngine } from "../../../lib/docker/engine.ts";
 import { parseMembers } from "./serfMembers.ts";
 import { terminateAgent } from "../../../lib/serf/process.ts";
 import { runningAgents } from "../../../lib/serf/stackAgent.ts";
-import { copierLabel, labelsOf, stateLabel } from "../../../lib/naming/labels.ts";
+import { labelsOf, stateLabel } from "../../../lib/naming/labels.ts";
 import type { Member } from "../../../lib/serf/members.ts";
 import { namesOf } from "../../../lib/naming/names.ts";
 import { run } from "../../../lib/host/run.ts";
@@ -26,7 +26,7 @@ import {
   readObjects,
   statesOfObjects,
 } from "../../../lib/cluster/observe/leftovers.ts";
-import { awaitBackup } from "../../../lib/cluster/data/dataLock.ts";
+import { lockData } from "../../../lib/cluster/data/dataLock.ts";
 import { claimantOf } from "../../../lib/cluster/neighbourTable/demand.ts";
 import { releaseEntries } from "../../../lib/cluster/neighbourTable/limits.ts";
 import { removeKeptTags } from "../../../lib/docker/images/keptTags.ts";
@@ -258,15 +258,17 @@ export async function removeRemains(...stacks: readonly string[]): Promise<void>
 export async function removeRemainsIn(project: string, stack: string): Promise<void> {
   const engine = clientEngine();
   const labels = labelsOf(project, stack);
-  await awaitBackup({ engine, labels, onWait: () => undefined }, true);
+  await (
+    await lockData({ engines: [engine], labels, onWait: () => undefined }, "destroy")
+  ).release();
   const objects = await readObjects(labels, [engine]);
   // What a killed restore leaves.
-  for (const { name } of objects.volumes) {
-    for (const { id } of await findContainers(engine, { label: [copierLabel], volume: [name] }))
-      await removeIfExists(engine, `/containers/${id}?force=1`);
+  for (const outcome of ["old", "new"]) {
+    const journal = `${namesOf(project, stack).prefix}.restore-${outcome}`;
+    for (const { id } of await findContainers(engine, { volume: [journal] }))
+      await removeIfExists(engine, `/containers/${id}`);
+    await removeIfExists(engine, `/volumes/${journal}`);
   }
-  for (const outcome of ["old", "new"])
-    await removeIfExists(engine, `/volumes/${namesOf(project, stack).prefix}.restore-${outcome}`);
   const agents = runningAgents(namesOf(project, stack).host);
   await Promise.all(agents.map((agent) => terminateAgent(agent)));
   await removeObjects(labels, objects);

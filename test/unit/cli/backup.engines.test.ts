@@ -3,6 +3,7 @@ import { invoke } from "../../support/invoke.ts";
 import { readdirSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test, vi } from "vitest";
+import { noClaim } from "../../support/noClaim.ts";
 import "../../../cli/backup.ts";
 import "../../../cli/restore.ts";
 import type { Engines } from "../../../lib/docker/engine.ts";
@@ -13,7 +14,7 @@ import { temporaryFolder } from "../support/temporaryFolder.ts";
 // A group whose volumes are on several engines.
 
 vi.mock(import("../../../lib/apps/release/lock.ts"), () => ({
-  betweenChanges: <T>(_: unknown, work: () => Promise<T>) => work(),
+  betweenChanges: <T>(_: unknown, work: (claim: typeof noClaim) => Promise<T>) => work(noClaim),
 }));
 vi.mock(import("../../../cli/support/attributesImage.ts"), () => ({
   attributesImage: () => Promise.resolve("attributes"),

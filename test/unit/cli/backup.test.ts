@@ -4,6 +4,7 @@ import { invoke } from "../../support/invoke.ts";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test, vi } from "vitest";
+import { noClaim } from "../../support/noClaim.ts";
 import "../../../cli/backup.ts";
 import { verifyArchive } from "../../../lib/cluster/data/backup/archive.ts";
 import { labels } from "../support/cluster.ts";
@@ -13,9 +14,9 @@ import { temporaryFolder } from "../support/temporaryFolder.ts";
 const lock = vi.hoisted(() => ({ isHeld: false }));
 
 vi.mock(import("../../../lib/apps/release/lock.ts"), () => ({
-  betweenChanges: <T>(_: unknown, work: () => Promise<T>) => {
+  betweenChanges: <T>(_: unknown, work: (claim: typeof noClaim) => Promise<T>) => {
     lock.isHeld = true;
-    return work().finally(() => (lock.isHeld = false));
+    return work(noClaim).finally(() => (lock.isHeld = false));
   },
 }));
 vi.mock(import("../../../cli/support/attributesImage.ts"), () => ({

@@ -4,6 +4,7 @@ import { invoke } from "../../support/invoke.ts";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { beforeEach, expect, test, vi } from "vitest";
+import { noClaim } from "../../support/noClaim.ts";
 import "../../../cli/restore.ts";
 import { findUnhealthy } from "../../../lib/apps/siteHealth.ts";
 import type { Engines } from "../../../lib/docker/engine.ts";
@@ -13,7 +14,7 @@ import { type FakeContainer, refusal } from "../support/fakeEngine.ts";
 import { stateOf, types } from "../support/mocks.ts";
 
 vi.mock(import("../../../lib/apps/release/lock.ts"), () => ({
-  betweenChanges: <T>(_: unknown, work: () => Promise<T>) => work(),
+  betweenChanges: <T>(_: unknown, work: (claim: typeof noClaim) => Promise<T>) => work(noClaim),
 }));
 vi.mock(import("../../../cli/support/attributesImage.ts"), () => ({
   attributesImage: () => Promise.resolve("attributes"),
@@ -45,7 +46,7 @@ beforeEach(async () => {
   [engine, actions] = [new CopyingEngine(), []];
   const create = engine.answers["POST /containers/create"]!;
   engine.answers["POST /containers/create"] = (request) => {
-    actions.push((request.body as { Cmd: string[] }).Cmd[0]!);
+    actions.push(...((request.body as { Cmd?: string[] }).Cmd?.slice(0, 1) ?? []));
     return create(request);
   };
   engine.fill(volume, { rows: "damaged" }, labels);
@@ -63,7 +64,9 @@ const restore = (args = ["--in-place", "--yes"], engines: Engines = [engine]) =>
   });
 
 const states = () =>
-  engine.containers.map(({ name, state, restartPolicy }) => `${name} ${state} ${restartPolicy}`);
+  engine.containers
+    .filter(({ labels }) => !("serf.restore" in labels))
+    .map(({ name, state, restartPolicy }) => `${name} ${state} ${restartPolicy}`);
 
 async function expectRefusal(result: Promise<number>, message: string): Promise<void> {
   await expect(result).rejects.toThrow(message);
@@ -137,6 +140,14 @@ test.each([
   expect(actions).toEqual(expected);
   expect(states()).toEqual(["db running always"]);
   expect(Object.keys(engine.data)).toEqual([volume]);
+});
+
+test("the restore is undone if somebody starts a user of the volume meanwhile", async () => {
+  engine.duringCopy = (direction) => {
+    if (direction === "in") engine.containers[0]!.state = "running";
+  };
+  await expect(restore()).rejects.toThrow("db ran during the copy, so nothing was restored");
+  expect(actions.at(-1)).toBe("put-back");
 });
 
 test("if the previous data cannot be put back, nothing starts until a later command has done that", async () => {

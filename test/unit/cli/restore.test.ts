@@ -2,6 +2,7 @@ import { backupFile, CopyingEngine } from "../lib/cluster/data/backup/copying.ts
 import { type GivenStack, invoke } from "../../support/invoke.ts";
 import { readFileSync, writeFileSync } from "node:fs";
 import { beforeEach, expect, test, vi } from "vitest";
+import { noClaim } from "../../support/noClaim.ts";
 import "../../../cli/restore.ts";
 import type { Manifest } from "../../../lib/cluster/data/backup/archive.ts";
 import { labels } from "../support/cluster.ts";
@@ -9,10 +10,14 @@ import { labels } from "../support/cluster.ts";
 const lock = vi.hoisted(() => ({ isHeld: false }));
 
 vi.mock(import("../../../lib/apps/release/lock.ts"), () => ({
-  betweenChanges: <T>(_: unknown, work: () => Promise<T>) => {
+  betweenChanges: <T>(_: unknown, work: (claim: typeof noClaim) => Promise<T>) => {
     lock.isHeld = true;
-    return work().finally(() => (lock.isHeld = false));
+    return work(noClaim).finally(() => (lock.isHeld = false));
   },
+}));
+
+vi.mock(import("../../../cli/support/attributesImage.ts"), () => ({
+  attributesImage: () => Promise.resolve("attributes"),
 }));
 
 const volume = "serf-test-db-1-data";

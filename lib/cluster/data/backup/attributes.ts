@@ -66,10 +66,13 @@ export async function runAttributes(
   await startContainer(engine, container);
   signal.throwIfAborted();
   // After an interruption, the removal of the container ends the request.
-  await Promise.race([awaitExitCode(engine, container, runTimeout), once(signal, "abort")]);
+  const code = await Promise.race([
+    awaitExitCode(engine, container, runTimeout),
+    once(signal, "abort"),
+  ]);
   signal.throwIfAborted();
   const [file] = await filesOfArchive(await getArchive(engine, container, "/report.json"));
-  if (file === undefined) throw new Error("the program that copies them was killed");
+  if (code !== 0 || file === undefined) throw new Error("its helper container was killed");
   const report = JSON.parse(file.content.toString()) as AttributeReport;
   if (report.error !== undefined) throw new Error(onOneLine(report.error));
   return report;

@@ -10,6 +10,7 @@ import type { FoundVolume } from "../../../docker/found.ts";
 import { UserError } from "../../../host/errors.ts";
 import { printNote } from "../../../host/printable.ts";
 import { pathLabel } from "../../../naming/labels.ts";
+import type { Claim } from "../claim.ts";
 import { type Manifest, manifestFile, rootFolder, verifyArchive } from "./archive.ts";
 import { omissionsOf, type ProvideImage, runAttributes, withoutAcl } from "./attributes.ts";
 import { parseIdMap } from "./owners.ts";
@@ -23,6 +24,7 @@ export interface BackupSource {
   readonly prefix: string;
   readonly volumes: readonly FoundVolume[];
   readonly provideImage: ProvideImage;
+  readonly claim: Claim;
 }
 
 /** The file exists only once the backup is complete and verified, and is never overwritten. */
@@ -76,8 +78,9 @@ async function writeArchive(
     signal.throwIfAborted();
     parts.push({ engine, volumes, image });
   }
+  const written = parts.map((part) => ({ ...part, volumes: part.volumes.map(({ name }) => name) }));
   await withContainers(source, parts, (open) =>
-    whileAllPaused(open, async () => {
+    whilePaused(written, source.claim, async () => {
       for (const position of open.keys()) await copyPart(source, open, position, file, signal);
     }),
   );
@@ -92,21 +95,12 @@ function withContainers<T>(
   const { engine, volumes, image } = part;
   return withVolumes(
     engine,
+    source.claim,
     new Map(volumes.map(({ name }) => [shortName(source, name), name])),
     (container) =>
       withContainers(source, others, (open) => work([{ ...part, container }, ...open])),
     image instanceof Error ? undefined : { image, command: ["save"] },
   );
-}
-
-/** Members that replicate their data agree only if none runs between the first copy and the last. */
-function whileAllPaused(
-  [part, ...others]: readonly OpenPart[],
-  copyAll: () => Promise<void>,
-): Promise<void> {
-  if (part === undefined) return copyAll();
-  const names = part.volumes.map(({ name }) => name);
-  return whilePaused(part.engine, names, part.image, () => whileAllPaused(others, copyAll));
 }
 
 async function copyPart(

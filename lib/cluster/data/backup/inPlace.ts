@@ -1,7 +1,7 @@
-/** Replaces the data in a group's volumes with that of a backup, while the rest of the stack keeps running. */
+/** Gives a group's volumes all the data of a backup or none of it, while the rest of the stack keeps running. */
 import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
-import type { Engine } from "../../../docker/engine.ts";
+import { type Engine, engineNamed } from "../../../docker/engine.ts";
 import type { FoundContainer, FoundVolume } from "../../../docker/found.ts";
 import { findContainers, inspect, listOwnContainers } from "../../../docker/inventory.ts";
 import { upCommand } from "../../../host/advice.ts";
@@ -29,13 +29,17 @@ import {
 } from "./journal.ts";
 import {
   existingVolumes,
+  refuseUnlessEmpty,
   restoreBackup,
   type RestoredPart,
   type RestoreTarget,
 } from "./restore.ts";
+import { whilePaused } from "./writers.ts";
 
-export interface Replacement extends RestoreSite, RestoreTarget, Pick<Journal, "group" | "file"> {
-  readonly previousFile: string;
+export interface Replacement
+  extends Omit<RestoreSite & RestoreTarget, "claim">, Pick<Journal, "group" | "file"> {
+  /** Gets the present data. Undefined: the volumes must have none. */
+  readonly previousFile: string | undefined;
   readonly parts: readonly RestoredPart[];
 }
 
@@ -96,19 +100,29 @@ async function findUsers(
 }
 
 /**
- * The caller holds the lock, and has settled any earlier restore. After an error the group has its previous data.
+ * The caller has settled any earlier restore. After an error the group has its previous data.
  *
- * @returns the containers that were started again, and whether there was data to save in `previousFile`.
+ * @returns the names of the volumes, the containers that were started again, and whether there was data to save in `previousFile`.
  */
-export async function restoreInPlace(replacement: Replacement, signal: AbortSignal) {
-  const { group, file, previousFile, parts, provideImage } = replacement;
+export async function restoreInPlace(
+  replacement: Replacement & Pick<RestoreSite, "claim">,
+  signal: AbortSignal,
+) {
+  const { group, file, previousFile, parts, provideImage, claim } = replacement;
   if ((await readJournal(replacement.engines, replacement.prefix)) !== undefined)
     throw new UserError(
       "Another state's restore of this stack has not ended, so nothing was restored.",
     );
-  // It may have to be built, which must not add to the downtime.
-  for (const { engine } of parts) await provideImage(engine);
+  if (previousFile === undefined)
+    for (const part of parts) await refuseUnlessEmpty(part, replacement);
   const affected = await findAffected(replacement);
+  // The image may have to be built, which must not add to the downtime.
+  const written = await Promise.all(
+    affected.map(async ({ engine: name, replaced, added }) => {
+      const engine = engineNamed(replacement.engines, name);
+      return { engine, volumes: [...replaced, ...added], image: await provideImage(engine) };
+    }),
+  );
   const volumes = affected.flatMap(({ volumes }) => volumes);
   const journal: Journal = {
     id: randomUUID(),
@@ -131,21 +145,28 @@ export async function restoreInPlace(replacement: Replacement, signal: AbortSign
   try {
     await writeJournal(replacement, journal);
     await stopUsers(replacement, journal);
-    if (volumes.length > 0) {
-      print(`Saving the present data in ${previousFile}.`);
-      await writeBackup({ ...replacement, volumes }, previousFile, signal);
+    if (journal.previousFile !== undefined) {
+      print(`Saving the present data in ${journal.previousFile}.`);
+      await writeBackup({ ...replacement, volumes }, journal.previousFile, signal);
     }
     print(`Restoring ${file}.`);
-    await changeVolumes(replacement, journal, "set-aside");
-    await restoreBackup(file, parts, { ...replacement, isInPlace: true }, signal);
-    await changeVolumes(replacement, journal, "sync");
+    const swap = async () => {
+      await changeVolumes(replacement, journal, "set-aside");
+      await restoreBackup(file, parts, replacement, signal);
+      await changeVolumes(replacement, journal, "sync");
+    };
+    // Docker cannot refuse the start of a container, by hand or by a command that has lost the lock.
+    await whilePaused(written, claim, swap, "nothing was restored");
     signal.throwIfAborted();
   } catch (error) {
     const reason = signal.aborted ? "Interrupted" : (error as Error).message.replace(/\.$/, "");
     await endRestore(replacement, journal).catch((failure: unknown) => {
       throw new UserError(`${reason}. ${(failure as Error).message}`);
     });
-    const copy = existsSync(previousFile) ? ` You no longer need its copy, ${previousFile}.` : "";
+    const copy =
+      previousFile && existsSync(previousFile)
+        ? ` You no longer need its copy, ${previousFile}.`
+        : "";
     throw new UserError(`${reason}. ${describeOutcome(journal)}${copy}`);
   }
   const complete: Journal = { ...journal, outcome: "new" };
@@ -157,7 +178,8 @@ export async function restoreInPlace(replacement: Replacement, signal: AbortSign
   await endRestore(replacement, complete);
   const users = affected.flatMap(({ users }) => users);
   return {
+    restored: written.flatMap(({ volumes }) => volumes),
     started: users.filter(({ wasRunning }) => wasRunning).map(({ found }) => found),
-    hasSaved: volumes.length > 0,
+    hasSaved: journal.previousFile !== undefined,
   };
 }

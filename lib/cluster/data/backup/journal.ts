@@ -1,12 +1,12 @@
 /**
- * The record of a restore in place, from which any process can end that restore with the old data or the new.
+ * The record of a restore, from which any process can end that restore with the old data or the new.
  *
  * It is a label of an empty volume, whose name says which data counts. The volume lacks the stack's labels, so that it
- * stays with the data when the stack is destroyed.
+ * stays with the data when the stack is destroyed. A container that never starts keeps `docker volume prune` from it.
  */
 import { ignoreRemoved } from "../../../docker/api.ts";
 import { setRestartPolicy } from "../../../docker/containerChanges.ts";
-import { type Engine, engineNamed, type Engines, listOnEach } from "../../../docker/engine.ts";
+import { engineNamed, type Engines, listOnEach } from "../../../docker/engine.ts";
 import {
   findContainers,
   isManagedContainer,
@@ -14,7 +14,7 @@ import {
   listVolumes,
 } from "../../../docker/inventory.ts";
 import {
-  createVolume,
+  createContainer,
   removeIfExists,
   startContainer,
   stopContainer,
@@ -29,8 +29,9 @@ import {
   restoreLabel,
   stateLabel,
 } from "../../../naming/labels.ts";
+import { type Claim, mountIfExists } from "../claim.ts";
 import { type ProvideImage, runAttributes } from "./attributes.ts";
-import { withVolumes } from "./transfer.ts";
+import { createHelper, removeTemporary, withVolumes } from "./transfer.ts";
 
 export interface Journal {
   readonly id: string;
@@ -62,13 +63,29 @@ export interface RestoreSite {
   /** The stack's prefix of names. */
   readonly prefix: string;
   readonly provideImage: ProvideImage;
+  readonly claim: Claim;
 }
 
 const volumeOf = (prefix: string, outcome: Journal["outcome"]) => `${prefix}.restore-${outcome}`;
 
-export function writeJournal({ engines, prefix }: RestoreSite, journal: Journal): Promise<void> {
-  const labels = { [restoreLabel]: JSON.stringify(journal) };
-  return createVolume(engines[0], volumeOf(prefix, journal.outcome), labels);
+/** Each engine with a part gets a copy. A helper container creates the volume, so that this needs the claim. */
+export async function writeJournal(
+  { engines, prefix, provideImage, claim }: RestoreSite,
+  journal: Journal,
+): Promise<void> {
+  const [Source, Target] = [volumeOf(prefix, journal.outcome), "/journal"];
+  const VolumeOptions = { Labels: { [restoreLabel]: JSON.stringify(journal) } };
+  for (const part of journal.parts) {
+    const engine = engineNamed(engines, part.engine);
+    const Image = await provideImage(engine);
+    const Mounts = [{ Type: "volume", Source, Target, VolumeOptions }];
+    const helper = await createHelper(engine, claim, { Image, HostConfig: { Mounts } });
+    await createContainer(engine, {
+      Image,
+      Labels: { [restoreLabel]: journal.id },
+      HostConfig: { NetworkMode: "none", Mounts: [mountIfExists(Source, Target)] },
+    }).finally(() => removeTemporary(engine, "container", helper));
+  }
 }
 
 /** Undefined unless a restore is running or was killed. */
@@ -81,10 +98,14 @@ export async function readJournal(engines: Engines, prefix: string): Promise<Jou
 }
 
 /** Stops the users so that neither a restart of Docker nor the job scheduler starts one. */
-export async function stopUsers({ engines }: RestoreSite, { parts }: Journal): Promise<void> {
+export async function stopUsers(
+  { engines, claim }: RestoreSite,
+  { parts }: Journal,
+): Promise<void> {
   for (const part of parts) {
     const engine = engineNamed(engines, part.engine);
     const stop = async ({ id, restartsAlways }: JournalPart["users"][number]) => {
+      await claim.confirm();
       if (restartsAlways) await setRestartPolicy(engine, id, "no").catch(ignoreRemoved);
       await stopContainer(engine, id);
     };
@@ -95,7 +116,7 @@ export async function stopUsers({ engines }: RestoreSite, { parts }: Journal): P
 
 /** Runs an action of `components/cluster/images/attributes/aside.go` on the volumes that exist. */
 export async function changeVolumes(
-  { engines, provideImage }: RestoreSite,
+  { engines, provideImage, claim }: RestoreSite,
   { id, parts }: Journal,
   action: "set-aside" | "sync" | "put-back" | "discard",
 ): Promise<void> {
@@ -107,6 +128,7 @@ export async function changeVolumes(
     if (present.length === 0) continue;
     await withVolumes(
       engine,
+      claim,
       new Map(present.map(({ name }) => [name, name])),
       (container) => runAttributes(engine, container, new AbortController().signal),
       { image: await provideImage(engine), command: [action, id] },
@@ -114,7 +136,7 @@ export async function changeVolumes(
   }
 }
 
-/** {@link endRestore} for a process that was killed. The caller holds the lock, so that restore no longer runs. */
+/** {@link endRestore} for a process that was killed, or has lost its claim. */
 export async function settleRestore(site: RestoreSite): Promise<Journal | undefined> {
   const { engines, owner, prefix } = site;
   const journal = await readJournal(engines, prefix);
@@ -123,6 +145,8 @@ export async function settleRestore(site: RestoreSite): Promise<Journal | undefi
   const containers = await listContainers(engines[0], ofAnyState(owner.labels));
   const states = containers.filter(isManagedContainer).map(({ labels }) => labels[stateLabel]);
   if (states.some((state) => state !== owner.labels[stateLabel])) return undefined;
+  // It may have stopped before each engine had its copy.
+  await writeJournal(site, journal);
   await endRestore(site, journal);
   return journal;
 }
@@ -138,28 +162,38 @@ export async function endRestore(site: RestoreSite, journal: Journal): Promise<v
 }
 
 async function cleanUp(site: RestoreSite, journal: Journal): Promise<void> {
-  const { engines, prefix } = site;
+  const { engines, prefix, claim } = site;
   const isUndone = journal.outcome === "old";
   // Somebody may have started one by hand.
   if (isUndone) await stopUsers(site, journal);
   for (const { engine: name, replaced, added } of journal.parts) {
     const engine = engineNamed(engines, name);
-    // These outlive a killed process, and may still be writing.
-    const filters = { label: [copierLabel], volume: [...replaced, ...added] };
-    for (const { id } of await findContainers(engine, filters))
-      await removeIfExists(engine, `/containers/${id}?force=1`);
+    // Those of an earlier version have no claim with which they would have been removed.
+    const copiers = await findContainers(engine, {
+      label: [copierLabel],
+      volume: [...replaced, ...added],
+    });
+    await claim.confirm();
+    for (const { id } of copiers) await removeIfExists(engine, `/containers/${id}?force=1`);
     for (const volume of isUndone ? added : []) await removeIfExists(engine, `/volumes/${volume}`);
   }
   await changeVolumes(site, journal, isUndone ? "put-back" : "discard");
-  for (const part of journal.parts) await startUsers(engineNamed(engines, part.engine), part);
+  for (const part of journal.parts) await startUsers(site, part);
+  // The journal of a later restore has the same name, but is kept by other containers.
+  for (const { engine, id } of await listOnEach(engines, (engine) =>
+    listContainers(engine, { [restoreLabel]: journal.id }),
+  ))
+    await removeIfExists(engine, `/containers/${id}`);
   for (const outcome of ["old", "new"] as const) {
     for (const engine of engines)
       await removeIfExists(engine, `/volumes/${volumeOf(prefix, outcome)}`);
   }
 }
 
-async function startUsers(engine: Engine, { users }: JournalPart): Promise<void> {
-  for (const { id, wasRunning, restartsAlways } of users.toReversed()) {
+async function startUsers({ engines, claim }: RestoreSite, part: JournalPart): Promise<void> {
+  const engine = engineNamed(engines, part.engine);
+  for (const { id, wasRunning, restartsAlways } of part.users.toReversed()) {
+    await claim.confirm();
     if (restartsAlways) await setRestartPolicy(engine, id, "always").catch(ignoreRemoved);
     if (!wasRunning) continue;
     // The data is whole, so one that cannot start must not keep an `up` from replacing it.

@@ -8,6 +8,7 @@ import { on } from "node:events";
 import type { Engine } from "../../../docker/engine.ts";
 import { frameReader } from "../../../docker/frames.ts";
 import { startContainer } from "../../../docker/requests.ts";
+import type { Claim } from "../claim.ts";
 import { createHelper, removeTemporary } from "./transfer.ts";
 
 /** Resumes the processes, and returns whether they were paused until then. */
@@ -18,10 +19,11 @@ const [heartbeatInterval, answerTimeout] = [5000, 60_000];
 
 export async function pauseProcesses(
   engine: Engine,
+  claim: Claim,
   image: string,
   container: string,
 ): Promise<Resume> {
-  const helper = await createHelper(engine, {
+  const helper = await createHelper(engine, claim, {
     Image: image,
     Cmd: ["pause", container],
     // The input ends with the connection, so also when this process is killed.

@@ -1,4 +1,4 @@
-/** Fills new or empty volumes from a backup. */
+/** Fills new or empty volumes from a backup. `inPlace.ts` undoes that if it fails. */
 import { createReadStream } from "node:fs";
 import { normalize } from "node:path/posix";
 import { pipeline } from "node:stream/promises";
@@ -7,7 +7,7 @@ import { extract } from "tar-stream";
 import type { Engine } from "../../../docker/engine.ts";
 import type { FoundVolume } from "../../../docker/found.ts";
 import { findContainers, listVolumes } from "../../../docker/inventory.ts";
-import { createVolume, removeIfExists } from "../../../docker/requests.ts";
+import { createVolume } from "../../../docker/requests.ts";
 import { destroyCommand } from "../../../host/advice.ts";
 import { UserError } from "../../../host/errors.ts";
 import { onOneLine, printNote } from "../../../host/printable.ts";
@@ -19,6 +19,7 @@ import {
   pathLabel,
   stackLabel,
 } from "../../../naming/labels.ts";
+import type { Claim } from "../claim.ts";
 import { attributesFile, type Manifest, manifestFile, volumesFolder } from "./archive.ts";
 import { describeFiles, type ProvideImage, runAttributes, withoutAcl } from "./attributes.ts";
 import { containerId, inferIdMaps, nobody } from "./owners.ts";
@@ -31,8 +32,7 @@ export interface RestoreTarget {
   /** The labels of new volumes. */
   readonly labels: Labels;
   readonly provideImage: ProvideImage;
-  /** Whether the caller has set the volumes' files aside, and puts them back after an error. Default: no. */
-  readonly isInPlace?: boolean;
+  readonly claim: Claim;
 }
 
 /** A part of a backup, and the engine that gets it. */
@@ -42,69 +42,35 @@ export interface RestoredPart {
   readonly manifest: Manifest;
 }
 
-/**
- * Restores parts of a verified archive, and returns the names of the volumes. Nothing is written until all engines can
- * take their parts. If one fails then, the volumes that were created are removed from all.
- */
+/** Restores parts of a verified archive. */
 export async function restoreBackup(
   file: string,
   parts: readonly RestoredPart[],
-  { prefix, labels, provideImage, isInPlace = false }: RestoreTarget,
+  { prefix, labels, provideImage, claim }: RestoreTarget,
   signal: AbortSignal,
-): Promise<string[]> {
-  const checked = [];
+): Promise<void> {
   for (const { engine, manifest } of parts) {
     const volumes = new Map(manifest.volumes.map(({ name }) => [name, `${prefix}-${name}`]));
-    const found = await existingVolumes(engine, [...volumes.values()], labels);
-    const existing = found.map(({ name }) => name);
-    if (!isInPlace) await refuseUnlessEmpty(engine, existing);
-    const image = manifest.hasAttributes
-      ? await provideImage(engine).catch(refuseWithoutAttributes)
-      : undefined;
-    checked.push({ engine, manifest, volumes, existing, image });
-  }
-  const created: { readonly engine: Engine; readonly name: string }[] = [];
-  const incomplete: string[] = [];
-  try {
-    for (const { engine, manifest, volumes, existing, image } of checked) {
-      incomplete.push(...existing);
-      for (const { name, path } of manifest.volumes) {
-        const volume = volumes.get(name)!;
-        if (existing.includes(volume)) continue;
-        created.push({ engine, name: volume });
-        await createVolume(engine, volume, {
-          ...labels,
-          [groupLabel]: manifest.group,
-          ...(path !== undefined && { [pathLabel]: path }),
-        });
-      }
-      const fill = async (container: string) => {
-        await unpack(engine, file, manifest, container, signal);
-        if (image !== undefined) await restoreAttributes(engine, container, signal);
-      };
-      const program = image === undefined ? undefined : { image, command: ["restore"] };
-      await withVolumes(engine, volumes, fill, program);
+    const image = manifest.hasAttributes ? await provideImage(engine) : undefined;
+    for (const { name, path } of manifest.volumes) {
+      await createVolume(engine, volumes.get(name)!, {
+        ...labels,
+        [groupLabel]: manifest.group,
+        ...(path !== undefined && { [pathLabel]: path }),
+      });
     }
-  } catch (error) {
-    for (const { engine, name } of created)
-      await removeIfExists(engine, `/volumes/${name}`).catch(() => incomplete.push(name));
-    if (incomplete.length === 0 || isInPlace) throw error;
-    throw new UserError(
-      `${(error as Error).message}. These volumes may now have a part of the data; remove them before the group starts: ${incomplete.join(" ")}`,
-    );
+    const fill = async (container: string) => {
+      await unpack(engine, file, manifest, container, signal);
+      if (image !== undefined) await restoreAttributes(engine, container, signal);
+    };
+    const program = image === undefined ? undefined : { image, command: ["restore"] };
+    await withVolumes(engine, claim, volumes, fill, program);
   }
   const omissions = parts.flatMap(({ manifest }) => manifest.omissions ?? olderOmission);
   for (const omission of new Set(omissions)) printNote(onOneLine(omission));
-  return checked.flatMap(({ volumes }) => [...volumes.values()]);
 }
 
 const olderOmission = `The backup is from an earlier version, which did not save ACLs or extended attributes. ${withoutAcl}`;
-
-function refuseWithoutAttributes(error: unknown): never {
-  throw new UserError(
-    `The backup has ACLs or extended attributes, which cannot be set here, so nothing was restored: ${(error as Error).message}`,
-  );
-}
 
 /** Copies the manifest's volumes and the attributes into the container, with the owners that containers saw. */
 async function unpack(
@@ -183,12 +149,17 @@ export async function existingVolumes(
   return existing;
 }
 
-async function refuseUnlessEmpty(engine: Engine, volumes: readonly string[]): Promise<void> {
+/** @throws UserError if a volume that the part would fill has data, or is in use. */
+export async function refuseUnlessEmpty(
+  { engine, manifest }: RestoredPart,
+  { prefix, labels, claim }: RestoreTarget,
+): Promise<void> {
+  const names = manifest.volumes.map(({ name }) => `${prefix}-${name}`);
   const used: string[] = [];
   const filled: string[] = [];
-  for (const volume of volumes) {
+  for (const { name: volume } of await existingVolumes(engine, names, labels)) {
     if ((await findContainers(engine, { volume: [volume] }, false)).length > 0) used.push(volume);
-    else if (await hasData(engine, volume)) filled.push(volume);
+    else if (await hasData(engine, claim, volume)) filled.push(volume);
   }
   const [first, ...others] = [...used, ...filled];
   if (first === undefined) return;
@@ -203,9 +174,9 @@ async function refuseUnlessEmpty(engine: Engine, volumes: readonly string[]): Pr
 }
 
 /** Reads the volume only up to its first file or folder. */
-function hasData(engine: Engine, volume: string): Promise<boolean> {
+function hasData(engine: Engine, claim: Claim, volume: string): Promise<boolean> {
   const found = new Error("The volume has an entry.");
-  return withVolumes(engine, new Map([["volume", volume]]), async (container) => {
+  return withVolumes(engine, claim, new Map([["volume", volume]]), async (container) => {
     const read = copy(
       engine,
       [`${container}:/${volumesFolder}/volume`, "-"],

@@ -9,6 +9,7 @@ import { UserError } from "../../../host/errors.ts";
 import { printNote } from "../../../host/printable.ts";
 import { run } from "../../../host/run.ts";
 import { copierLabel } from "../../../naming/labels.ts";
+import type { Claim } from "../claim.ts";
 import { volumesFolder } from "./archive.ts";
 
 /** A tar archive without entries. */
@@ -28,6 +29,7 @@ interface Program {
  */
 export async function withVolumes<T>(
   engine: Engine,
+  claim: Claim,
   volumes: ReadonlyMap<string, string>,
   work: (container: string) => Promise<T>,
   program?: Program,
@@ -42,7 +44,7 @@ export async function withVolumes<T>(
   const spec = { Image: image, Cmd: program?.command ?? ["-"], HostConfig: { Mounts: mounts } };
   let container: string | undefined;
   try {
-    container = await createHelper(engine, spec);
+    container = await createHelper(engine, claim, spec);
     return await work(container);
   } finally {
     if (container !== undefined) await removeTemporary(engine, "container", container);
@@ -50,12 +52,23 @@ export async function withVolumes<T>(
   }
 }
 
-/** @param spec the body of the engine's request. */
+/**
+ * Creates a container that can exist only as long as the claim does.
+ *
+ * @param spec the body of the engine's request.
+ */
 export function createHelper(
   engine: Engine,
-  spec: Readonly<Record<string, unknown>> & { readonly HostConfig: object },
+  claim: Claim,
+  spec: Readonly<Record<string, unknown>> & {
+    readonly HostConfig: Readonly<Record<string, unknown>> & {
+      readonly Mounts?: readonly object[];
+    };
+  },
 ): Promise<string> {
-  const HostConfig = { ...spec.HostConfig, NetworkMode: "none" };
+  // The claim comes first, since the engine creates the volumes of the mounts in their order.
+  const Mounts = [...claim.mounts, ...(spec.HostConfig.Mounts ?? [])];
+  const HostConfig = { ...spec.HostConfig, Mounts, NetworkMode: "none" };
   return createContainer(engine, { ...spec, Labels: { [copierLabel]: "true" }, HostConfig });
 }
 

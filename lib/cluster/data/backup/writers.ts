@@ -15,22 +15,34 @@ import {
   schedulerRole,
   stackLabel,
 } from "../../../naming/labels.ts";
+import type { Claim } from "../claim.ts";
 import { pauseProcesses, type Resume } from "./pause.ts";
 
 type State = InspectedContainer["State"];
 
+/** The volumes on one engine. */
+export interface WrittenVolumes {
+  readonly engine: Engine;
+  readonly volumes: readonly string[];
+  /** That of the program that pauses writers, or why the engine cannot have it. */
+  readonly image: string | Error;
+}
+
 /**
- * Pauses every running container that can write to one of the volumes, until `copy` has finished.
+ * Pauses every running container that can write to one of the volumes, until `copy` has finished. Members that replicate
+ * their data agree only if none runs between the first engine's copy and the last one's.
  *
- * @param image that of the program that pauses them, or why the engine cannot have it.
+ * @param outcome what an error means, for its message.
  * @throws UserError if one ran anyway: a container that is stopped or waits for its restart cannot be paused.
  */
 export async function whilePaused(
-  engine: Engine,
-  volumes: readonly string[],
-  image: string | Error,
+  [part, ...others]: readonly WrittenVolumes[],
+  claim: Claim,
   copy: () => Promise<void>,
+  outcome = "no backup was written",
 ): Promise<void> {
+  if (part === undefined) return copy();
+  const { engine, volumes, image } = part;
   const writers = await findWriters(engine, volumes);
   const paused = new Map<FoundContainer, Resume>();
   const before = new Map<string, State | undefined>();
@@ -38,11 +50,12 @@ export async function whilePaused(
   try {
     for (const writer of writers) {
       // The listed state may be out of date: jobs can start until the scheduler is paused.
-      const resume = (await isRunning(writer)) && (await pauseWriter(writer, image));
+      const resume =
+        (await isRunning(writer)) && (await pauseWriter(writer, claim, image, outcome));
       if (resume) paused.set(writer, resume);
       else before.set(writer.id, await stateOf(writer));
     }
-    await copy();
+    await whilePaused(others, claim, copy, outcome);
     const isNew = ({ id }: FoundContainer) => !writers.some((writer) => writer.id === id);
     for (const writer of [...writers, ...(await findWriters(engine, volumes)).filter(isNew)]) {
       if (!paused.has(writer) && mayHaveRun(before.get(writer.id), await stateOf(writer)))
@@ -55,7 +68,7 @@ export async function whilePaused(
   }
   if (ran[0] === undefined) return;
   throw new UserError(
-    `${ran[0].name} ran during the copy, so no backup was written. Try again; if it keeps restarting, run ` +
+    `${ran[0].name} ran during the copy, so ${outcome}. Try again; if it keeps restarting, run ` +
       `\`docker stop ${ran[0].name}\` first.`,
   );
 }
@@ -66,18 +79,20 @@ const exitDelay = 2000;
 /** Undefined if the container has exited meanwhile. */
 async function pauseWriter(
   writer: FoundContainer,
+  claim: Claim,
   image: string | Error,
+  outcome: string,
 ): Promise<Resume | undefined> {
   const { engine, id, name } = writer;
   print(`Pausing ${name} until the copy is complete.`);
   try {
     if (image instanceof Error) throw image;
-    return await pauseProcesses(engine, image, id);
+    return await pauseProcesses(engine, claim, image, id);
   } catch (error) {
     if (!(await poll(() => isRunning(writer), { until: (runs) => !runs, timeout: exitDelay })))
       return undefined;
     throw new UserError(
-      `${name} cannot be paused (${onOneLine((error as Error).message)}), so no backup was written. Fix that, or run ` +
+      `${name} cannot be paused (${onOneLine((error as Error).message)}), so ${outcome}. Fix that, or run ` +
         `\`docker stop ${name}\` first.`,
     );
   }

@@ -12,6 +12,7 @@ import { attributesImage } from "../../support/backups.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { fieldOf } from "../../support/inspect.ts";
 import { temporaryFolder } from "../../support/stack.ts";
+import { noClaim } from "../../../support/noClaim.ts";
 
 // A pause holds a container's processes still, and never wedges the container.
 
@@ -45,7 +46,7 @@ afterAll(async () => {
 });
 
 test("nothing runs during a pause, an exec waits for its end, and a signal arrives then", async () => {
-  const resume = await pauseProcesses(engine, image, writer);
+  const resume = await pauseProcesses(engine, noClaim, image, writer);
   const before = await counters();
   const late = execute(engine, writer, ["sh", "-c", "sleep 2; touch late"], 120_000);
   await docker(["kill", "--signal=USR1", writer], 60_000);
@@ -62,7 +63,7 @@ test("a container that only shares the PID namespace keeps running", async () =>
   onTestFinished(async () => {
     await docker(["rm", "--force", other], 60_000);
   });
-  const resume = await pauseProcesses(engine, image, other);
+  const resume = await pauseProcesses(engine, noClaim, image, other);
   const before = await counters();
   await pause(1000);
   const after = await counters();
@@ -80,7 +81,11 @@ test(
     })();
     try {
       for (let round = 0; round < backups; round++) {
-        await writeBackup({ ...source, provideImage: attributesImage }, file, done.signal);
+        await writeBackup(
+          { ...source, provideImage: attributesImage, claim: noClaim },
+          file,
+          done.signal,
+        );
         for (const name of ["init", "child"]) {
           const paths = ["a", "z"].map((end) => `backup/volumes/db-1-data/${name}-${end}`);
           const content = await run("tar", ["-xzOf", file, ...paths], { timeout: 60_000 });

@@ -2,13 +2,15 @@ import { invoke } from "../../../support/invoke.ts";
 import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { join } from "node:path";
+import { readdirSync } from "node:fs";
+import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
 import "../../../../cli/backup.ts";
 import "../../../../cli/restore.ts";
 import { readJournal } from "../../../../lib/cluster/data/backup/journal.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
+import { listVolumes } from "../../../../lib/docker/inventory.ts";
 import { docker } from "../../../support/docker.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { attributesImage } from "../../support/backups.ts";
@@ -51,6 +53,8 @@ const presentVersion = async () => {
   const found = await inVolumes(digest);
   return versions.findIndex(({ digest }) => digest === found);
 };
+
+const newFile = () => join(folder, `${randomUUID()}.tar.gz`);
 
 function capturePrinted(): string[] {
   const printed: string[] = [];
@@ -132,15 +136,20 @@ test("only the users of the volumes stop, and the printed command goes back", as
   expect(await presentVersion()).toBe(1);
 });
 
+async function startProcess(args: readonly string[], variables = {}) {
+  const script = join(import.meta.dirname, "restoring.ts");
+  return spawn(process.execPath, [script, stack, await attributesImage(), ...args], {
+    stdio: ["pipe", "pipe", "inherit"],
+    env: { ...process.env, ...variables },
+  });
+}
+
 /**
  * @param change the number of the request after which the process is killed, within the next moments. Default: it is not.
  * @returns how many requests it has sent.
  */
 async function runProcess(args: readonly string[], change = Infinity): Promise<number> {
-  const script = join(import.meta.dirname, "restoring.ts");
-  const child = spawn(process.execPath, [script, stack, await attributesImage(), ...args], {
-    stdio: ["ignore", "pipe", "inherit"],
-  });
+  const child = await startProcess(args);
   const closed = once(child, "close");
   const delay = random() ** 2 * 400;
   let changes = 0;
@@ -163,7 +172,7 @@ async function startAsDockerWould(): Promise<void> {
 
 test(`a restore that is killed leaves the old data or the new, and the next command says which (SERF_RANDOM_SEED=${randomSeed})`, async () => {
   const restore = (version: number, change?: number) =>
-    runProcess([versions[version]!.file, join(folder, `${randomUUID()}.tar.gz`)], change);
+    runProcess(["restore", versions[version]!.file, newFile()], change);
   const changes = await restore(0);
   const seen = new Set<string>();
   const rounds = 16;
@@ -172,6 +181,10 @@ test(`a restore that is killed leaves the old data or the new, and the next comm
     // Each round has its share of the restore.
     await restore(1 - old, 1 + Math.floor(((round + random()) / rounds) * changes));
     await startAsDockerWould();
+    // What `docker volume prune` would do to this stack.
+    const unused = (await listVolumes(clientEngine(), true)).map(({ name }) => name);
+    for (const name of unused.filter((name) => name.startsWith(`${prefix}.`)))
+      await docker(["volume", "rm", name]);
     const isMixed = (await presentVersion()) === -1;
     if (random() < 0.5) {
       await runProcess([], 1 + Math.floor(random() * 10));
@@ -180,9 +193,7 @@ test(`a restore that is killed leaves the old data or the new, and the next comm
 
     const journal = await readJournal(given.engines, prefix);
     const printed = capturePrinted();
-    expect(await invoke("backup", ["db", join(folder, `${randomUUID()}.tar.gz`)], deployed)).toBe(
-      0,
-    );
+    expect(await invoke("backup", ["db", newFile()], deployed)).toBe(0);
     vi.restoreAllMocks();
     const present = await presentVersion();
     expect([0, 1]).toContain(present);
@@ -196,4 +207,67 @@ test(`a restore that is killed leaves the old data or the new, and the next comm
   expect([...seen].sort()).toEqual(["mixed", "new", "old", "whole"]);
   const startedOn = new Set((await docker(["logs", db])).trim().split("\n"));
   expect(startedOn).toEqual(new Set(versions.map(({ digest }) => digest)));
+}, 900_000);
+
+/** Stalls a process before a request, lets another one take the lock over, and wakes the first. */
+async function stall(args: readonly string[], change: number, meanwhile: () => Promise<void>) {
+  const child = await startProcess(args, { STALL_AT: String(change) });
+  const closed = once(child, "close");
+  const lines: string[] = [];
+  for await (const line of createInterface({ input: child.stdout })) {
+    if (
+      line.startsWith("change ") &&
+      lines.filter((line) => line.startsWith("change ")).length === change - 1
+    )
+      await runProcess([])
+        .then(meanwhile)
+        .finally(() => child.stdin.end());
+    lines.push(line);
+  }
+  const [code] = (await closed) as unknown[];
+  if (code !== 0) expect(lines.at(-1)).toContain("has lost the stack's lock");
+  return code;
+}
+
+/** @returns the numbers of some of a process's requests, spread over all. */
+function moments(changes: number, rounds: number): number[] {
+  const count = Math.min(changes, Number(process.env["SERF_WALK_STEPS"] ?? rounds));
+  return Array.from(
+    { length: count },
+    (_, round) => 1 + Math.floor(((round + random()) / count) * changes),
+  );
+}
+
+test(`a restore that has lost the lock changes no data, and its exit code is true (SERF_RANDOM_SEED=${randomSeed})`, async () => {
+  const changes = await runProcess(["restore", versions[0]!.file, newFile()]);
+  for (const change of moments(changes, 12)) {
+    const wanted = 1 - (await presentVersion());
+    let settled = -1;
+    const code = await stall(["restore", versions[wanted]!.file, newFile()], change, async () => {
+      settled = await presentVersion();
+    });
+    expect([0, 1], `request ${change}`).toContain(settled);
+    expect(await presentVersion(), `request ${change}`).toBe(settled);
+    if (code === 0) expect(settled).toBe(wanted);
+    // A request to stop one may have been under way, which is why the error advises an `up`.
+    if (code !== 0) {
+      await docker(["update", "--restart=always", db, worker], 60_000);
+      await docker(["start", db, worker], 60_000);
+    }
+    await expectRunningAgain();
+  }
+}, 1_800_000);
+
+test(`a backup that has lost the lock holds nobody, and has a file only if it succeeds (SERF_RANDOM_SEED=${randomSeed})`, async () => {
+  const changes = await runProcess(["backup", newFile()]);
+  for (const change of moments(changes, 5)) {
+    const file = newFile();
+    const code = await stall(["backup", file], change, async () => {
+      expect(await docker(["top", db, "-o", "pid,state"])).not.toMatch(/ t$/m);
+    });
+    expect(readdirSync(folder).filter((name) => name.startsWith(basename(file)))).toEqual(
+      code === 0 ? [basename(file)] : [],
+    );
+    await expectRunningAgain();
+  }
 }, 900_000);

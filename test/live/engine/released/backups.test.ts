@@ -2,7 +2,6 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { verifyArchive } from "../../../../lib/cluster/data/backup/archive.ts";
 import { restoreInPlace } from "../../../../lib/cluster/data/backup/inPlace.ts";
-import { restoreBackup } from "../../../../lib/cluster/data/backup/restore.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { docker } from "../../../support/docker.ts";
@@ -10,6 +9,7 @@ import { backupOf } from "../../quick/released/backups.ts";
 import { attributesImage } from "../../support/backups.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { temporaryFolder } from "../../support/stack.ts";
+import { noClaim } from "../../../support/noClaim.ts";
 
 // Backups that released versions have written can be restored. quick/released/backups.ts has their content.
 
@@ -39,14 +39,12 @@ test.each(backups)("the backup of $stack is restored, also in place", async ({ s
   const [manifest] = await verifyArchive(file);
   expect(manifest).toMatchObject({ group: "db", volumes: [{ name: "db-1-data", path: "/data" }] });
   const labels = labelsOf("serf", `e2e-restored-${stack}`);
-  const target = { prefix: prefixOf(stack), labels, provideImage: attributesImage };
+  const target = { prefix: prefixOf(stack), labels, provideImage: attributesImage, claim: noClaim };
   const { signal } = new AbortController();
-  const restored = await restoreBackup(
-    file,
-    [{ engine: clientEngine(), manifest }],
-    target,
-    signal,
-  );
+  const engines = [clientEngine()] as const;
+  const site = { ...target, engines, owner: { labels, recorded: new Set<string>() } };
+  const replacement = { ...site, group: "db", file, parts: [{ engine: engines[0], manifest }] };
+  const { restored } = await restoreInPlace({ ...replacement, previousFile: undefined }, signal);
   expect(restored).toEqual([volumeOf(stack)]);
 
   const container = ["--rm", "--network=none", `--volume=${volumeOf(stack)}:/data`, "-w", "/data"];
@@ -65,11 +63,8 @@ test.each(backups)("the backup of $stack is restored, also in place", async ({ s
   await expectContent();
 
   const files = await runAs("0", "ls -A; rm rows; echo damaged > rows; touch newer");
-  const engines = [clientEngine()] as const;
-  const site = { ...target, engines, owner: { labels, recorded: new Set<string>() } };
-  const parts = [{ engine: engines[0], manifest }];
   const previousFile = join(folder, `${stack}.tar.gz`);
-  await restoreInPlace({ ...site, group: "db", file, previousFile, parts }, signal);
+  await restoreInPlace({ ...replacement, previousFile }, signal);
   await expectContent();
   expect(await runAs("0", "ls -A")).toBe(files);
 });

@@ -9,6 +9,7 @@ import { filesOfArchive } from "../../../../../../lib/docker/archive.ts";
 import { listVolumes } from "../../../../../../lib/docker/inventory.ts";
 import type { FakeContainer } from "../../../../support/fakeEngine.ts";
 import { temporaryFolder } from "../../../../support/temporaryFolder.ts";
+import { noClaim } from "../../../../../support/noClaim.ts";
 
 let engine: CopyingEngine;
 let writers: FakeContainer[];
@@ -32,7 +33,7 @@ async function backUp({
   signal = new AbortController().signal,
 } = {}) {
   const source = { group: "db", prefix: "serf-test", volumes: await listVolumes(engine) };
-  await writeBackup({ ...source, provideImage }, file(), signal);
+  await writeBackup({ ...source, provideImage, claim: noClaim }, file(), signal);
 }
 
 test("a backup is a private file with all volumes, which are copied while their writers are paused", async () => {

@@ -1,4 +1,5 @@
 /** A fake engine whose volumes `docker cp` can read and write. Import this before the code that copies. */
+import { randomUUID } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
@@ -26,7 +27,7 @@ vi.mock(import("../../../../../../lib/cluster/data/backup/transfer.ts"), async (
 });
 
 vi.mock(import("../../../../../../lib/cluster/data/backup/pause.ts"), () => ({
-  pauseProcesses: (engine: Engine, _: string, id: string) => {
+  pauseProcesses: (engine: Engine, _claim: unknown, _image: string, id: string) => {
     if (!(engine instanceof CopyingEngine)) throw new Error("Only a CopyingEngine can pause.");
     return Promise.resolve(engine.pause(id));
   },
@@ -38,6 +39,18 @@ afterEach(() => {
 });
 
 type Files = Readonly<Record<string, string>>;
+
+interface CreateRequest {
+  readonly Cmd?: readonly string[];
+  readonly Labels: FoundLabels;
+  readonly HostConfig: {
+    readonly Mounts: readonly {
+      Source: string;
+      Target: string;
+      VolumeOptions?: { Labels?: FoundLabels };
+    }[];
+  };
+}
 
 const none = { count: 0, first: "" };
 
@@ -57,22 +70,20 @@ export class CopyingEngine extends FakeEngine {
     useClient("echo empty-image");
     Object.assign(this.answers, {
       "POST /containers/create": ({ body }) => {
-        const { HostConfig, Labels: labels } = body as {
-          HostConfig: { Mounts: Record<string, string>[] };
-          Labels: FoundLabels;
-        };
-        const mounts = HostConfig.Mounts.map(({ Source, Target }) => [Target!, Source!] as const);
-        this.addContainer("copier", {
-          labels,
-          volumes: Object.fromEntries(mounts),
-          state: "created",
-        });
-        return { Id: "copier" };
+        const { HostConfig, Labels: labels, Cmd } = body as CreateRequest;
+        for (const { Source, VolumeOptions } of HostConfig.Mounts)
+          this.addVolume(Source, VolumeOptions?.Labels);
+        const volumes = Object.fromEntries(
+          HostConfig.Mounts.map(({ Source, Target }) => [Target, Source]),
+        );
+        // The journal's containers have no command.
+        const name = Cmd === undefined ? randomUUID() : "copier";
+        return { Id: this.addContainer(name, { labels, volumes, state: "created" }).id };
       },
       "PUT /containers/copier/archive": async ({ body }) => {
         this.#manifest = String((await filesOfArchive(body as Buffer))[0]!.content);
       },
-      "POST /containers/copier/wait": () => ({}),
+      "POST /containers/copier/wait": () => ({ StatusCode: 0 }),
       "GET /containers/copier/archive": () => {
         const empty = { copied: none, failed: none, sparse: none, uidMap: "", gidMap: "" };
         return tarOf({ "report.json": JSON.stringify({ ...empty, ...this.report }) });

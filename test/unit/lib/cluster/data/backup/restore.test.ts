@@ -1,9 +1,10 @@
 import { backupFile, CopyingEngine } from "./copying.ts";
 import { beforeEach, expect, test } from "vitest";
 import type { Manifest } from "../../../../../../lib/cluster/data/backup/archive.ts";
-import { restoreBackup } from "../../../../../../lib/cluster/data/backup/restore.ts";
+import { restoreInPlace } from "../../../../../../lib/cluster/data/backup/inPlace.ts";
 import { labels } from "../../../../support/cluster.ts";
 import { refusal } from "../../../../support/fakeEngine.ts";
+import { noClaim } from "../../../../../support/noClaim.ts";
 
 const [data, logs] = ["serf-test-db-1-data", "serf-test-db-1-logs"];
 const manifest: Manifest = {
@@ -30,13 +31,11 @@ async function restore(
     "db-1-data/rows": "saved",
     "db-1-logs/log": "saved too",
   });
-  const target = { prefix: "serf-test", labels, provideImage };
-  return await restoreBackup(
-    file,
-    [{ engine, manifest: { ...manifest, ...changes } }],
-    target,
-    signal,
-  );
+  const target = { prefix: "serf-test", labels, provideImage, claim: noClaim, group: "db", file };
+  const site = { engines: [engine] as const, owner: { labels, recorded: new Set<string>() } };
+  const parts = [{ engine, manifest: { ...manifest, ...changes } }];
+  return (await restoreInPlace({ ...target, ...site, parts, previousFile: undefined }, signal))
+    .restored;
 }
 
 function failWhenWritten(): void {
@@ -52,7 +51,7 @@ test("new volumes get the data, and the labels by which the stack finds them", a
     { ...labels, "serf.group": "db", "serf.path": "/data" },
     { ...labels, "serf.group": "db" },
   ]);
-  expect([engine.containers, engine.printed]).toEqual([[], []]);
+  expect([engine.containers, engine.printed]).toEqual([[], [expect.stringMatching(/^Restoring /)]]);
 });
 
 test.each([labels, {}])("an empty volume with the labels %j is filled", async (found) => {
@@ -113,7 +112,7 @@ test("only the volumes that are asked for are restored", async () => {
 
 test("a restore that fails leaves no volume with a part of the data", async () => {
   failWhenWritten();
-  await expect(restore()).rejects.toThrow(/^no space left$/);
+  await expect(restore()).rejects.toThrow(/^no space left. db has the data that it had before/);
   expect([engine.volumes, engine.containers]).toEqual([[], []]);
 });
 
@@ -122,21 +121,16 @@ test("neither does one that is interrupted", async () => {
   expect([engine.volumes, engine.containers]).toEqual([[], []]);
 });
 
-test("it names the volumes that it has not created or cannot remove", async () => {
-  engine.addVolume(data);
+test("if the volumes cannot be removed, the journal stays for the next command", async () => {
   engine.answers[`DELETE /volumes/${logs}`] = refusal(500, "busy");
   failWhenWritten();
-  await expect(restore()).rejects.toThrow(
-    `no space left. These volumes may now have a part of the data; remove them before the group starts: ${data} ${logs}`,
-  );
-  expect(Object.keys(engine.data)).toEqual([data, logs]);
+  await expect(restore()).rejects.toThrow(/^no space left.*could not clean up.*busy/);
+  expect(Object.keys(engine.data)).toEqual(["serf-test.restore-old", logs]);
 });
 
 test("files are not restored without the ACLs that restrict them", async () => {
   const provideImage = () => Promise.reject(new Error("no registry"));
-  await expect(restore({ hasAttributes: true }, { provideImage })).rejects.toThrow(
-    "nothing was restored: no registry",
-  );
+  await expect(restore({ hasAttributes: true }, { provideImage })).rejects.toThrow("no registry");
   engine.report = { error: "read-only" };
   await expect(restore({ hasAttributes: true })).rejects.toThrow("cannot be set: read-only");
   expect(engine.volumes).toEqual([]);
@@ -145,7 +139,7 @@ test("files are not restored without the ACLs that restrict them", async () => {
 test("what the backup lacks or the engine refuses is said", async () => {
   engine.report = { failed: { count: 1, first: "db-1-data/rows" } };
   await restore({ hasAttributes: true, omissions: ["The backup has zeros."] });
-  expect(engine.printed).toEqual([
+  expect(engine.printed.slice(1)).toEqual([
     expect.stringContaining("refused ACLs or extended attributes of db-1-data/rows"),
     "The backup has zeros.",
   ]);

@@ -4,6 +4,7 @@ import { whilePaused } from "../../../../../../lib/cluster/data/backup/writers.t
 import { labels } from "../../../../support/cluster.ts";
 import type { FakeContainer } from "../../../../support/fakeEngine.ts";
 import { inspectedContainer } from "../../../../support/fakeEngine/forms.ts";
+import { noClaim } from "../../../../../support/noClaim.ts";
 
 const volumes = { "/data": "data" };
 
@@ -16,7 +17,9 @@ beforeEach(() => {
 const states = () => Object.fromEntries(engine.containers.map(({ name, state }) => [name, state]));
 
 const copyWhile = (change: () => unknown) =>
-  whilePaused(engine, ["data", "logs"], "image", () => Promise.resolve().then(() => void change()));
+  whilePaused([{ engine, volumes: ["data", "logs"], image: "image" }], noClaim, () =>
+    Promise.resolve().then(() => void change()),
+  );
 
 /** Changes what the engine reports of a container from now on. */
 function report(container: FakeContainer, edit: (found: Inspected) => object): void {
