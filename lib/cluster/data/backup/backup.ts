@@ -1,4 +1,5 @@
 /** Writes the volumes of a group to a file, as they are at one moment. */
+import { spawn } from "node:child_process";
 import { createWriteStream } from "node:fs";
 import { rename, rm, writeFile } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
@@ -34,12 +35,15 @@ export async function writeBackup(
   signal: AbortSignal,
 ): Promise<void> {
   const partial = `${file}.${process.pid}.partial`;
+  const keep = removeIfKilled(partial);
   try {
     await writeArchive(source, partial, signal);
     await verifyArchive(partial, "no backup was written");
   } catch (error) {
     await rm(partial, { force: true });
     throw error;
+  } finally {
+    keep();
   }
   try {
     // Claims the name first, since a rename overwrites. A hard link would do both, but exFAT and many shares have none.
@@ -50,6 +54,17 @@ export async function writeBackup(
       `The backup is complete, but could not get its name (${(error as Error).message}); it is in ${partial}.`,
     );
   }
+}
+
+/** Leaves that to a shell, whose input ends with this process. @returns the function that calls it off. */
+function removeIfKilled(file: string): () => void {
+  const shell = spawn("sh", ["-c", 'read -r _ || rm -f -- "$0"', file], {
+    detached: true,
+    stdio: ["pipe", "ignore", "ignore"],
+  });
+  // The backup does not depend on it.
+  for (const emitter of [shell, shell.stdin]) emitter.on("error", () => undefined);
+  return () => void shell.stdin.end("\n");
 }
 
 /** The volumes on one engine. */

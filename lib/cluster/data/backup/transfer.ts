@@ -105,9 +105,16 @@ export async function copy<T>(
   ]);
   if (exit.status === "rejected") throw exit.reason;
   const message = stderr.status === "fulfilled" ? stderr.value.trim() : "";
+  const { code } = (result.status === "rejected" ? result.reason : {}) as NodeJS.ErrnoException;
+  if (code === "ENOSPC" || code === "EDQUOT") throw new UserError("The disk of the backup's folder is full.");
   // If the client has failed by itself, `work` has seen only a broken stream.
   if (exit.value[0] !== 0 && (message !== "" || result.status === "fulfilled")) {
-    throw new UserError(`docker cp has failed: ${message || "it was stopped"}`);
+    // An engine that cannot write closes the connection, and the client may notice that before it reads why.
+    throw new UserError(
+      from === "-" && /connection reset by peer|broken pipe|closed network connection/.test(message)
+        ? "The Docker engine has ended the copy early. Its disk is probably full, or else the connection was lost."
+        : `docker cp has failed: ${message || "it was stopped"}`,
+    );
   }
   if (result.status === "rejected") throw result.reason;
   return result.value;

@@ -8,9 +8,11 @@ import { createInterface } from "node:readline";
 import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
 import "../../../../cli/backup.ts";
 import "../../../../cli/restore.ts";
+import { withDataLock } from "../../../../lib/cluster/data/dataLock.ts";
 import { readJournal } from "../../../../lib/cluster/data/backup/journal.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { listVolumes } from "../../../../lib/docker/inventory.ts";
+import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { docker } from "../../../support/docker.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { attributesImage } from "../../support/backups.ts";
@@ -271,3 +273,18 @@ test(`a backup that has lost the lock holds nobody, and has a file only if it su
     await expectRunningAgain();
   }
 }, 900_000);
+
+test("a killed backup resumes the writers and removes its file, and a destroy removes its helpers", async () => {
+  const file = newFile();
+  const filesOf = () => readdirSync(folder).filter((name) => name.startsWith(basename(file)));
+  const states = () => docker(["top", db, "-o", "pid,state"]);
+  // After two helpers for the pauses, the attributes and the manifest, and so after the copy.
+  const child = await startProcess(["backup", file], { STALL_AT: "9" });
+  await expect.poll(filesOf, { timeout: 120_000 }).toHaveLength(1);
+  expect(await states()).toMatch(/ t$/m);
+  child.kill("SIGKILL");
+  await expect.poll(filesOf, { timeout: 30_000 }).toEqual([]);
+  await expect.poll(states, { timeout: 30_000 }).not.toMatch(/ t$/m);
+  await withDataLock({ labels: labelsOf("serf", stack), engines: given.engines, onWait: () => undefined }, "destroy", () => Promise.resolve());
+  await expectRunningAgain();
+}, 300_000);

@@ -9,11 +9,11 @@ import { temporaryFolder } from "../../../../support/temporaryFolder.ts";
 afterEach(() => vi.unstubAllEnvs());
 
 /** Copies from the engine `far`, with a shell script as the docker client. */
-function copyWith(script: string, read: typeof text = text): Promise<string> {
+function copyWith(script: string, read: typeof text = text, from = "copier:/backup"): Promise<string> {
   const folder = temporaryFolder();
   writeFileSync(join(folder, "docker"), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   vi.stubEnv("PATH", [folder, process.env["PATH"]].join(delimiter));
-  return copy(new FakeEngine("far"), ["copier:/backup", "-"], ({ stdout }) => read(stdout));
+  return copy(new FakeEngine("far"), [from, "-"], ({ stdout }) => read(stdout));
 }
 
 test("the client copies from the given engine", async () => {
@@ -33,4 +33,12 @@ test.each([
 test("a reader that fails ends the client, and its error is the one reported", async () => {
   const read = () => Promise.reject(new Error("disk full"));
   await expect(copyWith("exec sleep 600", read)).rejects.toThrow("disk full");
+});
+
+test("a full disk is named, and not the connection that has ended because of it", async () => {
+  const reset = "echo 'write: connection reset by peer' >&2; exit 1";
+  const write = (stream: Parameters<typeof text>[0]) =>
+    text(stream).then(() => Promise.reject(Object.assign(new Error("write"), { code: "ENOSPC" })));
+  await expect(copyWith(reset, write)).rejects.toThrow("The disk of the backup's folder is full.");
+  await expect(copyWith(reset, text, "-")).rejects.toThrow("Its disk is probably full");
 });
