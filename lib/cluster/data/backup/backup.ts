@@ -94,10 +94,17 @@ async function writeArchive(
     parts.push({ engine, volumes, image });
   }
   const written = parts.map((part) => ({ ...part, volumes: part.volumes.map(({ name }) => name) }));
+  const unchanged: boolean[] = [];
   await withContainers(source, parts, (open) =>
     whilePaused(written, source.claim, async () => {
-      for (const position of open.keys()) await copyPart(source, open, position, file, signal);
+      for (const position of open.keys())
+        unchanged.push(await copyPart(source, open, position, file, signal));
     }),
+  );
+  // Last, since a container that has run explains it better.
+  if (unchanged.every(Boolean)) return;
+  throw new UserError(
+    `A file of ${source.group} changed during the copy, for example through \`docker exec\`, so no backup was written. Try again.`,
   );
 }
 
@@ -118,13 +125,14 @@ function withContainers<T>(
   );
 }
 
+/** @returns false if a file is known to have changed meanwhile. */
 async function copyPart(
   source: BackupSource,
   parts: readonly OpenPart[],
   position: number,
   file: string,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<boolean> {
   const { group } = source;
   const { engine, volumes, image, container } = parts[position]!;
   const { fingerprint, ...details } =
@@ -155,11 +163,8 @@ async function copyPart(
     // The fastest level, since the writers are paused meanwhile.
     return pipeline(entries, createGzip({ level: 1 }), output, { signal });
   });
-  if (fingerprint === undefined) return;
-  if ((await runAttributes(engine, container, signal)).fingerprint === fingerprint) return;
-  throw new UserError(
-    `A file of ${group} changed during the copy, for example through \`docker exec\`, so no backup was written. Try again.`,
-  );
+  if (fingerprint === undefined) return true;
+  return (await runAttributes(engine, container, signal)).fingerprint === fingerprint;
 }
 
 type Details = Pick<Manifest, "hasAttributes" | "omissions" | "idMaps"> & {
