@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
 	"syscall"
 )
 
@@ -60,7 +61,31 @@ func (v volume) putBack() error {
 	return errors.Join(moveEntries(v.moving, v.root), os.Remove(v.moving))
 }
 
-func (v volume) discard() error { return os.RemoveAll(v.previous) }
+func (v volume) discard() error { return removeAll(v.previous) }
+
+// removeAll removes many files at once, since each removal may wait for the disk. os.RemoveAll reports what that leaves.
+func removeAll(root string) error {
+	files := make(chan string)
+	var workers sync.WaitGroup
+	for range 16 {
+		workers.Add(1)
+		go func() {
+			defer workers.Done()
+			for file := range files {
+				_ = syscall.Unlink(file)
+			}
+		}()
+	}
+	_ = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() {
+			files <- path
+		}
+		return nil
+	})
+	close(files)
+	workers.Wait()
+	return os.RemoveAll(root)
+}
 
 func onEachEntry(folder, except string, change func(path string) error) error {
 	entries, err := os.ReadDir(folder)
