@@ -138,7 +138,7 @@ async function copyPart(
   const { fingerprint, ...details } =
     image instanceof Error
       ? withoutAttributes(image)
-      : await saveAttributes(engine, container, signal);
+      : await saveAttributes(engine, source.claim, container, signal);
   for (const omission of details.omissions ?? []) printNote(omission);
   const manifest: Manifest = {
     ...(parts.length === 1 ? { format: 1 } : { format: 2, part: position, parts: parts.length }),
@@ -173,6 +173,7 @@ type Details = Pick<Manifest, "hasAttributes" | "omissions" | "idMaps"> & {
 
 async function saveAttributes(
   engine: Engine,
+  claim: Claim,
   container: string,
   signal: AbortSignal,
 ): Promise<Details> {
@@ -189,6 +190,7 @@ async function saveAttributes(
     };
   } catch (error) {
     signal.throwIfAborted();
+    await claim.confirm();
     return withoutAttributes(error as Error);
   }
 }

@@ -106,7 +106,8 @@ export async function copy<T>(
   if (exit.status === "rejected") throw exit.reason;
   const message = stderr.status === "fulfilled" ? stderr.value.trim() : "";
   const { code } = (result.status === "rejected" ? result.reason : {}) as NodeJS.ErrnoException;
-  if (code === "ENOSPC" || code === "EDQUOT") throw new UserError("The disk of the backup's folder is full.");
+  if (code === "ENOSPC" || code === "EDQUOT")
+    throw new UserError("The disk of the backup's folder is full.");
   // If the client has failed by itself, `work` has seen only a broken stream.
   if (exit.value[0] !== 0 && (message !== "" || result.status === "fulfilled")) {
     // An engine that cannot write closes the connection, and the client may notice that before it reads why.

@@ -90,7 +90,11 @@ test("a restore to a full disk says so, and leaves no part of the data", async (
   const small = ["--opt=type=tmpfs", "--opt=device=tmpfs", "--opt=o=size=1m"];
   await docker(["volume", "create", ...labels, ...small, own]);
   for (let round = 0; round < 3; round++) {
-    await expect(run("restore", "db.tar.gz")).rejects.toThrow(/no space left|disk is probably full/);
-    expect(await docker(["volume", "ls", "--quiet", `--filter=name=serf-${stack}-db`])).toBe(`${own}\n`);
+    await expect(run("restore", "db.tar.gz")).rejects.toThrow(
+      /no space left|disk is probably full/,
+    );
+    expect(await docker(["volume", "ls", "--quiet", `--filter=name=serf-${stack}-db`])).toBe(
+      `${own}\n`,
+    );
   }
 });

@@ -12,6 +12,8 @@ import { withDataLock } from "../../../../lib/cluster/data/dataLock.ts";
 import { readJournal } from "../../../../lib/cluster/data/backup/journal.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { listVolumes } from "../../../../lib/docker/inventory.ts";
+import { tryReadFile } from "../../../../lib/host/optionalFiles.ts";
+import { pause } from "../../../../lib/host/run.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { docker } from "../../../support/docker.ts";
 import { randomNumbers } from "../../../support/random.ts";
@@ -123,6 +125,11 @@ async function expectRunningAgain(): Promise<void> {
   expect(users.trim().split("\n").sort()).toEqual([db, worker]);
 }
 
+async function expectOnlyWholeStarts(): Promise<void> {
+  const startedOn = new Set((await docker(["logs", db])).trim().split("\n"));
+  expect(startedOn).toEqual(new Set(versions.map(({ digest }) => digest)));
+}
+
 test("only the users of the volumes stop, and the printed command goes back", async () => {
   const printed = capturePrinted();
   const startedAt = await fieldOf(web, "State.StartedAt");
@@ -207,8 +214,7 @@ test(`a restore that is killed leaves the old data or the new, and the next comm
     seen.add(journal.outcome).add(isMixed ? "mixed" : "whole");
   }
   expect([...seen].sort()).toEqual(["mixed", "new", "old", "whole"]);
-  const startedOn = new Set((await docker(["logs", db])).trim().split("\n"));
-  expect(startedOn).toEqual(new Set(versions.map(({ digest }) => digest)));
+  await expectOnlyWholeStarts();
 }, 900_000);
 
 /** Stalls a process before a request, lets another one take the lock over, and wakes the first. */
@@ -258,7 +264,39 @@ test(`a restore that has lost the lock changes no data, and its exit code is tru
     }
     await expectRunningAgain();
   }
+  await expectOnlyWholeStarts();
 }, 1_800_000);
+
+test.each([
+  ["out", /\0cp\0.+\0-\0$/],
+  ["in", /\0cp\0-\0/],
+])(
+  "a restore that stalls in its copy %s is taken over once that has ended",
+  async (_, copy) => {
+    const old = await presentVersion();
+    const child = await startProcess(["restore", versions[1 - old]!.file, newFile()], {
+      STALL_AT: "Infinity",
+    });
+    const closed = once(child, "close");
+    child.stdout.resume();
+    const read = (path: string) => tryReadFile(`/proc/${path}`) ?? "";
+    const clients = () => read(`${child.pid}/task/${child.pid}/children`).trim().split(" ");
+    await vi.waitUntil(() => clients().some((pid) => copy.test(read(`${pid}/cmdline`))), {
+      timeout: 120_000,
+      interval: 2,
+    });
+    child.kill("SIGSTOP");
+    await pause(3000);
+    const successor = runProcess([]);
+    await Promise.race([successor, pause(20_000)]).finally(() => child.kill("SIGCONT"));
+    await successor;
+    const [code] = (await closed) as unknown[];
+    expect(code === 0 ? [1 - old] : [0, 1]).toContain(await presentVersion());
+    await expectRunningAgain();
+    await expectOnlyWholeStarts();
+  },
+  300_000,
+);
 
 test(`a backup that has lost the lock holds nobody, and has a file only if it succeeds (SERF_RANDOM_SEED=${randomSeed})`, async () => {
   const changes = await runProcess(["backup", newFile()]);
@@ -285,6 +323,10 @@ test("a killed backup resumes the writers and removes its file, and a destroy re
   child.kill("SIGKILL");
   await expect.poll(filesOf, { timeout: 30_000 }).toEqual([]);
   await expect.poll(states, { timeout: 30_000 }).not.toMatch(/ t$/m);
-  await withDataLock({ labels: labelsOf("serf", stack), engines: given.engines, onWait: () => undefined }, "destroy", () => Promise.resolve());
+  await withDataLock(
+    { labels: labelsOf("serf", stack), engines: given.engines, onWait: () => undefined },
+    "destroy",
+    () => Promise.resolve(),
+  );
   await expectRunningAgain();
 }, 300_000);

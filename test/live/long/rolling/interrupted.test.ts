@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { readdirSync } from "node:fs";
 import { beforeAll, expect, test, vi } from "vitest";
 import { pause } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
@@ -155,18 +156,13 @@ test("an `up` waits for a backup that has another temporary folder, but not for 
     project.variables = { TMPDIR: otherFolder };
     const backup = project.start("backup", "db", `${otherFolder}/${file}`, "--stack", stack);
     project.variables = {};
-    await vi.waitUntil(async () => (await notRunning()).length === 3, { timeout: 280_000 });
-    return backup;
+    const isCopying = () => readdirSync(otherFolder).some((name) => name.endsWith(".partial"));
+    await vi.waitUntil(isCopying, { timeout: 280_000 });
+    const claims = ["volume", "ls", `--filter=label=serf.lock=serf/${stack}`];
+    const pid = parseInt(await docker([...claims, '--format={{.Label "serf.lock.pid"}}']));
+    return { ...backup, pid };
   };
-  const backup = await startBackup("first");
-  const pid = Number(
-    await docker([
-      "volume",
-      "ls",
-      `--filter=label=serf.lock=serf/${stack}`,
-      '--format={{.Label "serf.lock.pid"}}',
-    ]),
-  );
+  const { pid, ...backup } = await startBackup("first");
   // The copy lasts until the `up` has begun to wait.
   process.kill(pid, "SIGSTOP");
   const up = pulumi.start("up", ...atOnce);
@@ -177,17 +173,7 @@ test("an `up` waits for a backup that has another temporary folder, but not for 
   expect(await containersOf(stack)).toEqual(before);
 
   const killed = await startBackup("second");
-  process.kill(
-    Number(
-      await docker([
-        "volume",
-        "ls",
-        `--filter=label=serf.lock=serf/${stack}`,
-        '--format={{.Label "serf.lock.pid"}}',
-      ]),
-    ),
-    "SIGKILL",
-  );
+  process.kill(killed.pid, "SIGKILL");
   await killed.ended;
   expect(await pulumi.succeed("up", ...atOnce)).not.toContain("Waiting for");
   expect(await notRunning()).toEqual([]);

@@ -9,7 +9,11 @@ import { temporaryFolder } from "../../../../support/temporaryFolder.ts";
 afterEach(() => vi.unstubAllEnvs());
 
 /** Copies from the engine `far`, with a shell script as the docker client. */
-function copyWith(script: string, read: typeof text = text, from = "copier:/backup"): Promise<string> {
+function copyWith(
+  script: string,
+  read: typeof text = text,
+  from = "copier:/backup",
+): Promise<string> {
   const folder = temporaryFolder();
   writeFileSync(join(folder, "docker"), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   vi.stubEnv("PATH", [folder, process.env["PATH"]].join(delimiter));
