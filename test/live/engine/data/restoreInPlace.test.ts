@@ -280,7 +280,7 @@ test.each([
     const closed = once(child, "close");
     child.stdout.resume();
     const read = (path: string) => tryReadFile(`/proc/${path}`) ?? "";
-    const clients = () => read(`${child.pid}/task/${child.pid}/children`).trim().split(" ");
+    const clients = () => read(`${child.pid!}/task/${child.pid!}/children`).trim().split(" ");
     await vi.waitUntil(() => clients().some((pid) => copy.test(read(`${pid}/cmdline`))), {
       timeout: 120_000,
       interval: 2,
