@@ -150,6 +150,16 @@ test("the restore is undone if somebody starts a user of the volume meanwhile", 
   expect(actions.at(-1)).toBe("put-back");
 });
 
+test("no file is moved under a user that has started since the present data was saved", async () => {
+  const printed = vi.mocked(console.log).getMockImplementation()!;
+  vi.mocked(console.log).mockImplementation((line: string) => {
+    if (line.startsWith("Restoring")) engine.containers[0]!.state = "running";
+    printed(line);
+  });
+  await expect(restore()).rejects.toThrow("db ran during the copy, so nothing was restored");
+  expect(actions).toEqual(["save", "put-back"]);
+});
+
 test("if the previous data cannot be put back, nothing starts until a later command has done that", async () => {
   engine.duringCopy = (direction) => {
     if (direction === "out") return;

@@ -115,14 +115,13 @@ export async function restoreInPlace(
     );
   if (previousFile === undefined)
     for (const part of parts) await refuseUnlessEmpty(part, replacement);
+  // It may have to be built, which must not add to the downtime.
+  for (const { engine } of parts) await provideImage(engine);
   const affected = await findAffected(replacement);
-  // The image may have to be built, which must not add to the downtime.
-  const written = await Promise.all(
-    affected.map(async ({ engine: name, replaced, added }) => {
-      const engine = engineNamed(replacement.engines, name);
-      return { engine, volumes: [...replaced, ...added], image: await provideImage(engine) };
-    }),
-  );
+  const written = affected.map(({ engine, replaced, added }) => ({
+    engine: engineNamed(replacement.engines, engine),
+    volumes: [...replaced, ...added],
+  }));
   const volumes = affected.flatMap(({ volumes }) => volumes);
   const journal: Journal = {
     id: randomUUID(),

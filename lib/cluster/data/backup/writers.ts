@@ -24,8 +24,8 @@ type State = InspectedContainer["State"];
 export interface WrittenVolumes {
   readonly engine: Engine;
   readonly volumes: readonly string[];
-  /** That of the program that pauses writers, or why the engine cannot have it. */
-  readonly image: string | Error;
+  /** That of the program that pauses writers, or why the engine cannot have it. Default: no writer may be running. */
+  readonly image?: string | Error;
 }
 
 /**
@@ -66,10 +66,12 @@ export async function whilePaused(
       [...paused].map(async ([writer, resume]) => (await resume()) || ran.push(writer)),
     );
   }
-  if (ran[0] === undefined) return;
-  throw new UserError(
-    `${ran[0].name} ran during the copy, so ${outcome}. Try again; if it keeps restarting, run ` +
-      `\`docker stop ${ran[0].name}\` first.`,
+  if (ran[0] !== undefined) throw ranError(ran[0], outcome);
+}
+
+function ranError({ name }: FoundContainer, outcome: string): UserError {
+  return new UserError(
+    `${name} ran during the copy, so ${outcome}. Try again; if it keeps restarting, run \`docker stop ${name}\` first.`,
   );
 }
 
@@ -80,10 +82,11 @@ const exitDelay = 2000;
 async function pauseWriter(
   writer: FoundContainer,
   claim: Claim,
-  image: string | Error,
+  image: WrittenVolumes["image"],
   outcome: string,
 ): Promise<Resume | undefined> {
   const { engine, id, name } = writer;
+  if (image === undefined) throw ranError(writer, outcome);
   print(`Pausing ${name} until the copy is complete.`);
   try {
     if (image instanceof Error) throw image;
