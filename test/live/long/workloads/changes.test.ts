@@ -182,7 +182,7 @@ test("drift shows a changed limit and a closed port", async () => {
 
 test("published ports in any order are stable, and move to a group with another name", async () => {
   const ports = [`${secondPort}:9000`, `${firstPort}:8000/udp`, `${firstPort}:8000`];
-  const workload = { image, port: 8000, ports };
+  const workload = { image, port: 8000, ports, detachedVolumes: { cache: "/cache" } };
   for (const group of ["front", "renamed"]) {
     await pulumi.succeed(
       "config",
