@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { join } from "node:path";
+import { recordedVariables } from "../../lib/cluster/containers/userContainer.ts";
 import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { engineInfo, whyEngineIsRemote } from "../../lib/docker/engineInfo.ts";
@@ -94,6 +95,9 @@ async function readFacts(cluster: Cluster, recorded: RecordedState) {
     killsProcesses: githubRunner(process.env) === "self-hosted",
     recorded: recorded.allocation,
     isSecret,
+    deployedVariables: new Set(
+      recorded.resources.flatMap(({ outputs }) => recordedVariables(outputs)),
+    ),
     hasUnknownKey: cluster.gossipKey !== undefined && values["gossipKey"] === undefined,
     autonaming: pulumi.runtime.allConfig()["pulumi:autonaming"],
     ...localFileFacts(tlsKeys),

@@ -56,7 +56,7 @@ export function parseSettings(
   const reader = new SettingsReader(values);
   const written = withAdvertisedDefaults(readAll(table, reader));
   const { readText = () => "" } = facts;
-  const groups = withEnvFiles(written, readText, reader.report);
+  const groups = withEnvFiles(written, readText, reader.report, facts.deployedVariables);
   const configured = { ...written, groups: withTemplateTexts(groups, readText, reader.report) };
   reader.refuseOthers(Object.keys(table), undefined, adviceOnUnknownKey());
   const folder = reader.textOf("handlerFolder");

@@ -77,4 +77,6 @@ export interface DeploymentFacts extends LocalFiles {
   readonly hasUnknownKey?: boolean;
   /** Whether Pulumi stores a setting, or a part of it, encrypted. Default: only the gossip key. */
   readonly isSecret?: (key: string) => boolean;
+  /** The variables of the containers and services in the state, as `NAME=value`. Default: none. */
+  readonly deployedVariables?: ReadonlySet<string>;
 }

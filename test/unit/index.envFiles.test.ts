@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { randomNumbers } from "../support/random.ts";
-import { type Declared, labelsIn, ofType, revealSecret, types } from "./support/mocks.ts";
+import { type Declared, labelsIn, ofType, revealSecret, stateOf, types } from "./support/mocks.ts";
 import { deploy } from "./support/program.ts";
 
 const envFile = join(tmpdir(), `serf-test-${randomUUID()}.env`);
@@ -71,6 +71,22 @@ test("so does a Swarm service, which takes no value for a template", async () =>
   const { taskSpec } = ofType(declared, types.service)["serf-test-web-app"]!.inputs;
   expect(JSON.stringify(taskSpec)).toContain(JSON.stringify('canary{{"{{"}}1'));
   expect(publicText(declared)).not.toContain("canary");
+});
+
+test.for([
+  [types.container, { envs: ["PW=pa$$word"] }],
+  [types.service, { taskSpec: { containerSpec: { env: { PW: "pa$$word" } } } }],
+] as const)("a $$ that a %s runs with does not become a $ unasked", async ([type, outputs]) => {
+  const deployment = {
+    config: configOf({ web: kinds.web }),
+    state: stateOf([[type, "other", outputs]]),
+    preview: true,
+  };
+  await expect(deployWith("PW=pa$$word", deployment)).rejects.toThrow(
+    /^(?!.*word).*line 1 .*PW .*single quotes/,
+  );
+  for (const text of ["PW='pa$$word'", "PW='pa$word'", "PW=other$$word"])
+    await deployWith(text, deployment);
 });
 
 test("a container's spec changes if and only if its variables do", async () => {

@@ -82,9 +82,11 @@ export function hasSecretValues(recorded: readonly string[], program: Variables)
   return new Set(secretAssignments(program)).isSubsetOf(new Set(recorded));
 }
 
-/** The variables in a container's outputs, as `NAME=value`. Commands, which decrypt no secret, may get none. */
-export function recordedVariables({ envs }: Outputs): readonly string[] {
-  return Array.isArray(envs) ? (envs as string[]) : [];
+/** The variables in the outputs of a container or a service, as `NAME=value`. Commands, which decrypt no secret, may get none. */
+export function recordedVariables({ envs, taskSpec }: Outputs): readonly string[] {
+  if (Array.isArray(envs)) return envs as string[];
+  const task = taskSpec as { containerSpec?: { env?: Program["environment"] | null } } | undefined;
+  return assignments(task?.containerSpec?.env ?? {});
 }
 
 /** Whether an entrypoint is Docker's way to say that there is none. */

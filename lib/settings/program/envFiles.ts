@@ -30,15 +30,20 @@ const maxVariables = 10_000;
 /** A file that is meant for a shell may have an error in every line. */
 const maxErrors = 5;
 
-/** Adds the variables in each program's `envFile` to its `environment`. Variables in the settings take precedence. */
+/**
+ * Adds the variables in each program's `envFile` to its `environment`. Variables in the settings take precedence.
+ *
+ * @param deployed the variables of the state's containers, as `NAME=value`.
+ */
 export function withEnvFiles<Group extends ProgramGroup>(
   { groups, secrets }: { readonly groups: readonly Group[]; readonly secrets: Secrets },
   readText: TextReader,
   report: Report,
+  deployed: ReadonlySet<string> = new Set(),
 ): Group[] {
   return groups.map((group) =>
     programsOf([group]).reduce((result, found) => {
-      const variables = readVariables(found, secrets, readText, report);
+      const variables = readVariables(found, { secrets, deployed }, readText, report);
       return { ...result, [found.kind]: withVariables(found.program, variables, report) };
     }, group),
   );
@@ -54,8 +59,9 @@ interface FileVariable {
   readonly error?: string;
 }
 
-interface Overrides extends Pick<Program, "environment" | "secretEnvironment"> {
+interface Context extends Pick<Program, "environment" | "secretEnvironment"> {
   readonly secrets: Secrets;
+  readonly deployed?: ReadonlySet<string>;
 }
 
 function withVariables(
@@ -87,7 +93,7 @@ function isMasked(name: string, value: string): boolean {
 /** A reference sees the lines before it, also those of earlier files, and never the shell. */
 function readVariables(
   { kind, setting, program }: GroupProgram,
-  secrets: Secrets,
+  stack: Pick<Context, "secrets" | "deployed">,
   readText: TextReader,
   report: Report,
 ): Map<string, FileVariable> {
@@ -103,7 +109,7 @@ function readVariables(
     for (const assignment of assignments) {
       const { name, template } = assignment;
       if (template === undefined && variables.has(name)) continue;
-      variables.set(name, evaluate(subject, assignment, variables, { ...program, secrets }));
+      variables.set(name, evaluate(subject, assignment, variables, { ...program, ...stack }));
     }
     const assigned = assignments.flatMap(({ name, template }) =>
       template === undefined ? [] : name,
@@ -119,13 +125,18 @@ function readVariables(
 /** An error never quotes the value: what looks like a reference may be the end of a password. */
 function evaluate(
   subject: string,
-  { name, line, template }: Assignment,
+  { name, line, template, isInSingleQuotes }: Assignment,
   earlier: ReadonlyMap<string, FileVariable>,
-  { environment, secretEnvironment, secrets }: Overrides,
+  { environment, secretEnvironment, secrets, deployed }: Context,
 ): FileVariable {
   const start = `${subject}, in which line ${line}`;
   if (template === undefined) {
     const error = `${start} has a name without a value, and nothing is taken from the shell; write NAME=value, or remove the line`;
+    return { subject, error };
+  }
+  // A password would lose a character, and lock its program out.
+  if (!isInSingleQuotes && template.includes("$$") && deployed?.has(`${name}=${template}`)) {
+    const error = `${start} would give ${shown(name)} one $ where it runs with $$; put the value that you mean in single quotes`;
     return { subject, error };
   }
   let error =
@@ -158,7 +169,7 @@ function evaluate(
 function isOverridden(
   name: string,
   { value }: FileVariable,
-  { secretEnvironment, secrets }: Omit<Overrides, "environment">,
+  { secretEnvironment, secrets }: Pick<Context, "secretEnvironment" | "secrets">,
 ): boolean {
   if (!Object.hasOwn(secretEnvironment, name)) return false;
   return ![value, unknownString].includes(secrets[secretEnvironment[name]!]);
@@ -193,7 +204,7 @@ export function overriddenWarnings(
   readText: TextReader,
 ): string[] {
   const { secretEnvironment } = found.program;
-  return [...readVariables(found, secrets, readText, () => undefined)]
+  return [...readVariables(found, { secrets }, readText, () => undefined)]
     .filter(
       ([name, variable]) =>
         !variable.error && isOverridden(name, variable, { secretEnvironment, secrets }),

@@ -9,6 +9,7 @@ export interface Assignment {
   readonly line: number;
   /** The value as `expand` takes it, with `$$` for a literal `$`. Undefined if the line has only a name. */
   readonly template: string | undefined;
+  readonly isInSingleQuotes: boolean;
 }
 
 /** The message names a line and never quotes it, because the file may have passwords. */
@@ -45,9 +46,10 @@ export function parseEnvFile(content: string): Assignment[] {
       assigned ??
       scanner.take(nameAlone)?.[0] ??
       scanner.fail("must be NAME=value, a comment or empty");
+    const isInSingleQuotes = scanner.take(/(?=')/y) !== undefined;
     const template = assigned === undefined ? undefined : readValue(scanner);
     if (`${name}${template ?? ""}`.includes("\0")) scanner.fail("must not have a NUL character");
-    assignments.push({ name, line, template });
+    assignments.push({ name, line, template, isInSingleQuotes });
   }
   return assignments;
 }
