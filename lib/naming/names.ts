@@ -66,6 +66,17 @@ export function workloadAgentVolume({ data }: VolumeNames, hostname: string): st
   return `${data}.${hostname.replaceAll("-", ".")}`;
 }
 
+/** Like the data folders of other members, these volumes last as long as the stack, and so are not resources of their members. */
+export function isWorkloadAgentVolume(
+  labels: Labels,
+  volume: string,
+  engine: string | undefined,
+): boolean {
+  return volume.startsWith(
+    workloadAgentVolume(volumesOn(namesFromLabels(labels).volumes, engine), ""),
+  );
+}
+
 export type VolumeNames = Readonly<Names["volumes"]>;
 
 /** The name of a group's joiner. The index starts at 1. */

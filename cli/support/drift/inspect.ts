@@ -40,7 +40,7 @@ import {
   roleLabel,
   stateLabel,
 } from "../../../lib/naming/labels.ts";
-import { namesOf } from "../../../lib/naming/names.ts";
+import { isWorkloadAgentVolume, namesOf } from "../../../lib/naming/names.ts";
 import { noKey } from "../../../lib/serf/keyring.ts";
 import type { ExpectedMember, Member } from "../../../lib/serf/members.ts";
 import { balancerGroup } from "../../../lib/settings/apps/groups.ts";
@@ -175,7 +175,12 @@ export async function unrecorded(target: Stack): Promise<{
   const objects = await readObjects(labels, target.engines);
   // A job's last run may be that of an earlier release.
   const isJobRun = ({ labels }: Labelled) => !isLost && labels[roleLabel] === jobRole;
-  const unknown = selectObjects(objects, (found) => !recorded.has(found.id) && !isJobRun(found));
+  const isOfAgent = ({ id }: Labelled) =>
+    !isLost && target.engines.some(({ name }) => isWorkloadAgentVolume(labels, id, name));
+  const unknown = selectObjects(
+    objects,
+    (found) => !recorded.has(found.id) && !isJobRun(found) && !isOfAgent(found),
+  );
   const isKept = keptVolumes(target);
   const inUse = mountedVolumeNames(objects.containers).union(
     new Set(recordedDataVolumes(target.resources)),

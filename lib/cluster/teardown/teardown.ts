@@ -24,7 +24,7 @@ import {
   stackLabel,
   stateLabel,
 } from "../../naming/labels.ts";
-import { namesFromLabels, volumesOn, workloadAgentVolume } from "../../naming/names.ts";
+import { isWorkloadAgentVolume, namesFromLabels, volumesOn } from "../../naming/names.ts";
 import { findBlockingContainers } from "../containers/guests.ts";
 import { agentContainers, agentContainersOn, removeContainers } from "../containers/lifecycle.ts";
 import type { HostAgentIdentity } from "../hostAgent/hostAgent.ts";
@@ -165,11 +165,10 @@ export async function removeUnrecorded(input: TeardownInput): Promise<void> {
     await removeIfExists(engines[0], `/networks/${id}`);
 }
 
-/** Like the data folders of other members, they last as long as the stack, and so are not resources of their members. */
 async function removeWorkloadAgentVolumes(engine: Engine, labels: Labels): Promise<void> {
-  const prefix = workloadAgentVolume(volumesOn(namesFromLabels(labels).volumes, engine.name), "");
   for (const { name } of filterOwned(await listVolumes(engine), labels))
-    if (name.startsWith(prefix)) await removeIfExists(engine, `/volumes/${name}`);
+    if (isWorkloadAgentVolume(labels, name, engine.name))
+      await removeIfExists(engine, `/volumes/${name}`);
 }
 
 /** The containers that Pulumi creates, except those in which an app has run. */

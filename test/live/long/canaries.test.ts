@@ -202,7 +202,7 @@ test("no command prints one, although every program and a handler do", async () 
   expect(await record("event", "tell", "--wait")).toContain("KEY=[secret]");
   await record("query", "tell", "--json");
   for (const name of ["status", "drift", "members"]) {
-    await record(name);
+    texts.set(name, await project.succeed(name, "--stack", stack));
     await record(name, "--json");
   }
   texts.set("stacks", await project.succeed("stacks"));

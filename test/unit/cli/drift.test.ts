@@ -78,6 +78,13 @@ test("without a state, what the engine has is drift, and an empty engine is an e
   );
 });
 
+test("the volume with a workload's $SERF_DATA is no drift, although it is not a resource", async () => {
+  engine.addVolume("serf-test-data.web.1", own);
+  expect(await invoke("drift", [], { engines: [engine], resources })).toBe(0);
+  engine.addVolume("serf-test-other", own);
+  expect(await invoke("drift", [], { engines: [engine], resources })).toBe(1);
+});
+
 test("the advice to delete kept data leaves out the volume of a member whose container is gone", async () => {
   const [declared, surplus] = ["serf-test-db-1-data", "serf-test-db-2-data"];
   for (const name of [declared, surplus]) engine.addVolume(name);
