@@ -32,13 +32,15 @@ export async function findAddressees(
     throw new UserError("No alive member matches --node and --tag.");
   const inSerf = (name: string) => listed.find((member) => member.name === name);
   const tagsOf = (name: string) => inSerf(name)?.tags ?? declaredTags.get(withoutSuffix(name));
-  const isAddressed = (name: string) =>
-    isNamed(name) &&
-    (inSerf(name)
-      ? matching.some((member) => member.name === name)
-      : mayMatch(tagsOf(name), filters));
-  const groupOf = ({ name }: Recipient) => tagsOf(name)?.[roleTag];
-  const own = all.own.filter(({ name }) => isAddressed(name));
+  // A member that a failed `up` has added has no tags in the state.
+  const groupOf = ({ name, group }: Pick<Recipient, "name" | "group">) =>
+    tagsOf(name)?.[roleTag] ?? group;
+  const isAddressed = (member: Pick<Recipient, "name" | "group">) =>
+    isNamed(member.name) &&
+    (inSerf(member.name)
+      ? matching.some(({ name }) => name === member.name)
+      : mayMatch(tagsOf(member.name), groupOf(member), filters));
+  const own = all.own.filter(isAddressed);
   const down = own.filter(({ absence }) => absence !== undefined);
   const groupsWithoutHandler = new Set<string | undefined>();
   for (const group of new Set(down.flatMap((member) => groupOf(member) ?? []))) {
@@ -51,16 +53,21 @@ export async function findAddressees(
     (member.isProcess === true || groupsWithoutHandler.has(groupOf(member)));
   return {
     own: own.filter((member) => !isExcused(member)),
-    others: all.others.filter(isAddressed),
+    others: all.others.filter((name) => isAddressed({ name })),
     relay: all.relay,
   };
 }
 
 /** For a member that Serf has forgotten. Serf's syntax has a few expressions that JavaScript rejects. */
-function mayMatch(tags: Member["tags"] | undefined, filters: Member["tags"]): boolean {
+function mayMatch(
+  tags: Member["tags"] | undefined,
+  group: string | undefined,
+  filters: Member["tags"],
+): boolean {
   return Object.entries(filters).every(([key, expression]) => {
+    const value = key === roleTag ? group : tags && (tags[key] ?? "");
     try {
-      return tags === undefined || new RegExp(expression, "u").test(tags[key] ?? "");
+      return value === undefined || new RegExp(expression, "u").test(value);
     } catch {
       return true;
     }

@@ -8,7 +8,7 @@ import { agentsAmong } from "../../../lib/docker/found.ts";
 import { listContainers } from "../../../lib/docker/inventory.ts";
 import { readSwarm } from "../../../lib/docker/swarm.ts";
 import { parseJson } from "../../../lib/host/json.ts";
-import { labelsOf, taskLabel } from "../../../lib/naming/labels.ts";
+import { groupLabel, labelsOf, taskLabel } from "../../../lib/naming/labels.ts";
 import { namesOf, withoutSuffix } from "../../../lib/naming/names.ts";
 import { rpcPort } from "../../../lib/serf/config.ts";
 import { isGuestName } from "../../../lib/serf/guests.ts";
@@ -54,12 +54,13 @@ export async function findRecipients(target: Stack, agent: Agent): Promise<Recip
   const own = [...names].map((name): Recipient => {
     const container = containers.find((candidate) => candidate.name === withoutSuffix(name));
     const { status = "missing", address = "" } = members.find((entry) => entry.name === name) ?? {};
-    if (container?.state === "paused") return absent(name, "its container is paused");
-    if (container?.isRunning === false) return absent(name, "its container is not running");
+    const group = container?.labels[groupLabel];
+    if (container?.state === "paused") return absent(name, "its container is paused", group);
+    if (container?.isRunning === false) return absent(name, "its container is not running", group);
     const isProcess =
       container === undefined && withoutSuffix(name) === host && hostAgentIn !== "container";
     if (status !== "alive")
-      return { ...absent(name, `its status in Serf is ${status}`), isProcess };
+      return { ...absent(name, `its status in Serf is ${status}`, group), isProcess };
     if (isProcess) return { name, address: "", isProcess };
     if (relay !== undefined && container === relay) return { name, address: "" };
     // Serf has the host's address for an advertised member.
@@ -75,6 +76,6 @@ export async function findRecipients(target: Stack, agent: Agent): Promise<Recip
   };
 }
 
-function absent(name: string, absence: string): Recipient {
-  return { name, address: "", absence };
+function absent(name: string, absence: string, group?: string): Recipient {
+  return { name, address: "", absence, group };
 }

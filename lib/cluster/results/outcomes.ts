@@ -8,6 +8,8 @@ export interface Recipient extends Addressee {
   readonly absence?: string;
   /** Whether it is the host agent's process, which has no handlers. Default: no. */
   readonly isProcess?: boolean;
+  /** The group in its container's labels. Default: unknown. */
+  readonly group?: string | undefined;
 }
 
 /** `--json` prints the status as it is. */

@@ -34,6 +34,8 @@ interface Simulated {
   /** The seconds behind other handlers, and those of its own. Default: 0. */
   readonly queued?: number;
   readonly runs?: number;
+  /** Whether a failed `up` has added it, so that only its container has its group. Default: no. */
+  readonly isUnrecorded?: boolean;
 }
 
 const nameOf = ({ group }: Simulated, index: number) => `serf-test-${group}-${index + 1}`;
@@ -109,7 +111,14 @@ async function query(members: readonly Simulated[], args: string[], guests: stri
       setTimeout(() => stdio.write(`${JSON.stringify(replies)}\n`), 1);
     });
   };
-  const expected = [...byName].map(([name, { group }]) => ({ name, tags: { role: group } }));
+  const expected = [...byName].flatMap(([name, { group, isUnrecorded }]) => {
+    if (!isUnrecorded) return { name, tags: { role: group } };
+    engine.addContainer(name, {
+      labels: { ...labels, "serf.role": "joiner", "serf.group": group },
+      state: "exited",
+    });
+    return [];
+  });
   const type = "command:local:Command";
   const outputs = { stdin: JSON.stringify({ expected }) };
   const resources = [{ type, urn: `urn:pulumi:test::serf::${type}::convergence`, outputs }];
@@ -125,6 +134,19 @@ async function query(members: readonly Simulated[], args: string[], guests: stri
   };
   return { error, ...done };
 }
+
+test.for([
+  ["db", ["--tag", "role=web"], true],
+  ["off", [], true],
+  ["web", ["--tag", "role=web"], false],
+] as const)(
+  "beside a member of %s that has never joined, --expect all %j passes: %s",
+  async ([group, filter, passes]) => {
+    const members = [{ group: "web" }, { group, status: "missing", isUnrecorded: true }] as const;
+    const { error } = await query(members, ["--expect", "all", ...filter]);
+    expect(error === undefined, error).toBe(passes);
+  },
+);
 
 test("--expect all passes exactly if each matching member with a handler has answered, and ends with the last result", async () => {
   for (let seed = 0; seed < 60; seed++) {
