@@ -85,7 +85,7 @@ describe.each(["configured", "imaged"])("the app %s", (group) => {
     expect(await answers(group)).toEqual([[second], [second]]);
     expect((await load.end()).failures).toHaveProperty("404");
     expect(await project.exit(1, "status", "--stack", stack)).toMatch(
-      new RegExp(`${first} is unhealthy: it fails its `),
+      new RegExp(`${first} is unhealthy: it fails (its checkCommand|the HEALTHCHECK)`),
     );
     await make(first, "healthy", repair);
     expect(await answers(group)).toEqual([both, both]);
