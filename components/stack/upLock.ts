@@ -42,8 +42,8 @@ type LockInput = Pick<DesiredStack, "engines" | "owner">;
 
 function lockOf({ engines, owner }: LockInput): DataLock {
   const onLoss = ({ message }: Error) => {
-    // An uncaught error ends the program. The process of an inline program is the user's.
-    if (isStartedByPulumi()) void Promise.reject(new pulumi.RunError(message));
+    // Pulumi's SDK would let the rollout continue after an error. The process of an inline program is the user's.
+    if (isStartedByPulumi()) void pulumi.log.error(message).finally(() => process.exit(1));
   };
   return { engines, labels: owner.labels, onWait: (text) => void pulumi.log.info(text), onLoss };
 }

@@ -182,6 +182,25 @@ test("an `up` waits for a backup that has another temporary folder, but not for 
   );
 });
 
+test("an `up` that has lost the lock stops, and the next one finishes", async () => {
+  changeVersion();
+  const stopping = firstStop();
+  const up = pulumi.start("up", ...atOnce);
+  await stopping;
+  const claims = await docker([
+    "volume",
+    "ls",
+    "--quiet",
+    `--filter=label=serf.lock=serf/${stack}`,
+  ]);
+  await docker(["volume", "rm", "--force", ...claims.trim().split("\n")], 60_000);
+  const { code, output } = await up.ended;
+  expect(output).toContain("This up has lost the stack's lock");
+  expect(code).not.toBe(0);
+  await pulumi.succeed("up", ...atOnce);
+  expect(await notRunning()).toEqual([]);
+});
+
 test("a member that a user's resource stops counts against the budget, and is repaired first", async () => {
   const index = project.read("index.ts");
   const resource = `new local.Command("mine", { create: "sleep 14; docker stop ${members[2]!}" });\n`;
