@@ -145,9 +145,10 @@ export function testPromises(project: Project, stack: string, place: () => Place
       await expect
         .poll(running.output, { timeout: 120_000 })
         .toMatch(/db-workload\S* (creating|updating)/);
-      expect(await project.succeed("backup", "--stack", stack, "db", "db.tar.gz")).toMatch(
-        /Waiting for the up.*Pausing/s,
+      expect(await project.succeed("backup", "--stack", stack, "db", "db.tar.gz")).toContain(
+        "Waiting for the up",
       );
+      for (const member of db) expect(running.output()).toContain(`${member} created replacement`);
       expect(await running.ended).toMatchObject({ code: 0 });
     });
     expect(steps).toEqual(db);

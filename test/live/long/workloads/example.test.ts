@@ -91,7 +91,7 @@ test("the stack file has at most 25 lines, and is the one in the documents", () 
   expect(readFileSync("docs/cluster/templates.md", "utf8")).toContain(
     example.replace(/^#.*\n/, ""),
   );
-  const [, excerpt] = /```yaml\n(lb:[^`]*)```/.exec(readFileSync("README.md", "utf8"))!;
+  const [, excerpt] = /```yaml\n(web:[^`]*)```/.exec(readFileSync("README.md", "utf8"))!;
   expect(parse(example)).toMatchObject({ config: { "serf:groups": parse(excerpt!) as object } });
 });
 
