@@ -44,9 +44,9 @@ export default defineConfig(
   },
   {
     files: ["{cli,components,github,lib}/**/*.ts"],
-    ignores: ["cli/{development,setup}/**", "lib/host/printable.ts"],
+    ignores: ["cli/{development,setup}/**", "lib/output/printable.ts"],
     rules: {
-      // What others have written must not act on the reader's terminal: lib/host/printable.ts prints.
+      // What others have written must not act on the reader's terminal: lib/output/printable.ts prints.
       "no-console": "error",
     },
   },

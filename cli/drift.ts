@@ -2,9 +2,9 @@
 import { keptVolumeNotes, describeOwner } from "../lib/cluster/observe/leftovers.ts";
 import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 import { requireEngine } from "../lib/docker/engine.ts";
-import { stackTitle } from "../lib/host/advice.ts";
-import { print, printHighlighted, printNote } from "../lib/host/printable.ts";
-import { formatTable, wrapCells } from "../lib/host/table.ts";
+import { stackTitle } from "../lib/output/advice.ts";
+import { print, printHighlighted, printNote } from "../lib/output/printable.ts";
+import { formatTable, wrapCells } from "../lib/output/table.ts";
 import { inspectCommands } from "./commandLines/cluster.ts";
 import { healthRows, staleKeyNote } from "./support/drift/health.ts";
 import { unrecorded } from "./support/drift/inspect.ts";

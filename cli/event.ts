@@ -1,5 +1,5 @@
 /** `npm run event -- NAME [PAYLOAD]`: sends a user event to all members. */
-import { UserError } from "../lib/host/errors.ts";
+import { UserError } from "../lib/system/errors.ts";
 import { eventErrors, eventWarning } from "../lib/serf/eventLimits.ts";
 import { serfCommands } from "./commandLines/cluster.ts";
 import { throughAgent } from "./support/agents.ts";
@@ -8,7 +8,7 @@ import { payloadFrom } from "./support/events.ts";
 import { timeoutFrom } from "./support/queryTally.ts";
 import { sendAndWait } from "./support/results/event.ts";
 import { command } from "./support/stack/arguments.ts";
-import { print, printNote } from "../lib/host/printable.ts";
+import { print, printNote } from "../lib/output/printable.ts";
 
 await command(
   serfCommands.event,

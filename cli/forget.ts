@@ -1,6 +1,6 @@
 /** `npm run forget -- MACHINE`: makes a cluster across machines give up a machine that is gone for good. */
 import { forgetMembers, namesIn } from "../lib/cluster/membership/failedMembers.ts";
-import { print } from "../lib/host/printable.ts";
+import { print } from "../lib/output/printable.ts";
 import { serfCommands } from "./commandLines/cluster.ts";
 import { runningAgents } from "./support/agents.ts";
 import { command } from "./support/stack/arguments.ts";

@@ -6,10 +6,10 @@ import { convertProject, type ImportedStack } from "../lib/apps/compose/convert.
 import { composeFiles } from "../lib/apps/compose/inputs.ts";
 import { observeEngine } from "../lib/apps/compose/observe.ts";
 import { readCompose } from "../lib/apps/compose/read.ts";
-import { UserError } from "../lib/host/errors.ts";
-import { readText } from "../lib/host/localFiles.ts";
-import { onOneLine, print } from "../lib/host/printable.ts";
-import { stackFileOf } from "../lib/host/projectFiles.ts";
+import { UserError } from "../lib/system/errors.ts";
+import { readText } from "../lib/system/localFiles.ts";
+import { onOneLine, print } from "../lib/output/printable.ts";
+import { stackFileOf } from "../lib/pulumi/projectFiles.ts";
 import { appCommands } from "./commandLines/deploy.ts";
 import {
   findChanges,

@@ -1,10 +1,10 @@
 /** `npx serf-cluster init`: makes the current folder a Pulumi project that deploys with this package. */
 import { existsSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
-import { ownCommand } from "../lib/host/advice.ts";
-import { UserError } from "../lib/host/errors.ts";
-import { print } from "../lib/host/printable.ts";
-import { entryFile } from "../lib/host/usage.ts";
+import { ownCommand } from "../lib/output/advice.ts";
+import { UserError } from "../lib/system/errors.ts";
+import { print } from "../lib/output/printable.ts";
+import { entryFile } from "../lib/pulumi/usage.ts";
 import { help } from "./commandLines/help.ts";
 import { toolCommands } from "./commandLines/tools.ts";
 import { main } from "./setup/main.ts";

@@ -1,12 +1,12 @@
 #!/usr/bin/env node
 /** `npx serf-cluster COMMAND`: runs a command in a project in which this package is installed. */
-import { UserError } from "../lib/host/errors.ts";
-import { foreground, hangUpWithNpm } from "../lib/host/foreground.mjs";
-import { platformError } from "../lib/host/platform.mjs";
-import { print } from "../lib/host/printable.ts";
-import { projectFolder } from "../lib/host/projectFiles.ts";
-import { hasProxy, proxyEnvironment } from "../lib/host/proxies.mjs";
-import { isInOtherProgram } from "../lib/host/usage.ts";
+import { UserError } from "../lib/system/errors.ts";
+import { foreground, hangUpWithNpm } from "../lib/system/foreground.mjs";
+import { platformError } from "../lib/system/platform.mjs";
+import { print } from "../lib/output/printable.ts";
+import { projectFolder } from "../lib/pulumi/projectFiles.ts";
+import { hasProxy, proxyEnvironment } from "../lib/system/proxies.mjs";
+import { isInOtherProgram } from "../lib/pulumi/usage.ts";
 import { commandList } from "./commandLines/help.ts";
 import { main } from "./setup/main.ts";
 import { requireInstallation } from "./support/installation.ts";

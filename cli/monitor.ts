@@ -3,8 +3,8 @@ import { serfCommands } from "./commandLines/cluster.ts";
 import { clusterEvents, eventJson, eventLine } from "./support/events.ts";
 import { command } from "./support/stack/arguments.ts";
 import { warnIfForeignCluster } from "./support/stack/engineOfStack.ts";
-import { stopSignals } from "../lib/host/foreground.mjs";
-import { print, printHighlighted, printNote } from "../lib/host/printable.ts";
+import { stopSignals } from "../lib/system/foreground.mjs";
+import { print, printHighlighted, printNote } from "../lib/output/printable.ts";
 
 await command(serfCommands.monitor, async ({ options: { json }, ...target }) => {
   const stop = new AbortController();

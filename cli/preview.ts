@@ -1,6 +1,6 @@
 /** `npm run preview`: shows what `up` would change. */
-import { ownCommand } from "../lib/host/advice.ts";
-import { UserError } from "../lib/host/errors.ts";
+import { ownCommand } from "../lib/output/advice.ts";
+import { UserError } from "../lib/system/errors.ts";
 import { offlineVariable } from "../lib/cluster/preflight/offline.ts";
 import {
   failedReview,
@@ -11,7 +11,7 @@ import {
 import { failedOnlyByPolicy, refusal, parsePreview, reasonOf } from "../lib/review/preview.ts";
 import { deployCommands } from "./commandLines/deploy.ts";
 import { pulumiTools, pulumiWithImages } from "./setup/toolchain.ts";
-import { print } from "../lib/host/printable.ts";
+import { print } from "../lib/output/printable.ts";
 import { behindBaseCautions } from "./support/behindBase.ts";
 import { runBuildCheck } from "./support/buildCheck/run.ts";
 import { addOrigin, clearPlan, originOf, refuseRunnerEngine } from "./support/plan.ts";

@@ -1,7 +1,7 @@
 /** `npm run pulumi -- ARGS`: any Pulumi command with the project's toolchain and backend. */
 import { buffer } from "node:stream/consumers";
 import { clientEngine } from "../lib/docker/engine.ts";
-import { UserError } from "../lib/host/errors.ts";
+import { UserError } from "../lib/system/errors.ts";
 import { main } from "./setup/main.ts";
 import { rejectOptionsConsumedByNpm } from "./setup/npmOptions.ts";
 import { pulumiTools, pulumiWithImages } from "./setup/toolchain.ts";
@@ -15,7 +15,7 @@ import {
   refuseUnprotected,
 } from "./support/configuring.ts";
 import { pulumi, withInput } from "./support/stack/stack.ts";
-import { printNote } from "../lib/host/printable.ts";
+import { printNote } from "../lib/output/printable.ts";
 
 /** Pulumi's options that change what a command does, and whether each takes a value. */
 const significantOptions = {

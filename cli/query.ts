@@ -2,7 +2,7 @@
 import { memberNameOf, withOwnership } from "../lib/cluster/membership/own.ts";
 import { withoutSuffix } from "../lib/naming/names.ts";
 import type { Member } from "../lib/serf/members.ts";
-import { UserError } from "../lib/host/errors.ts";
+import { UserError } from "../lib/system/errors.ts";
 import { queryErrors } from "../lib/serf/eventLimits.ts";
 import type { QueryRecord } from "../lib/serf/messages.ts";
 import { queryTime } from "../lib/serf/rpc.ts";
@@ -16,7 +16,7 @@ import { outcomeJson } from "../lib/cluster/results/outcomes.ts";
 import { findAddressees } from "./support/results/addressees.ts";
 import { runQuery } from "./support/results/query.ts";
 import { command } from "./support/stack/arguments.ts";
-import { print, printNote, onOneLine } from "../lib/host/printable.ts";
+import { print, printNote, onOneLine } from "../lib/output/printable.ts";
 
 await command(
   serfCommands.query,

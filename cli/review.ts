@@ -1,10 +1,10 @@
 /** `npm run review`: brings up a temporary stack with the settings of another one. */
 import { isIPv4 } from "node:net";
 import { reachableAddress } from "../lib/apps/balancer/address.ts";
-import { UserError } from "../lib/host/errors.ts";
-import { isMap, parseJson } from "../lib/host/json.ts";
-import { print } from "../lib/host/printable.ts";
-import { declaredKeys, stackFileOf } from "../lib/host/projectFiles.ts";
+import { UserError } from "../lib/system/errors.ts";
+import { isMap, parseJson } from "../lib/system/json.ts";
+import { print } from "../lib/output/printable.ts";
+import { declaredKeys, stackFileOf } from "../lib/pulumi/projectFiles.ts";
 import { ownerLabel, ttlLabel } from "../lib/naming/labels.ts";
 import { labelIn } from "../lib/naming/resourceTypes.ts";
 import { markdownReport } from "../lib/review/markdown.ts";

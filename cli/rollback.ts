@@ -7,11 +7,11 @@ import {
   rollbackVariable,
 } from "../lib/apps/rollback.ts";
 import { reconfiguredGroups, type Version } from "../lib/apps/versions.ts";
-import { rollbackCommand, upCommand } from "../lib/host/advice.ts";
-import { UserError } from "../lib/host/errors.ts";
-import { print } from "../lib/host/printable.ts";
-import { stackFileOf } from "../lib/host/projectFiles.ts";
-import { formatTable } from "../lib/host/table.ts";
+import { rollbackCommand, upCommand } from "../lib/output/advice.ts";
+import { UserError } from "../lib/system/errors.ts";
+import { print } from "../lib/output/printable.ts";
+import { stackFileOf } from "../lib/pulumi/projectFiles.ts";
+import { formatTable } from "../lib/output/table.ts";
 import { appCommands } from "./commandLines/deploy.ts";
 import {
   imageChangeRows,

@@ -1,15 +1,15 @@
 /** `npm run setup`: installs what is missing, and prints each tool's version and source, or the variables that select them. */
 import { parseArgs } from "node:util";
 import { clientEngine } from "../lib/docker/engine.ts";
-import { UserError } from "../lib/host/errors.ts";
-import { formatTable } from "../lib/host/table.ts";
+import { UserError } from "../lib/system/errors.ts";
+import { formatTable } from "../lib/output/table.ts";
 import { help } from "./commandLines/help.ts";
 import { toolCommands } from "./commandLines/tools.ts";
 import { main } from "./setup/main.ts";
 import { rejectOptionsConsumedByNpm } from "./setup/npmOptions.ts";
 import { shellExports } from "./setup/shellExports.ts";
 import { pulumiTools, toolchain } from "./setup/toolchain.ts";
-import { print } from "../lib/host/printable.ts";
+import { print } from "../lib/output/printable.ts";
 
 await main(async () => {
   await rejectOptionsConsumedByNpm("npm run setup", { engine: false, env: false });

@@ -1,11 +1,11 @@
 /** `npm run stacks`: lists the stacks on the Docker engine, and destroys those whose TTL has expired. */
 import { requireEngine } from "../lib/docker/engine.ts";
-import { UserError } from "../lib/host/errors.ts";
+import { UserError } from "../lib/system/errors.ts";
 import { keptVolumeNotes } from "../lib/cluster/observe/leftovers.ts";
 import { deployCommands } from "./commandLines/deploy.ts";
 import { command } from "./support/stack/arguments.ts";
 import { jsonOf, prune, readStacks, tableOf } from "./support/stacks.ts";
-import { print, printNote } from "../lib/host/printable.ts";
+import { print, printNote } from "../lib/output/printable.ts";
 
 await command(deployCommands.stacks, async ({ options, env, engine }) => {
   const { prune: isPruning = false, volumes = false, yes = false, json = false } = options;

@@ -2,10 +2,10 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { type Engine, environmentFor, requireEngine } from "../lib/docker/engine.ts";
-import { UserError } from "../lib/host/errors.ts";
-import { stopSignals } from "../lib/host/foreground.mjs";
-import { print, printHighlighted, printNote } from "../lib/host/printable.ts";
-import { pause } from "../lib/host/run.ts";
+import { UserError } from "../lib/system/errors.ts";
+import { stopSignals } from "../lib/system/foreground.mjs";
+import { print, printHighlighted, printNote } from "../lib/output/printable.ts";
+import { pause } from "../lib/system/run.ts";
 import { labelFilters, labelsOf } from "../lib/naming/labels.ts";
 import { namesOf } from "../lib/naming/names.ts";
 import { inspectCommands } from "./commandLines/cluster.ts";

@@ -2,7 +2,7 @@
 import { rm } from "node:fs/promises";
 import { stackLabel, stateLabel } from "../lib/naming/labels.ts";
 import { namesOf, project } from "../lib/naming/names.ts";
-import { UserError } from "../lib/host/errors.ts";
+import { UserError } from "../lib/system/errors.ts";
 import { claimantOf } from "../lib/cluster/neighbourTable/demand.ts";
 import { releaseEntries } from "../lib/cluster/neighbourTable/limits.ts";
 import { betweenChanges } from "../lib/apps/release/lock.ts";
@@ -20,7 +20,7 @@ import { findKilledRestore, settleKilledRestore } from "./support/killedRestore.
 import { removeLost } from "./support/lostState.ts";
 import { refuseOtherEngine, refuseProtected } from "./support/destroyChecks.ts";
 import { recordCurrentEngine } from "./support/up.ts";
-import { print, printNote } from "../lib/host/printable.ts";
+import { print, printNote } from "../lib/output/printable.ts";
 import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 
 await command(deployCommands.stop, async ({ options, isNamed, ...selected }) => {

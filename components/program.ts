@@ -2,8 +2,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import { destroyVariable } from "../lib/cluster/preflight/offline.ts";
 import { unlistedEngines } from "../lib/docker/storedEngines.ts";
-import { UserError } from "../lib/host/errors.ts";
-import { patchLoadedSdk } from "../lib/host/sdkPatches.mjs";
+import { UserError } from "../lib/system/errors.ts";
+import { patchLoadedSdk } from "../lib/pulumi/sdkPatches.mjs";
 import { configSizeWarning } from "../lib/settings/configSize.ts";
 import type { Settings } from "../lib/settings/types.ts";
 import {

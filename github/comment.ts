@@ -1,7 +1,7 @@
 /** Maintains a single pull request comment with the reviews of the affected stacks. */
 import { lstat, readFile } from "node:fs/promises";
-import { UserError } from "../lib/host/errors.ts";
-import { print } from "../lib/host/printable.ts";
+import { UserError } from "../lib/system/errors.ts";
+import { print } from "../lib/output/printable.ts";
 import { connect, createOnce, dependabot, once, explainRefusal } from "./support/api.ts";
 import { checked, needed, program, text } from "./support/program.ts";
 import { commentOf, markerOf, parseReview } from "./support/review.ts";

@@ -1,9 +1,9 @@
 /** Prints the stacks that a change affects, as a JSON array for a workflow's matrix. */
-import { UserError } from "../lib/host/errors.ts";
-import { type CommandError, run } from "../lib/host/run.ts";
+import { UserError } from "../lib/system/errors.ts";
+import { type CommandError, run } from "../lib/system/run.ts";
 import { affectedStacks, deployedStacks } from "../lib/review/affectedStacks.ts";
 import { program, text } from "./support/program.ts";
-import { print, printNote } from "../lib/host/printable.ts";
+import { print, printNote } from "../lib/output/printable.ts";
 
 const commandLine = {
   usage:

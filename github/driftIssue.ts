@@ -1,7 +1,7 @@
 /** Maintains one drift issue per stack: opens, updates, closes and reopens it. */
 import { allowedStackNames, isStackName } from "../lib/naming/names.ts";
-import { UserError } from "../lib/host/errors.ts";
-import { print } from "../lib/host/printable.ts";
+import { UserError } from "../lib/system/errors.ts";
+import { print } from "../lib/output/printable.ts";
 import { connect, createOnce, once, explainRefusal } from "./support/api.ts";
 import { driftBody, isSameDrift, label, markerOf, parseDrift } from "./support/drift.ts";
 import { checked, needed, program, readOptionFile, text } from "./support/program.ts";

@@ -1,5 +1,5 @@
 /** Prints the pull requests whose review clusters are no longer needed, as a JSON array for a workflow's matrix. */
-import { print } from "../lib/host/printable.ts";
+import { print } from "../lib/output/printable.ts";
 import { connect, explainRefusal } from "./support/api.ts";
 import { needed, program, readOptionFile } from "./support/program.ts";
 import { pullRequestsWithReviewStacks } from "./support/reviewStacks.ts";

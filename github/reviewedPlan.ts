@@ -1,7 +1,7 @@
 /** Rejects a plan that does not belong to the merged pull request. */
 import { lstatSync, readFileSync } from "node:fs";
-import { UserError } from "../lib/host/errors.ts";
-import { isMap, parseJson } from "../lib/host/json.ts";
+import { UserError } from "../lib/system/errors.ts";
+import { isMap, parseJson } from "../lib/system/json.ts";
 import type { ProposedChange } from "../lib/review/preview.ts";
 import { checked, program, text } from "./support/program.ts";
 

@@ -1,6 +1,6 @@
 /** Prints which pull request a commit came from, and which run of a workflow has reviewed it, as JSON. */
-import { UserError } from "../lib/host/errors.ts";
-import { print, printNote } from "../lib/host/printable.ts";
+import { UserError } from "../lib/system/errors.ts";
+import { print, printNote } from "../lib/output/printable.ts";
 import { connect, dependabot, explainRefusal } from "./support/api.ts";
 import { checked, needed, program } from "./support/program.ts";
 

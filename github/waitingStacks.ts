@@ -1,8 +1,8 @@
 /** Prints those of the given stacks whose deployment waits for a person, as a JSON array. */
-import { UserError } from "../lib/host/errors.ts";
-import { parseJson } from "../lib/host/json.ts";
-import { print } from "../lib/host/printable.ts";
-import { stackFileOf } from "../lib/host/projectFiles.ts";
+import { UserError } from "../lib/system/errors.ts";
+import { parseJson } from "../lib/system/json.ts";
+import { print } from "../lib/output/printable.ts";
+import { stackFileOf } from "../lib/pulumi/projectFiles.ts";
 import { readProjectConfig, readWrittenConfig } from "../lib/settings/writtenConfig.ts";
 import { needed, program } from "./support/program.ts";
 

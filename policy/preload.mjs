@@ -2,5 +2,5 @@
 // PulumiPolicy.yaml, so `npm run preview` also names this file in NODE_OPTIONS, which every other process gets too.
 if (process.argv[1]?.includes("run-policy-pack")) {
   await import("../lib/host/preload.mjs");
-  (await import("../lib/host/sdkPatches.mjs")).stubCompiler();
+  (await import("../lib/pulumi/sdkPatches.mjs")).stubCompiler();
 }

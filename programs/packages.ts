@@ -2,7 +2,7 @@
 import { text } from "node:stream/consumers";
 import type { StoredTeardownInput } from "../lib/cluster/teardown/teardown.ts";
 import { clientEngine } from "../lib/docker/engine.ts";
-import { refuseMissingPackages } from "../lib/host/packageFolder.ts";
+import { refuseMissingPackages } from "../lib/pulumi/packageFolder.ts";
 import { printResult } from "../lib/cluster/helperScript.ts";
 
 await printResult(async () => {

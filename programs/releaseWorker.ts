@@ -5,9 +5,9 @@ import { readRecord } from "../lib/apps/release/record.ts";
 import { runRelease } from "../lib/apps/release/run.ts";
 import { clientEngine } from "../lib/docker/engine.ts";
 import type { Stored } from "../lib/docker/storedEngines.ts";
-import { printNote } from "../lib/host/printable.ts";
+import { printNote } from "../lib/output/printable.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
-import { interruption } from "../lib/host/worker.ts";
+import { interruption } from "../lib/system/worker.ts";
 
 const signal = interruption();
 signal.addEventListener("abort", () => {

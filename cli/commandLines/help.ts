@@ -1,7 +1,7 @@
 /** Formats the list of commands, and the help of each. */
-import { scriptLine } from "../../lib/host/advice.ts";
-import { isInstalled } from "../../lib/host/packageFolder.ts";
-import { formatTable, wrapCells } from "../../lib/host/table.ts";
+import { scriptLine } from "../../lib/output/advice.ts";
+import { isInstalled } from "../../lib/pulumi/packageFolder.ts";
+import { formatTable, wrapCells } from "../../lib/output/table.ts";
 import { inspectCommands, serfCommands } from "./cluster.ts";
 import { appCommands, deployCommands } from "./deploy.ts";
 import { toolCommands } from "./tools.ts";

@@ -1,7 +1,7 @@
 /** Headless Chromium, for the status page's tests and screenshot. */
 import { type Browser, chromium } from "playwright-core";
 import { mayInstall } from "../setup/npm.mjs";
-import { findExecutables } from "../../lib/host/searchPath.ts";
+import { findExecutables } from "../../lib/system/searchPath.ts";
 import { installPackages, whyPackagesUnavailable } from "../setup/tools/debian.ts";
 
 const names = ["chromium", "chromium-browser", "google-chrome"];

@@ -1,7 +1,7 @@
 /** `npm run check`: run it before each commit. It does not need Docker. */
 import { parseArgs } from "node:util";
-import { UserError } from "../../lib/host/errors.ts";
-import { type CommandError, run } from "../../lib/host/run.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { type CommandError, run } from "../../lib/system/run.ts";
 import { main } from "../setup/main.ts";
 import { readSources, testsOf, changedFiles } from "./dependencies.ts";
 

@@ -3,7 +3,7 @@
  * for unchanged programs.
  */
 import { basename, join, resolve } from "node:path";
-import { CommandError, run } from "../../lib/host/run.ts";
+import { CommandError, run } from "../../lib/system/run.ts";
 import { main } from "../setup/main.ts";
 import { findGo, type Go } from "../setup/tools/goToolchain.ts";
 import { goPrograms, runGo } from "./goPrograms.ts";

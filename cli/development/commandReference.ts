@@ -1,5 +1,5 @@
 /** Generates the manual's command reference from the same data as `--help`. */
-import { scriptLine } from "../../lib/host/advice.ts";
+import { scriptLine } from "../../lib/output/advice.ts";
 import { commandsByTopic, formatOptions } from "../commandLines/help.ts";
 import type { CommandLine } from "../commandLines/types.ts";
 import { code, withParagraphs } from "./markdown.ts";

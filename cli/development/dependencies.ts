@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync, existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { UserError } from "../../lib/host/errors.ts";
+import { UserError } from "../../lib/system/errors.ts";
 
 /** The content of each source file and document, by path. */
 type Sources = ReadonlyMap<string, string>;

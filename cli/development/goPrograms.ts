@@ -1,7 +1,7 @@
 /** The Go programs that run in the project's images, and how to run Go on them without Docker. */
 import { globSync } from "node:fs";
 import { dirname } from "node:path";
-import { run } from "../../lib/host/run.ts";
+import { run } from "../../lib/system/run.ts";
 import type { Go } from "../setup/tools/goToolchain.ts";
 import { buildEnv, buildFlags } from "../setup/tools/goTools.ts";
 

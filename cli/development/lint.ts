@@ -5,8 +5,8 @@
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { foreground } from "../../lib/host/foreground.mjs";
-import { parseJson } from "../../lib/host/json.ts";
+import { foreground } from "../../lib/system/foreground.mjs";
+import { parseJson } from "../../lib/system/json.ts";
 import { main } from "../setup/main.ts";
 import { declarationsIn, importGraphOf, readSources } from "./dependencies.ts";
 

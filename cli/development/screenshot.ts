@@ -4,11 +4,11 @@ import { once } from "node:events";
 import { rm, writeFile } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import { clientEngine, runDocker } from "../../lib/docker/engine.ts";
-import { UserError } from "../../lib/host/errors.ts";
-import { foreground } from "../../lib/host/foreground.mjs";
-import { print } from "../../lib/host/printable.ts";
-import { stackFileOf } from "../../lib/host/projectFiles.ts";
-import { pause } from "../../lib/host/run.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { foreground } from "../../lib/system/foreground.mjs";
+import { print } from "../../lib/output/printable.ts";
+import { stackFileOf } from "../../lib/pulumi/projectFiles.ts";
+import { pause } from "../../lib/system/run.ts";
 import { main } from "../setup/main.ts";
 import { startBrowser } from "./browser.ts";
 

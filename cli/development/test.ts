@@ -5,9 +5,9 @@
  */
 import { randomInt } from "node:crypto";
 import { clientEngine, pingEngine } from "../../lib/docker/engine.ts";
-import { UserError } from "../../lib/host/errors.ts";
-import { foreground } from "../../lib/host/foreground.mjs";
-import { printNote } from "../../lib/host/printable.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { foreground } from "../../lib/system/foreground.mjs";
+import { printNote } from "../../lib/output/printable.ts";
 import { main } from "../setup/main.ts";
 import { toolchain } from "../setup/toolchain.ts";
 import { planRun, type SuiteName, vitestCommand } from "./testSuites.ts";

@@ -1,7 +1,7 @@
 /** The results of a suite's shards, which are kept for each commit until `--merge-reports` reads them. */
 import { existsSync, readdirSync } from "node:fs";
-import { UserError } from "../../lib/host/errors.ts";
-import { run } from "../../lib/host/run.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { run } from "../../lib/system/run.ts";
 
 /** Undefined if the files are not exactly those of a commit. */
 export async function shardFolder(suite: string): Promise<string | undefined> {

@@ -1,9 +1,9 @@
 /** What each test command runs, and how it tells vitest. */
 import { relative } from "node:path";
 import { parseCLI } from "vitest/node";
-import { UserError } from "../../lib/host/errors.ts";
-import { printNote } from "../../lib/host/printable.ts";
-import { run } from "../../lib/host/run.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { printNote } from "../../lib/output/printable.ts";
+import { run } from "../../lib/system/run.ts";
 import { rejectOptionsConsumedByNpm } from "../setup/npmOptions.ts";
 import { reportName, requireAllShards, requireValidShard, shardFolder } from "./testShards.ts";
 

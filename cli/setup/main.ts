@@ -1,4 +1,4 @@
-import { printable } from "../../lib/host/printable.ts";
+import { printable } from "../../lib/output/printable.ts";
 
 /** Errors that only a bug in the code throws. The messages of all other errors are meant for the user. */
 const bugs = [TypeError, ReferenceError, RangeError];

@@ -1,6 +1,6 @@
-import { UserError } from "../../lib/host/errors.ts";
-import { isInstalled } from "../../lib/host/packageFolder.ts";
-import { run } from "../../lib/host/run.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { isInstalled } from "../../lib/pulumi/packageFolder.ts";
+import { run } from "../../lib/system/run.ts";
 import { npmCommand } from "./npm.mjs";
 
 /** Options often set in npm's environment, such as in CI. Without them a command prompts or prints a hint. */

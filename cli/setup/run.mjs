@@ -6,10 +6,10 @@ import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { foreground, hangUpWithNpm } from "../../lib/host/foreground.mjs";
-import { withLock } from "../../lib/host/lock.mjs";
-import { platformError } from "../../lib/host/platform.mjs";
-import { proxyEnvironment } from "../../lib/host/proxies.mjs";
+import { foreground, hangUpWithNpm } from "../../lib/system/foreground.mjs";
+import { withLock } from "../../lib/system/lock.mjs";
+import { platformError } from "../../lib/system/platform.mjs";
+import { proxyEnvironment } from "../../lib/system/proxies.mjs";
 import { mayInstall, npmCommand } from "./npm.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");

@@ -1,5 +1,5 @@
 import { delimiter, dirname } from "node:path";
-import { shellQuote } from "../../lib/host/shellQuote.ts";
+import { shellQuote } from "../../lib/system/shellQuote.ts";
 
 /**
  * The lines that give a POSIX shell the tools, backend and passphrase of the npm scripts, for plain `pulumi`.

@@ -3,9 +3,9 @@ import { type NamedAgent, namedAgent } from "../../lib/cluster/membership/own.ts
 import { type Engine, noAnswerMessage } from "../../lib/docker/engine.ts";
 import { type FoundContainer, runningAgentContainers } from "../../lib/docker/found.ts";
 import { listContainers } from "../../lib/docker/inventory.ts";
-import { upCommand } from "../../lib/host/advice.ts";
-import { UserError } from "../../lib/host/errors.ts";
-import { parseJson } from "../../lib/host/json.ts";
+import { upCommand } from "../../lib/output/advice.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { parseJson } from "../../lib/system/json.ts";
 import { groupLabel, labelsOf } from "../../lib/naming/labels.ts";
 import { type AgentOptions, configFile, configFolder } from "../../lib/serf/config.ts";
 import { RpcError } from "../../lib/serf/connection.ts";

@@ -1,6 +1,6 @@
 /** Tells a pull request's review that the stack has not yet received everything that is merged. */
-import { parseJson } from "../../lib/host/json.ts";
-import { run } from "../../lib/host/run.ts";
+import { parseJson } from "../../lib/system/json.ts";
+import { run } from "../../lib/system/run.ts";
 import { affectedStacks } from "../../lib/review/affectedStacks.ts";
 import { proposedChange } from "../../lib/review/preview.ts";
 import { runPulumi } from "./stack/stack.ts";

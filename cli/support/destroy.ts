@@ -15,9 +15,9 @@ import {
 import { destroyVariable } from "../../lib/cluster/preflight/offline.ts";
 import type { Engines } from "../../lib/docker/engine.ts";
 import { readInventories } from "../../lib/docker/inventory.ts";
-import { ownCommand } from "../../lib/host/advice.ts";
-import { UserError } from "../../lib/host/errors.ts";
-import { print } from "../../lib/host/printable.ts";
+import { ownCommand } from "../../lib/output/advice.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { print } from "../../lib/output/printable.ts";
 import { ofAnyState, type Owner, owns, stateLabel } from "../../lib/naming/labels.ts";
 import { type RecordedResource, volumeType } from "../../lib/naming/resourceTypes.ts";
 import { unlabelledData } from "./data.ts";

@@ -1,11 +1,11 @@
 /** The preflight checks of `npm stop`. */
 import { listOnEach } from "../../lib/docker/engine.ts";
-import { ownCommand } from "../../lib/host/advice.ts";
+import { ownCommand } from "../../lib/output/advice.ts";
 import type { Labels } from "../../lib/naming/labels.ts";
 import { findBlockingContainers } from "../../lib/cluster/containers/guests.ts";
 import type { DockerObjects } from "../../lib/cluster/observe/leftovers.ts";
 import { readInventories } from "../../lib/docker/inventory.ts";
-import { UserError } from "../../lib/host/errors.ts";
+import { UserError } from "../../lib/system/errors.ts";
 import {
   hasRecordedObjects,
   mayBeOnAnotherMachine,

@@ -1,9 +1,9 @@
 /** Follows a cluster's events, and switches to another agent when the connection is lost. */
 import { buffer } from "node:stream/consumers";
 import type { Engine } from "../../lib/docker/engine.ts";
-import { UserError } from "../../lib/host/errors.ts";
-import { retry } from "../../lib/host/poll.ts";
-import { onOneLine } from "../../lib/host/printable.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { retry } from "../../lib/system/poll.ts";
+import { onOneLine } from "../../lib/output/printable.ts";
 import { RpcError } from "../../lib/serf/connection.ts";
 import type { SerfEvent } from "../../lib/serf/messages.ts";
 import { type Agent, openAgent } from "./agents.ts";

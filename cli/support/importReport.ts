@@ -7,9 +7,9 @@ import { moveCommand } from "../../lib/apps/compose/dataMoves.ts";
 import { volumeNameOf } from "../../lib/apps/compose/model.ts";
 import type { ParsedProject } from "../../lib/apps/compose/read.ts";
 import { shellWord } from "../../lib/apps/compose/shellWords.ts";
-import { ownCommand } from "../../lib/host/advice.ts";
-import { onOneLine } from "../../lib/host/printable.ts";
-import { stackFileOf } from "../../lib/host/projectFiles.ts";
+import { ownCommand } from "../../lib/output/advice.ts";
+import { onOneLine } from "../../lib/output/printable.ts";
+import { stackFileOf } from "../../lib/pulumi/projectFiles.ts";
 
 export interface ImportReport {
   readonly text: string;

@@ -1,7 +1,7 @@
 /** Checks that Pulumi finds what it needs in a project that has installed this package. */
 import { createRequire } from "node:module";
 import { resolve } from "node:path";
-import { UserError } from "../../lib/host/errors.ts";
+import { UserError } from "../../lib/system/errors.ts";
 
 /** The version of a package that the project's own code can import; undefined if there is none. */
 function versionOf(name: string): string | undefined {

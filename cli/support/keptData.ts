@@ -5,7 +5,7 @@ import { type DockerObjects, keptVolumeNotes } from "../../lib/cluster/observe/l
 import type { Engines } from "../../lib/docker/engine.ts";
 import { findPinnedImages } from "../../lib/docker/images/pinned.ts";
 import { removeIfExists } from "../../lib/docker/requests.ts";
-import { print } from "../../lib/host/printable.ts";
+import { print } from "../../lib/output/printable.ts";
 import type { Labels } from "../../lib/naming/labels.ts";
 import { namesFromLabels } from "../../lib/naming/names.ts";
 

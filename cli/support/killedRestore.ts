@@ -7,7 +7,7 @@ import {
   unsettledNote,
 } from "../../lib/cluster/data/backup/journal.ts";
 import type { Claim } from "../../lib/cluster/data/claim.ts";
-import { printNote } from "../../lib/host/printable.ts";
+import { printNote } from "../../lib/output/printable.ts";
 import { namesOf, project } from "../../lib/naming/names.ts";
 import { attributesImage } from "./attributesImage.ts";
 import { ownerOf, type Stack } from "./stack/state.ts";

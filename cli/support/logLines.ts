@@ -1,5 +1,5 @@
 /** Turns the output of `docker logs --timestamps` into lines. */
-import type { Mask } from "../../lib/host/masking.ts";
+import type { Mask } from "../../lib/output/masking.ts";
 
 export interface LogLine {
   /** In RFC 3339; empty for a message of the docker client itself. */

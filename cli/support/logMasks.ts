@@ -2,8 +2,8 @@
 import { decodeSecret } from "../../lib/cluster/state/secrets.ts";
 import type { FoundContainer } from "../../lib/docker/found.ts";
 import { maskedValuesIn, secretsIn, withholding } from "../../lib/docker/secrets.ts";
-import { type Mask, maskOf } from "../../lib/host/masking.ts";
-import { isInOtherProgram } from "../../lib/host/usage.ts";
+import { type Mask, maskOf } from "../../lib/output/masking.ts";
+import { isInOtherProgram } from "../../lib/pulumi/usage.ts";
 import { taskLabel } from "../../lib/naming/labels.ts";
 import { secretType } from "../../lib/naming/resourceTypes.ts";
 import { readProgramState, readState, type Stack } from "./stack/state.ts";

@@ -12,11 +12,11 @@ import {
 } from "../../lib/cluster/observe/leftovers.ts";
 import type { FoundContainer } from "../../lib/docker/found.ts";
 import { removeKeptTags } from "../../lib/docker/images/keptTags.ts";
-import { scriptLine } from "../../lib/host/advice.ts";
-import { backendName, isStateLost } from "../../lib/host/backend.ts";
-import { UserError } from "../../lib/host/errors.ts";
-import { print } from "../../lib/host/printable.ts";
-import { stackFileOf } from "../../lib/host/projectFiles.ts";
+import { scriptLine } from "../../lib/output/advice.ts";
+import { backendName, isStateLost } from "../../lib/pulumi/backend.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { print } from "../../lib/output/printable.ts";
+import { stackFileOf } from "../../lib/pulumi/projectFiles.ts";
 import { type Labels, labelsOf, stateLabel } from "../../lib/naming/labels.ts";
 import { namesOf, project } from "../../lib/naming/names.ts";
 import { terminateAgent, readRunningAgent, type ProcessIdentity } from "../../lib/serf/process.ts";

@@ -1,9 +1,9 @@
 /** The files of a project in a site's own repository. */
 import { existsSync, readdirSync } from "node:fs";
 import { appendFile, readFile } from "node:fs/promises";
-import { readText } from "../../lib/host/localFiles.ts";
-import { ownFolder } from "../../lib/host/ownFolder.ts";
-import { entryFile } from "../../lib/host/usage.ts";
+import { readText } from "../../lib/system/localFiles.ts";
+import { ownFolder } from "../../lib/pulumi/ownFolder.ts";
+import { entryFile } from "../../lib/pulumi/usage.ts";
 import { project } from "../../lib/naming/names.ts";
 
 /** The contents by file name. The settings are not declared, so that the files stay valid when the package is updated. */

@@ -1,6 +1,6 @@
 /** Keeps `rotate-key` from deploying what nobody has reviewed. */
-import { ownCommand, upCommand } from "../../lib/host/advice.ts";
-import { UserError } from "../../lib/host/errors.ts";
+import { ownCommand, upCommand } from "../../lib/output/advice.ts";
+import { UserError } from "../../lib/system/errors.ts";
 import { textReview } from "../../lib/review/markdown.ts";
 import { hasOtherChanges } from "../../lib/review/otherChanges.ts";
 import { parsePreview, reasonOf } from "../../lib/review/preview.ts";

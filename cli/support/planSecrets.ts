@@ -4,7 +4,7 @@
  *
  * Source: `walk` in https://github.com/pulumi/pulumi-go-provider/blob/v1.3.0/infer/apply_secrets.go
  */
-import { isMap } from "../../lib/host/json.ts";
+import { isMap } from "../../lib/system/json.ts";
 import { commandType, unknownString } from "../../lib/naming/resourceTypes.ts";
 
 /** Source: https://github.com/pulumi/pulumi/blob/v3.281.0/sdk/go/common/apitype/plan.go */

@@ -7,8 +7,8 @@ import {
   type Recipient,
 } from "../../lib/cluster/results/outcomes.ts";
 import type { Reply } from "../../lib/cluster/results/relay.ts";
-import { UserError } from "../../lib/host/errors.ts";
-import { onOneLine } from "../../lib/host/printable.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { onOneLine } from "../../lib/output/printable.ts";
 import { responseError } from "../../lib/serf/eventLimits.ts";
 import { summarizeNames } from "../../lib/serf/members.ts";
 import type { QueryRecord } from "../../lib/serf/messages.ts";

@@ -17,10 +17,10 @@ import {
 import { awaitReturn } from "../../lib/cluster/data/backup/rejoin.ts";
 import type { Claim } from "../../lib/cluster/data/claim.ts";
 import type { FoundContainer } from "../../lib/docker/found.ts";
-import { ownCommand, upCommand } from "../../lib/host/advice.ts";
-import { UserError } from "../../lib/host/errors.ts";
-import { print } from "../../lib/host/printable.ts";
-import { shellQuote } from "../../lib/host/shellQuote.ts";
+import { ownCommand, upCommand } from "../../lib/output/advice.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { print } from "../../lib/output/printable.ts";
+import { shellQuote } from "../../lib/system/shellQuote.ts";
 import { groupLabel, memberLabel } from "../../lib/naming/labels.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { stackData } from "./data.ts";

@@ -2,8 +2,8 @@
 import { existsSync } from "node:fs";
 import { type Engine, environmentFor } from "../../lib/docker/engine.ts";
 import { enginesFrom } from "../../lib/docker/storedEngines.ts";
-import { ownCommand } from "../../lib/host/advice.ts";
-import { isInstalled, ownPath } from "../../lib/host/packageFolder.ts";
+import { ownCommand } from "../../lib/output/advice.ts";
+import { isInstalled, ownPath } from "../../lib/pulumi/packageFolder.ts";
 import { agentFiles, readRunningAgent } from "../../lib/serf/process.ts";
 import {
   labelsOf,
@@ -22,12 +22,12 @@ import {
 } from "../../lib/cluster/observe/leftovers.ts";
 import { agentsAmong, type FoundLabels } from "../../lib/docker/found.ts";
 import { listContainers, listNetworks, listVolumes } from "../../lib/docker/inventory.ts";
-import { UserError } from "../../lib/host/errors.ts";
-import { foreground } from "../../lib/host/foreground.mjs";
-import { parseStackName, withOrganization } from "../../lib/host/organization.ts";
-import { onOneLine, print } from "../../lib/host/printable.ts";
-import { mapParallel } from "../../lib/host/run.ts";
-import { formatTable } from "../../lib/host/table.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { foreground } from "../../lib/system/foreground.mjs";
+import { parseStackName, withOrganization } from "../../lib/pulumi/organization.ts";
+import { onOneLine, print } from "../../lib/output/printable.ts";
+import { mapParallel } from "../../lib/system/run.ts";
+import { formatTable } from "../../lib/output/table.ts";
 import { recordedDataVolumes } from "../../lib/cluster/data/groupVolumes.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { ttlSeconds } from "../../lib/settings/ownership.ts";

@@ -1,7 +1,7 @@
 /** This project's GitHub workflows, for a repository that has installed it as a package. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { packageFolder } from "../../lib/host/packageFolder.ts";
+import { packageFolder } from "../../lib/pulumi/packageFolder.ts";
 
 const workflows = [
   ...["preview", "preview-comment", "deploy", "deploy-stack", "drift"],

@@ -1,5 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
-import { UserError } from "../../lib/host/errors.ts";
+import { UserError } from "../../lib/system/errors.ts";
 import type { ClusterBase } from "./base.ts";
 import type { Members } from "./member.ts";
 

@@ -3,8 +3,8 @@ import type { GracefulLeaveInput } from "../../lib/cluster/rollout/leaveQueue.ts
 import type { PlannedMember, SizedGroup } from "../../lib/cluster/plan/agents.ts";
 import { assignAddresses } from "../../lib/cluster/plan/members.ts";
 import { storedVariables } from "../../lib/docker/storedEngines.ts";
-import { setAdvice } from "../../lib/host/advice.ts";
-import { UserError } from "../../lib/host/errors.ts";
+import { setAdvice } from "../../lib/output/advice.ts";
+import { UserError } from "../../lib/system/errors.ts";
 import {
   joinerId,
   joinerName,

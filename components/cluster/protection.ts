@@ -1,7 +1,7 @@
 import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import type { StoredTeardownInput } from "../../lib/cluster/teardown/teardown.ts";
-import { packagesCommand } from "../../lib/host/packageFolder.ts";
+import { packagesCommand } from "../../lib/pulumi/packageFolder.ts";
 import { noticeType, protectionType } from "../../lib/naming/resourceTypes.ts";
 import type { SettingsRecord } from "../../lib/review/settings.ts";
 import { toJson } from "../stack/runScript.ts";

@@ -1,6 +1,6 @@
 import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { maxDepth, nestingError } from "../../lib/host/json.ts";
+import { maxDepth, nestingError } from "../../lib/system/json.ts";
 import { namePart } from "../../lib/naming/names.ts";
 import { containerType, unknownString } from "../../lib/naming/resourceTypes.ts";
 import { clusterLabel, ownResources } from "../../lib/cluster/state/ownResources.ts";

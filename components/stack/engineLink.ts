@@ -6,7 +6,7 @@ import { defaultProvider, type RecordedState } from "../../lib/cluster/state/rec
 import type { Engine } from "../../lib/docker/engine.ts";
 import { defaultHost, engineEnvironment, type EngineHost } from "../../lib/docker/host.ts";
 import type { Registry } from "../../lib/docker/images/registry.ts";
-import { hasProxy } from "../../lib/host/proxies.mjs";
+import { hasProxy } from "../../lib/system/proxies.mjs";
 import { commandType } from "../../lib/naming/resourceTypes.ts";
 import type { ImageBuilder } from "../../lib/serf/image.ts";
 import type { ClusterSettings } from "../../lib/settings/types.ts";

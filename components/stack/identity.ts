@@ -3,7 +3,7 @@ import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { stateLabel, type Owner } from "../../lib/naming/labels.ts";
 import type { RecordedResource } from "../../lib/naming/resourceTypes.ts";
-import { backendName, currentUser, isSameBackend } from "../../lib/host/backend.ts";
+import { backendName, currentUser, isSameBackend } from "../../lib/pulumi/backend.ts";
 import {
   type RecordedState,
   readRecordedState,

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
-import { UserError } from "../../lib/host/errors.ts";
-import { printable } from "../../lib/host/printable.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { printable } from "../../lib/output/printable.ts";
 
 /** Pulumi reports each error object once, so failures with the same message share one object. */
 const errors = new Map<string, pulumi.RunError>();

@@ -4,8 +4,8 @@ import { recordedVariables } from "../../lib/cluster/containers/userContainer.ts
 import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { engineInfo, whyEngineIsRemote } from "../../lib/docker/engineInfo.ts";
-import { UserError } from "../../lib/host/errors.ts";
-import { githubRunner } from "../../lib/host/githubRunner.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { githubRunner } from "../../lib/system/githubRunner.ts";
 import { buildContext } from "../../lib/serf/image.ts";
 import { advertiseWarnings } from "../../lib/settings/advertiseRules.ts";
 import { type Allocation, auto, type UsedAddresses } from "../../lib/settings/allocate.ts";

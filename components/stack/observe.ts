@@ -17,7 +17,7 @@ import type { Engine } from "../../lib/docker/engine.ts";
 import { engineInfo } from "../../lib/docker/engineInfo.ts";
 import type { FoundContainer, Inventory } from "../../lib/docker/found.ts";
 import { refuseUnsupported } from "../../lib/docker/unsupported.ts";
-import { onOneLine } from "../../lib/host/printable.ts";
+import { onOneLine } from "../../lib/output/printable.ts";
 import { specLabel } from "../../lib/naming/labels.ts";
 import { recordFact } from "../../lib/review/facts.ts";
 import { defaultGroup } from "../../lib/settings/groups.ts";

@@ -15,7 +15,7 @@ import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
 import { recordedOwner } from "../../lib/cluster/state/recorded.ts";
 import type { FoundVolume } from "../../lib/docker/found.ts";
 import { removedEngines } from "../../lib/docker/storedEngines.ts";
-import { platformError } from "../../lib/host/platform.mjs";
+import { platformError } from "../../lib/system/platform.mjs";
 import { namesOf } from "../../lib/naming/names.ts";
 import { recordFact } from "../../lib/review/facts.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";

@@ -1,7 +1,7 @@
 /** What happens when the program ends. The program may be a user's, whose end must stay as it is. */
 import * as pulumi from "@pulumi/pulumi";
 import { writeSync } from "node:fs";
-import { isPulumiProgram } from "../../lib/host/packageFolder.ts";
+import { isPulumiProgram } from "../../lib/pulumi/packageFolder.ts";
 import { readResources } from "./identity.ts";
 import { runError } from "./inputError.ts";
 

@@ -7,17 +7,17 @@ import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { resolve } from "node:path";
 import type { RegistryLogin } from "../../lib/docker/images/logins.ts";
-import { findAncestor } from "../../lib/host/ancestors.ts";
-import { isMap, parseJson } from "../../lib/host/json.ts";
-import { isStartedByPulumi } from "../../lib/host/packageFolder.ts";
-import { retry } from "../../lib/host/poll.ts";
+import { findAncestor } from "../../lib/system/ancestors.ts";
+import { isMap, parseJson } from "../../lib/system/json.ts";
+import { isStartedByPulumi } from "../../lib/pulumi/packageFolder.ts";
+import { retry } from "../../lib/system/poll.ts";
 import {
   parsePulumiArguments,
   planVariable,
   type PulumiCommand,
   replaceVariables,
   targetVariables,
-} from "../../lib/host/pulumiCommand.ts";
+} from "../../lib/pulumi/pulumiCommand.ts";
 import type { RecordedResource } from "../../lib/naming/resourceTypes.ts";
 
 function unsupported(part: string): pulumi.RunError {

@@ -1,6 +1,6 @@
 import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
-import { scriptCommand } from "../../lib/host/packageFolder.ts";
+import { scriptCommand } from "../../lib/pulumi/packageFolder.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
 import { previousInputOf, showNotes } from "./scriptNotes.ts";
 

@@ -7,7 +7,7 @@ import {
   lockData,
 } from "../../lib/cluster/data/dataLock.ts";
 import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
-import { isStartedByPulumi } from "../../lib/host/packageFolder.ts";
+import { isStartedByPulumi } from "../../lib/pulumi/packageFolder.ts";
 import { appLabel, workloadLabel } from "../../lib/naming/labels.ts";
 import { labelIn } from "../../lib/naming/resourceTypes.ts";
 import { isReadOnlyRun } from "./runMode.ts";

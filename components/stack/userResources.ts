@@ -1,7 +1,7 @@
 /** Turns the resources that a user has added to `index.ts` into tasks of the rollout. */
 import type * as pulumi from "@pulumi/pulumi";
 import { UserTasks } from "../../lib/cluster/rollout/userTasks.ts";
-import { pause } from "../../lib/host/run.ts";
+import { pause } from "../../lib/system/run.ts";
 import type { Cluster } from "./cluster.ts";
 import { interceptRegistrations } from "./pulumiInternals.ts";
 import { isReadOnlyRun } from "./runMode.ts";

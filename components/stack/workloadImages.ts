@@ -11,7 +11,7 @@ import {
 import { loginFor } from "../../lib/docker/images/logins.ts";
 import { type RecordedImage, recordedImage } from "../../lib/docker/images/tags.ts";
 import { dataAmong } from "../../lib/docker/mounts.ts";
-import { parseJson } from "../../lib/host/json.ts";
+import { parseJson } from "../../lib/system/json.ts";
 import { groupLabel } from "../../lib/naming/labels.ts";
 import {
   commandType,

@@ -3,8 +3,8 @@ import { Octokit } from "@octokit/core";
 import { paginateRest } from "@octokit/plugin-paginate-rest";
 import { retry } from "@octokit/plugin-retry";
 import { RequestError } from "@octokit/request-error";
-import { UserError } from "../../lib/host/errors.ts";
-import { pause } from "../../lib/host/run.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { pause } from "../../lib/system/run.ts";
 
 const retries = 3;
 

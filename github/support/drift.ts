@@ -1,7 +1,7 @@
 /** The issue about a stack's drift. */
-import { UserError } from "../../lib/host/errors.ts";
-import { parseJson } from "../../lib/host/json.ts";
-import { markdownTable } from "../../lib/host/table.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { parseJson } from "../../lib/system/json.ts";
+import { markdownTable } from "../../lib/output/table.ts";
 
 const columns = ["what", "declared", "found", "side"] as const;
 

@@ -1,8 +1,8 @@
 /** Argument parsing and error handling shared by the GitHub scripts. */
 import { readFile } from "node:fs/promises";
 import { inspect, parseArgs, type ParseArgsConfig } from "node:util";
-import { UserError } from "../../lib/host/errors.ts";
-import { printNote } from "../../lib/host/printable.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { printNote } from "../../lib/output/printable.ts";
 
 /** A required and an optional string option. */
 export const needed = { type: "string", default: "" } as const;

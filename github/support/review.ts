@@ -1,7 +1,7 @@
 /** The comment on a pull request, made from the reviews of its stacks. */
 import { isStackName } from "../../lib/naming/names.ts";
-import { UserError } from "../../lib/host/errors.ts";
-import { codeBlock, inert } from "../../lib/host/inert.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { codeBlock, inert } from "../../lib/output/inert.ts";
 import { inRolloutOrder } from "../../lib/review/affectedStacks.ts";
 
 /** The hidden first line that identifies the comment. */

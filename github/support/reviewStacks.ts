@@ -1,6 +1,6 @@
 /** Which pull requests have a review stack. */
-import { UserError } from "../../lib/host/errors.ts";
-import { parseJson } from "../../lib/host/json.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { parseJson } from "../../lib/system/json.ts";
 
 /** The fields used here of a row of `npm run stacks -- --json`. */
 interface StackRow {

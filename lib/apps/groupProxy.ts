@@ -7,7 +7,7 @@ import { execute } from "../docker/exec.ts";
 import type { FoundContainer } from "../docker/found.ts";
 import { containerLog } from "../docker/logs.ts";
 import { awaitExitCode, startContainer, withContainer } from "../docker/requests.ts";
-import { onOneLine } from "../host/printable.ts";
+import { onOneLine } from "../output/printable.ts";
 import { groupLabel, type Labels, proxyRole, roleLabel } from "../naming/labels.ts";
 import type { CheckedInstance } from "./health.ts";
 import { healthAgentPort } from "./healthAgent.ts";

@@ -6,7 +6,7 @@ import type { Engine } from "../docker/engine.ts";
 import { engineTime } from "../docker/engineInfo.ts";
 import { describeLogTail } from "../docker/logs.ts";
 import { isCrashLooping, keepsExiting } from "../docker/restarts.ts";
-import { poll } from "../host/poll.ts";
+import { poll } from "../system/poll.ts";
 import { type CheckFailure, runHealthCommand } from "./healthCommand.ts";
 import {
   type AppCheck,

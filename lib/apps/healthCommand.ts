@@ -5,7 +5,7 @@ import { execute } from "../docker/exec.ts";
 import type { InspectedContainer } from "../docker/found.ts";
 import type { EngineImage } from "../docker/images/pull.ts";
 import { containerMask } from "../docker/secrets.ts";
-import { onOneLine, shortened } from "../host/printable.ts";
+import { onOneLine, shortened } from "../output/printable.ts";
 import { checkCommandLabel } from "../naming/labels.ts";
 import { secretsEntrypointIn, shell } from "./entrypoint.ts";
 import { healthAgentPath } from "./healthAgent.ts";

@@ -11,8 +11,8 @@ import {
   scaleService,
   type SwarmTask,
 } from "../docker/swarm.ts";
-import { poll } from "../host/poll.ts";
-import { quoted } from "../host/printable.ts";
+import { poll } from "../system/poll.ts";
+import { quoted } from "../output/printable.ts";
 import { appRole, groupLabel, roleLabel } from "../naming/labels.ts";
 import { awaitServers, drainServers } from "./balancer/queries.ts";
 import { type AppCheck, probeApp } from "./instances.ts";

@@ -1,9 +1,9 @@
 /** Checks a whole site: its instances, and the balancers in front of them. */
 import { EngineError } from "../docker/api.ts";
 import type { Engine } from "../docker/engine.ts";
-import { poll } from "../host/poll.ts";
+import { poll } from "../system/poll.ts";
 import { type BalancerStatus, balancerStatus } from "./balancer/control.ts";
-import { mapParallel } from "../host/run.ts";
+import { mapParallel } from "../system/run.ts";
 import { awaitHealthy, type CheckedInstance, describeFailure } from "./health.ts";
 import type { Balancing } from "./release/input.ts";
 

@@ -1,7 +1,7 @@
 import { withDataLock } from "../cluster/data/dataLock.ts";
 import { migrateAnonymousVolumes } from "../cluster/data/unnamedData.ts";
 import { refuseBlockingContainers, type TeardownInput } from "../cluster/teardown/teardown.ts";
-import { printNote } from "../host/printable.ts";
+import { printNote } from "../output/printable.ts";
 import { awaitRunningRelease } from "./release/lock.ts";
 
 /** Set by `npm stop`, which does the same as {@link prepareDestroy} before it calls Pulumi, and has options for it. */

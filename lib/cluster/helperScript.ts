@@ -1,8 +1,8 @@
 /** Input, output and error handling shared by the helper scripts in `programs`. */
 import { text } from "node:stream/consumers";
-import { parseJson } from "../host/json.ts";
-import { adviseForStack } from "../host/organization.ts";
-import { print, printable } from "../host/printable.ts";
+import { parseJson } from "../system/json.ts";
+import { adviseForStack } from "../pulumi/organization.ts";
+import { print, printable } from "../output/printable.ts";
 import { type Labels, stackLabel } from "../naming/labels.ts";
 
 /**

@@ -1,7 +1,7 @@
 /**
  * A client of the Docker engine's HTTP API, for requests that are too frequent to start the docker client for each.
  */
-import { retry } from "../host/poll.ts";
+import { retry } from "../system/poll.ts";
 import { connectTo, type EngineConnection, type EngineStream, exchange } from "./connection.ts";
 import type { EngineHost } from "./host.ts";
 

@@ -1,6 +1,6 @@
 /** Checks which installed docker clients are compatible with an engine. */
-import { CommandError, run } from "../host/run.ts";
-import { findExecutables } from "../host/searchPath.ts";
+import { CommandError, run } from "../system/run.ts";
+import { findExecutables } from "../system/searchPath.ts";
 import { buildEnvironmentFor, type Engine, runDocker } from "./engine.ts";
 
 /** The API version 1.N that the clients 29.0 to 29.2 need. Older and newer ones work with Docker 20.10. */

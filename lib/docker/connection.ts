@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import type { ClientRequest, IncomingMessage, RequestOptions } from "node:http";
 import { join } from "node:path";
 import type { Duplex } from "node:stream";
-import { UserError } from "../host/errors.ts";
+import { UserError } from "../system/errors.ts";
 import { type EngineHost, parseEngineHost } from "./host.ts";
 import { connectBySsh } from "./ssh.ts";
 

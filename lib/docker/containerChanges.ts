@@ -1,5 +1,5 @@
 /** Changes to containers that may exit by themselves at any moment, such as a crashing app or a job. */
-import { retry } from "../host/poll.ts";
+import { retry } from "../system/poll.ts";
 import { EngineError } from "./api.ts";
 import type { Engine } from "./engine.ts";
 

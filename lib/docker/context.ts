@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { UserError } from "../host/errors.ts";
+import { UserError } from "../system/errors.ts";
 import {
   allowedEngineHosts,
   defaultHost,

@@ -1,6 +1,6 @@
 /** A Docker engine as a value. A function that talks to Docker receives the engine that it uses. */
-import { UserError } from "../host/errors.ts";
-import { clientEnvironment, run } from "../host/run.ts";
+import { UserError } from "../system/errors.ts";
+import { clientEnvironment, run } from "../system/run.ts";
 import { type EngineClient, httpClient } from "./api.ts";
 import { chosenEngine } from "./context.ts";
 import { defaultHost, engineEnvironment, type EngineHost } from "./host.ts";

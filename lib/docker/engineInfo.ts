@@ -1,7 +1,7 @@
 import { realpathSync } from "node:fs";
 import { hostname, release } from "node:os";
-import { UserError } from "../host/errors.ts";
-import { tryReadFile } from "../host/optionalFiles.ts";
+import { UserError } from "../system/errors.ts";
+import { tryReadFile } from "../system/optionalFiles.ts";
 import { type EngineClient, EngineError, query } from "./api.ts";
 import type { Engine } from "./engine.ts";
 import { parseEngineHost } from "./host.ts";

@@ -1,7 +1,7 @@
 import { Duplex } from "node:stream";
 import { finished } from "node:stream/promises";
 import { isDeepStrictEqual } from "node:util";
-import { onOneLine } from "../host/printable.ts";
+import { onOneLine } from "../output/printable.ts";
 import { EngineError, ignoreRemoved } from "./api.ts";
 import type { Engine } from "./engine.ts";
 import { frameReader, type Streams } from "./frames.ts";

@@ -2,8 +2,8 @@
  * The logs of containers and Swarm tasks, with their secrets masked. Only the last entries are requested, and Docker
  * splits a long line into entries of 16 KiB, so a log of any size takes a few megabytes at most.
  */
-import { type Mask, maskOf } from "../host/masking.ts";
-import { quoted } from "../host/printable.ts";
+import { type Mask, maskOf } from "../output/masking.ts";
+import { quoted } from "../output/printable.ts";
 import { ignoreEngineError, query } from "./api.ts";
 import type { Engine } from "./engine.ts";
 import { demultiplex } from "./frames.ts";

@@ -1,5 +1,5 @@
 /** The secrets that a container was given, to mask them in its output. */
-import { type Mask, maskOf } from "../host/masking.ts";
+import { type Mask, maskOf } from "../output/masking.ts";
 import { EngineError } from "./api.ts";
 import { filesOfArchive, getArchive } from "./archive.ts";
 import type { Engine } from "./engine.ts";

@@ -4,8 +4,8 @@ import type { Socket } from "node:net";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { Duplex } from "node:stream";
-import { run } from "../host/run.ts";
-import { shellQuote } from "../host/shellQuote.ts";
+import { run } from "../system/run.ts";
+import { shellQuote } from "../system/shellQuote.ts";
 import type { EngineAddress } from "./host.ts";
 
 /**

@@ -1,6 +1,6 @@
 /** Reads the state of a Swarm from a manager. */
-import { UserError } from "../host/errors.ts";
-import { retry } from "../host/poll.ts";
+import { UserError } from "../system/errors.ts";
+import { retry } from "../system/poll.ts";
 import type { Labels } from "../naming/labels.ts";
 import { taskName } from "../naming/names.ts";
 import { EngineError, query } from "./api.ts";

@@ -1,6 +1,6 @@
 /** Recognizes engines that have Docker's API, but cannot run the members; see docs/reference/limits.md#docker-engines. */
-import { UserError } from "../host/errors.ts";
-import { run } from "../host/run.ts";
+import { UserError } from "../system/errors.ts";
+import { run } from "../system/run.ts";
 import { EngineError } from "./api.ts";
 import { describeChoice, type Engine } from "./engine.ts";
 import { engineInfo } from "./engineInfo.ts";

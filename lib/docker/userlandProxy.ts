@@ -2,7 +2,7 @@
 import { readFile, stat } from "node:fs/promises";
 import { basename } from "node:path";
 import { parseArgs } from "node:util";
-import { CommandError } from "../host/run.ts";
+import { CommandError } from "../system/run.ts";
 import type { Engine } from "./engine.ts";
 import { engineInfo, isEngineOnThisHost } from "./engineInfo.ts";
 import { defaultSocket, parseEngineHost } from "./host.ts";

@@ -2,8 +2,8 @@
 // test/bench/README.md), lets index.ts export outputs, and exits the process if its output is closed. It does not
 // change the declared resources.
 import "./compileCache.mjs";
-import { withLoopback } from "./proxies.mjs";
-import { allowNamedExports, stubUnusedModules } from "./sdkPatches.mjs";
+import { withLoopback } from "../system/proxies.mjs";
+import { allowNamedExports, stubUnusedModules } from "../pulumi/sdkPatches.mjs";
 
 // The SDK uses gRPC on loopback, which would go through a proxy if the environment names one.
 const { no_grpc_proxy, no_proxy } = process.env;

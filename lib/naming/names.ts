@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { ownFolder } from "../host/ownFolder.ts";
+import { ownFolder } from "../pulumi/ownFolder.ts";
 import { type Labels, projectLabel, stackLabel } from "./labels.ts";
 
 /** The characters that are valid in both Docker and Serf names. */

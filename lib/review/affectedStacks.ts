@@ -1,6 +1,6 @@
 /** Which stacks a change affects. */
 import { isStackName } from "../naming/names.ts";
-import { isInstalled } from "../host/packageFolder.ts";
+import { isInstalled } from "../pulumi/packageFolder.ts";
 
 /** Stacks that run on a developer's machine. They are neither reviewed nor deployed. */
 const localStacks: readonly string[] = ["vagrant", "example"];

@@ -1,6 +1,6 @@
 /** Changes of who reaches the cluster and what it may do. A list of replaced members does not show them. */
 import { hostNetwork } from "../cluster/containers/description.ts";
-import { isMap } from "../host/json.ts";
+import { isMap } from "../system/json.ts";
 import {
   groupLabel,
   isAppRole,

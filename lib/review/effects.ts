@@ -1,5 +1,5 @@
 /** Completes a verdict with what a preview does besides changing members. With several stacks, a reviewer sees only that line. */
-import { onOneLine } from "../host/printable.ts";
+import { onOneLine } from "../output/printable.ts";
 import { changedSettings, type Fact, factsOf } from "./facts.ts";
 import { changedScripts } from "./members.ts";
 import { isUsersResource, partsOf, type Preview, type PreviewStep } from "./preview.ts";

@@ -1,9 +1,9 @@
 /** A review of a preview in Markdown, for a pull request or a terminal. */
-import { ownCommand } from "../host/advice.ts";
+import { ownCommand } from "../output/advice.ts";
 import { unknownString } from "../naming/resourceTypes.ts";
-import { codeBlock, inertLine } from "../host/inert.ts";
-import { onOneLine, shortened } from "../host/printable.ts";
-import { formatTable, markdownTable, wrapCells } from "../host/table.ts";
+import { codeBlock, inertLine } from "../output/inert.ts";
+import { onOneLine, shortened } from "../output/printable.ts";
+import { formatTable, markdownTable, wrapCells } from "../output/table.ts";
 import { appReviewNotes, siteWarnings, stepsSinceRelease } from "./apps.ts";
 import { cautionsOf } from "./cautions.ts";
 import { eventNote, verdictOf } from "./effects.ts";

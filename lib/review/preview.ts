@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { groupLabel } from "../naming/labels.ts";
 import { compareNames } from "../serf/members.ts";
 import { type RecordedResource, unknownString } from "../naming/resourceTypes.ts";
-import { parseJson } from "../host/json.ts";
-import { onOneLine } from "../host/printable.ts";
+import { parseJson } from "../system/json.ts";
+import { onOneLine } from "../output/printable.ts";
 import type { Fact } from "./facts.ts";
 
 export interface PreviewStep {

@@ -1,6 +1,6 @@
 /** Derives the settings of a review stack from those of another stack. */
-import { mayBeIgnored } from "../host/gitIgnore.ts";
-import { isMap, parseJson } from "../host/json.ts";
+import { mayBeIgnored } from "../system/gitIgnore.ts";
+import { isMap, parseJson } from "../system/json.ts";
 import { unknownString } from "../naming/resourceTypes.ts";
 import { advertiseSettings } from "../settings/advertise.ts";
 import { auto } from "../settings/allocate.ts";

@@ -3,7 +3,7 @@
  * inputs of resources show only some settings, under other names.
  */
 import { hashOf } from "../cluster/containers/description.ts";
-import { isMap, parseJson } from "../host/json.ts";
+import { isMap, parseJson } from "../system/json.ts";
 import { protectionType, type RecordedResource } from "../naming/resourceTypes.ts";
 import { compareNames } from "../serf/members.ts";
 import { table } from "../settings/table.ts";

@@ -1,7 +1,7 @@
 /** Sends requests to Serf's RPC and receives the answers over one connection; rpc.ts has the commands. */
 import { EventEmitter, on } from "node:events";
 import type { Duplex } from "node:stream";
-import { onOneLine } from "../host/printable.ts";
+import { onOneLine } from "../output/printable.ts";
 import { decodeValues, encodeRequest, headerFrom } from "./messages.ts";
 
 /** An agent refused a request, did not answer in time, or closed the connection. The message is a sentence. */

@@ -1,6 +1,6 @@
 import { hashBuild } from "../docker/images/buildContext.ts";
 import { hashFiles, readHandlerFolder } from "../docker/images/handlerFiles.ts";
-import { ownPath } from "../host/packageFolder.ts";
+import { ownPath } from "../pulumi/packageFolder.ts";
 import { imageName } from "../naming/names.ts";
 
 /** The inputs of an image, in addition to the folder `docker`; see the settings with these names. */

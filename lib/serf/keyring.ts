@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from "node:crypto";
-import { byUsage, configCommand } from "../host/advice.ts";
-import { parseJson } from "../host/json.ts";
+import { byUsage, configCommand } from "../output/advice.ts";
+import { parseJson } from "../system/json.ts";
 
 /** The key lengths that Serf accepts, in bytes: AES-128, AES-192 and AES-256. */
 const keyLengths = [16, 24, 32];

@@ -1,4 +1,4 @@
-import { formatTable } from "../host/table.ts";
+import { formatTable } from "../output/table.ts";
 
 /** A member as Serf reports it. */
 export interface Member {

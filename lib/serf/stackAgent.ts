@@ -6,14 +6,14 @@ import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { rm, rmdir } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import type { Engine } from "../docker/engine.ts";
-import { tryReadFile } from "../host/optionalFiles.ts";
-import { portsIn, tcpListen } from "../host/procNet.ts";
+import { tryReadFile } from "../system/optionalFiles.ts";
+import { portsIn, tcpListen } from "../system/procNet.ts";
 import { labelsOf } from "../naming/labels.ts";
 import { type Names, namesOf, project, withoutSuffix } from "../naming/names.ts";
 import { runningAgentContainers, type FoundContainer } from "../docker/found.ts";
 import { listContainers } from "../docker/inventory.ts";
-import { firstAnswer } from "../host/run.ts";
-import { startTimeOf } from "../host/startTime.mjs";
+import { firstAnswer } from "../system/run.ts";
+import { startTimeOf } from "../system/startTime.mjs";
 import { tokenPath } from "./config.ts";
 import { connectToHostAgent, readAgentFile } from "./open.ts";
 import {

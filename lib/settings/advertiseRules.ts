@@ -1,6 +1,6 @@
 /** How `advertise` affects the other settings. */
 import { overlaps } from "../docker/subnet.ts";
-import { byUsage, configCommand, setAdvice, unsetAdvice } from "../host/advice.ts";
+import { byUsage, configCommand, setAdvice, unsetAdvice } from "../output/advice.ts";
 import { gossipPort as defaultAgentPort } from "../serf/config.ts";
 import { endpointTag, memberTags } from "../serf/tags.ts";
 import { loopback } from "./advertise.ts";

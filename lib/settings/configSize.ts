@@ -1,6 +1,6 @@
 /** Pulumi hands a stack's whole configuration to the program in one environment variable, whose size Linux limits. */
 import { spawnSync } from "node:child_process";
-import { onOneLine } from "../host/printable.ts";
+import { onOneLine } from "../output/printable.ts";
 import { maxExecBytes } from "./program/program.ts";
 
 /** The values by their full keys, such as `serf:groups`, with secrets in plain text. */

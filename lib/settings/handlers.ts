@@ -1,9 +1,9 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { listHandlerFolder } from "../docker/images/handlerFiles.ts";
-import { byUsage, setAdvice } from "../host/advice.ts";
-import { isMap } from "../host/json.ts";
-import { sizeOf } from "../host/localFiles.ts";
+import { byUsage, setAdvice } from "../output/advice.ts";
+import { isMap } from "../system/json.ts";
+import { sizeOf } from "../system/localFiles.ts";
 import { wholeNumber } from "./values/kinds.ts";
 import { quote, type Report, SettingsReader } from "./values/reader.ts";
 

@@ -1,4 +1,4 @@
-import { setAdvice } from "../host/advice.ts";
+import { setAdvice } from "../output/advice.ts";
 import { isMultiHost } from "./topologyRules.ts";
 import type { Settings } from "./types.ts";
 

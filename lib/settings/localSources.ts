@@ -17,10 +17,10 @@ import {
   readText,
   realPath,
   sizeOf,
-} from "../host/localFiles.ts";
-import { onOneLine } from "../host/printable.ts";
-import { projectFolder } from "../host/projectFiles.ts";
-import { secretFileDetector, secretPlaceWithin } from "../host/secretFiles.ts";
+} from "../system/localFiles.ts";
+import { onOneLine } from "../output/printable.ts";
+import { projectFolder } from "../pulumi/projectFiles.ts";
+import { secretFileDetector, secretPlaceWithin } from "../pulumi/secretFiles.ts";
 import type { AppGroup } from "./apps/groups.ts";
 import { hostFoldersOf } from "./apps/mounts.ts";
 import { overriddenWarnings } from "./program/envFiles.ts";

@@ -7,8 +7,8 @@ import {
   isLocalEngine,
   parseEngineHost,
 } from "../docker/host.ts";
-import { configCommand, destroyCommand, upCommand } from "../host/advice.ts";
-import { UserError } from "../host/errors.ts";
+import { configCommand, destroyCommand, upCommand } from "../output/advice.ts";
+import { UserError } from "../system/errors.ts";
 import { project } from "../naming/names.ts";
 import { configuredEngines } from "./settings.ts";
 import { quote } from "./values/reader.ts";

@@ -1,5 +1,5 @@
 /** Reads the setting `groups`, which has settings of both the cluster and the apps. */
-import { isMap } from "../host/json.ts";
+import { isMap } from "../system/json.ts";
 import { memberTags, readyTag } from "../serf/tags.ts";
 import { readAgentOptions } from "./agent.ts";
 import { appSettings } from "./apps/app.ts";

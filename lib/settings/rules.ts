@@ -1,6 +1,6 @@
 import { defaultHost } from "../docker/host.ts";
 import { prefixFor } from "../docker/subnet.ts";
-import { assignment, byUsage, configCommand, setAdvice, unsetAdvice } from "../host/advice.ts";
+import { assignment, byUsage, configCommand, setAdvice, unsetAdvice } from "../output/advice.ts";
 import {
   dockerNamingPath,
   hasRandomPart,

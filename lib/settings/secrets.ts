@@ -1,5 +1,5 @@
-import { byUsage, configCommand } from "../host/advice.ts";
-import { isMap, parseJson } from "../host/json.ts";
+import { byUsage, configCommand } from "../output/advice.ts";
+import { isMap, parseJson } from "../system/json.ts";
 import type { SettingsReader } from "./values/reader.ts";
 import { plainText } from "./values/strings.ts";
 

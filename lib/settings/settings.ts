@@ -1,7 +1,7 @@
 import { clientEngine, engineAt, type Engines } from "../docker/engine.ts";
 import { type EngineHost, isLocalEngine } from "../docker/host.ts";
 import { listedEngine } from "../docker/storedEngines.ts";
-import { byUsage } from "../host/advice.ts";
+import { byUsage } from "../output/advice.ts";
 import { advertiseErrors, withAdvertisedDefaults } from "./advertiseRules.ts";
 import {
   allocate,

@@ -2,8 +2,8 @@
 import { existsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { type Document, isPair, parse, parseDocument, visit } from "yaml";
-import { readYaml } from "../host/projectFiles.ts";
-import { isMap } from "../host/json.ts";
+import { readYaml } from "../pulumi/projectFiles.ts";
+import { isMap } from "../system/json.ts";
 import { table } from "./table.ts";
 import { readAll } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";

@@ -1,6 +1,6 @@
 /** Validation rules for each topology: Swarm services, containers on several engines, or a single engine. */
 import { isDeepStrictEqual } from "node:util";
-import { configCommand, setAdvice, unsetAdvice } from "../host/advice.ts";
+import { configCommand, setAdvice, unsetAdvice } from "../output/advice.ts";
 import { type App, appSettings } from "./apps/app.ts";
 import type { Balancer } from "./apps/balancer.ts";
 import { enginesFor } from "./engines.ts";

@@ -1,9 +1,9 @@
 /** Reads a stack's configuration without Pulumi, and so without a backend or a passphrase. */
 import { existsSync } from "node:fs";
 import { parseDocument } from "yaml";
-import { UserError } from "../host/errors.ts";
-import { isMap } from "../host/json.ts";
-import { readYaml } from "../host/projectFiles.ts";
+import { UserError } from "../system/errors.ts";
+import { isMap } from "../system/json.ts";
+import { readYaml } from "../pulumi/projectFiles.ts";
 import { unknownString } from "../naming/resourceTypes.ts";
 import { imageSettings } from "./image.ts";
 import { programsOf } from "./program/program.ts";

@@ -7,7 +7,7 @@ import {
   secretType,
   serviceType,
 } from "../../lib/naming/resourceTypes.ts";
-import { parseJson } from "../../lib/host/json.ts";
+import { parseJson } from "../../lib/system/json.ts";
 import {
   containerSpecIn,
   isAgent,

@@ -3,7 +3,7 @@
  * spellings for the unsafe ones.
  */
 import { isDeepStrictEqual } from "node:util";
-import { isMap } from "../../lib/host/json.ts";
+import { isMap } from "../../lib/system/json.ts";
 import { proxyRole, roleLabel } from "../../lib/naming/labels.ts";
 import { allowOnly, checkEach, requireEmpty } from "./allow.ts";
 import { containerRule, type Findings, found, declaredLabels, listIn, mapIn } from "./rule.ts";

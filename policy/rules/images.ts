@@ -1,5 +1,5 @@
 /** Requires immutable image references. */
-import { isMap } from "../../lib/host/json.ts";
+import { isMap } from "../../lib/system/json.ts";
 import {
   commandType,
   containerType,

@@ -14,7 +14,7 @@ import {
   serviceType,
   volumeType,
 } from "../../lib/naming/resourceTypes.ts";
-import { isMap, parseJson } from "../../lib/host/json.ts";
+import { isMap, parseJson } from "../../lib/system/json.ts";
 
 /** A resource as the program declares it. */
 export interface Declared {

@@ -1,6 +1,6 @@
 import { parseArgs } from "node:util";
 import { profiles } from "../../lib/serf/start.ts";
-import { UserError } from "../../lib/host/errors.ts";
+import { UserError } from "../../lib/system/errors.ts";
 import { contenderNames } from "./support/result.ts";
 
 /** The most joiners that fit into the bench's subnet. */

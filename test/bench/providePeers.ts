@@ -1,6 +1,6 @@
 /** `npm run bench:peers`: builds the programs that the bench compares this project with. */
-import { run } from "../../lib/host/run.ts";
-import { formatTable } from "../../lib/host/table.ts";
+import { run } from "../../lib/system/run.ts";
+import { formatTable } from "../../lib/output/table.ts";
 import { main } from "../../cli/setup/main.ts";
 import { composePeer, programVersion, provideProgram, terraformPeer } from "./support/goProgram.ts";
 

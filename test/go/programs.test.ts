@@ -3,7 +3,7 @@ import { delimiter } from "node:path";
 import { expect, test } from "vitest";
 import { goEnv, goPrograms, runGo } from "../../cli/development/goPrograms.ts";
 import { findGo } from "../../cli/setup/tools/goToolchain.ts";
-import { CommandError } from "../../lib/host/run.ts";
+import { CommandError } from "../../lib/system/run.ts";
 import { describeUnless } from "../live/support/describeUnless.ts";
 import { provideSerf } from "./serf.ts";
 

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { goEnv, runGo } from "../../cli/development/goPrograms.ts";
 import { provide } from "../../cli/setup/tools/cache.ts";
 import type { Go } from "../../cli/setup/tools/goToolchain.ts";
-import { run } from "../../lib/host/run.ts";
+import { run } from "../../lib/system/run.ts";
 import { defaultSerfVersion, serfChecksums } from "../../lib/serf/image.ts";
 
 /** Builds the Serf of the members' image as docker/Dockerfile does, once, and returns the folder that has it. */

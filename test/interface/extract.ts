@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
-import { isMap } from "../../lib/host/json.ts";
+import { isMap } from "../../lib/system/json.ts";
 import { describeCommand, describeCommonOptions } from "./commands.ts";
 import { configurationKeys } from "./configuration.ts";
 import { nodesIn, Source } from "./source.ts";

@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { run } from "../../lib/host/run.ts";
+import { run } from "../../lib/system/run.ts";
 import { extractInterface } from "./extract.ts";
 
 export const releases = [

@@ -1,4 +1,4 @@
-import { clientEnvironment, run } from "../../lib/host/run.ts";
+import { clientEnvironment, run } from "../../lib/system/run.ts";
 
 /** Runs the docker client on the engine that the environment selects, and returns its output. */
 export function docker(args: readonly string[], timeout?: number, env = process.env) {

@@ -2,7 +2,7 @@
 import { MockMonitor } from "@pulumi/pulumi/runtime/mocks.js";
 import { afterEach, expect, test, vi } from "vitest";
 import { watch } from "../../lib/cluster/rollout/watch.ts";
-import { pause } from "../../lib/host/run.ts";
+import { pause } from "../../lib/system/run.ts";
 import { nameFromUrn } from "../../lib/naming/resourceTypes.ts";
 import { FakeEngine } from "./support/fakeEngine.ts";
 import { type Declared, labelsIn, ofType, stateOf, told, types } from "./support/mocks.ts";

@@ -4,7 +4,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, describe, expect, test, vi } from "vitest";
-import { planVariable } from "../../lib/host/pulumiCommand.ts";
+import { planVariable } from "../../lib/pulumi/pulumiCommand.ts";
 import { generationLabel, labelList, secretsRevisionLabel } from "../../lib/naming/labels.ts";
 import {
   appType,

@@ -1,12 +1,12 @@
 import { existsSync } from "node:fs";
 import { join, basename } from "node:path";
-import { type Login, loginIn, pulumiHome } from "../../../lib/host/backend.ts";
-import { UserError } from "../../../lib/host/errors.ts";
-import { decodedText } from "../../../lib/host/localFiles.ts";
-import { configFiles, projectLocations } from "../../../lib/host/projectFiles.ts";
-import { run } from "../../../lib/host/run.ts";
+import { type Login, loginIn, pulumiHome } from "../../../lib/pulumi/backend.ts";
+import { UserError } from "../../../lib/system/errors.ts";
+import { decodedText } from "../../../lib/system/localFiles.ts";
+import { configFiles, projectLocations } from "../../../lib/pulumi/projectFiles.ts";
+import { run } from "../../../lib/system/run.ts";
 import { cached, pluginFolders, provide, toolFolder } from "../tools/cache.ts";
-import { isOnPath } from "../../../lib/host/searchPath.ts";
+import { isOnPath } from "../../../lib/system/searchPath.ts";
 import { Unreachable, downloadTools, pinnedReleases } from "../tools/download.ts";
 import { findGo } from "../tools/goToolchain.ts";
 import { buildTools, toolSourcesHash } from "../tools/goTools.ts";

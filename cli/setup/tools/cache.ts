@@ -2,8 +2,8 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir, rename, rm, chmod } from "node:fs/promises";
 import { homedir } from "node:os";
 import { basename, join } from "node:path";
-import { withLock } from "../../../lib/host/lock.mjs";
-import { startTimeOf } from "../../../lib/host/startTime.mjs";
+import { withLock } from "../../../lib/system/lock.mjs";
+import { startTimeOf } from "../../../lib/system/startTime.mjs";
 import { versions } from "./versions.ts";
 
 /** The user's cache, which all clones share: `$XDG_CACHE_HOME/serf-cluster`, default ~/.cache. */

@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
-import { run } from "../../../lib/host/run.ts";
+import { run } from "../../../lib/system/run.ts";
 import { during } from "./progress.ts";
 
 /** Why packages cannot be installed here, as the second half of a sentence; undefined when they can. */

@@ -1,7 +1,7 @@
 import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { UserError } from "../../../lib/host/errors.ts";
-import { run } from "../../../lib/host/run.ts";
+import { UserError } from "../../../lib/system/errors.ts";
+import { run } from "../../../lib/system/run.ts";
 import { provide } from "./cache.ts";
 import { installPackages, whyPackagesUnavailable } from "./debian.ts";
 import { during } from "./progress.ts";

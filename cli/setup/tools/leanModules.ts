@@ -6,7 +6,7 @@
 import { createHash } from "node:crypto";
 import { copyFile, mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join, relative, sep } from "node:path";
-import { UserError } from "../../../lib/host/errors.ts";
+import { UserError } from "../../../lib/system/errors.ts";
 
 /** What is replaced in a file, and by what. */
 type Changes = readonly (readonly [RegExp, string])[];

@@ -2,8 +2,8 @@
 import { randomBytes } from "node:crypto";
 import { clientEngine } from "../../../lib/docker/engine.ts";
 import { removeImage } from "../../../lib/docker/images/build.ts";
-import { print } from "../../../lib/host/printable.ts";
-import { stackFileOf } from "../../../lib/host/projectFiles.ts";
+import { print } from "../../../lib/output/printable.ts";
+import { stackFileOf } from "../../../lib/pulumi/projectFiles.ts";
 import { labelsOf } from "../../../lib/naming/labels.ts";
 import { imageName, namesOf, project } from "../../../lib/naming/names.ts";
 import { unknownString } from "../../../lib/naming/resourceTypes.ts";

@@ -30,8 +30,8 @@ import {
   runningAgentContainers,
 } from "../../../lib/docker/found.ts";
 import { listContainers, readInventories } from "../../../lib/docker/inventory.ts";
-import { UserError } from "../../../lib/host/errors.ts";
-import { poll } from "../../../lib/host/poll.ts";
+import { UserError } from "../../../lib/system/errors.ts";
+import { poll } from "../../../lib/system/poll.ts";
 import {
   groupLabel,
   jobRole,

@@ -1,6 +1,6 @@
 /** The rows of `npm run drift`: compares a stack's state with what is found, and with its configuration. */
 import { basename } from "node:path";
-import { isInOtherProgram } from "../../../lib/host/usage.ts";
+import { isInOtherProgram } from "../../../lib/pulumi/usage.ts";
 import {
   configFile,
   groupConfig,
@@ -25,8 +25,8 @@ import {
   type DeclaredService,
 } from "../../../lib/cluster/swarm/members.ts";
 import { runningAgentContainers } from "../../../lib/docker/found.ts";
-import { UserError } from "../../../lib/host/errors.ts";
-import { CommandError } from "../../../lib/host/run.ts";
+import { UserError } from "../../../lib/system/errors.ts";
+import { CommandError } from "../../../lib/system/run.ts";
 import { offlineVariable } from "../../../lib/cluster/preflight/offline.ts";
 import { labelledResources } from "../../../lib/cluster/state/ownResources.ts";
 import {

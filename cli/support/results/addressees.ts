@@ -1,8 +1,8 @@
 /** Finds the members that a query is meant for. */
 import type { Recipient } from "../../../lib/cluster/results/outcomes.ts";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
-import { UserError } from "../../../lib/host/errors.ts";
-import { parseJson } from "../../../lib/host/json.ts";
+import { UserError } from "../../../lib/system/errors.ts";
+import { parseJson } from "../../../lib/system/json.ts";
 import { withoutSuffix } from "../../../lib/naming/names.ts";
 import { configFile, configFolder } from "../../../lib/serf/config.ts";
 import type { Member } from "../../../lib/serf/members.ts";

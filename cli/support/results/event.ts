@@ -1,7 +1,7 @@
 /** `event --wait`: sends an event, and reports what each member's handlers have done with it. */
-import { upCommand } from "../../../lib/host/advice.ts";
-import { UserError } from "../../../lib/host/errors.ts";
-import { onOneLine, print, printNote } from "../../../lib/host/printable.ts";
+import { upCommand } from "../../../lib/output/advice.ts";
+import { UserError } from "../../../lib/system/errors.ts";
+import { onOneLine, print, printNote } from "../../../lib/output/printable.ts";
 import { summarizeNames } from "../../../lib/serf/members.ts";
 import type { Agent } from "../agents.ts";
 import type { Stack } from "../stack/state.ts";

@@ -1,7 +1,7 @@
 /** Sends a query, and waits until its results are in. */
 import { Relay, type Sent } from "../../../lib/cluster/results/relay.ts";
 import type { Engine } from "../../../lib/docker/engine.ts";
-import { poll } from "../../../lib/host/poll.ts";
+import { poll } from "../../../lib/system/poll.ts";
 import type { Query, QueryRecord } from "../../../lib/serf/messages.ts";
 import type { SerfRpc } from "../../../lib/serf/rpc.ts";
 import { QueryTally } from "../queryTally.ts";

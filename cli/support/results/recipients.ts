@@ -7,7 +7,7 @@ import { compareSwarm } from "../../../lib/cluster/swarm/members.ts";
 import { agentsAmong } from "../../../lib/docker/found.ts";
 import { listContainers } from "../../../lib/docker/inventory.ts";
 import { readSwarm } from "../../../lib/docker/swarm.ts";
-import { parseJson } from "../../../lib/host/json.ts";
+import { parseJson } from "../../../lib/system/json.ts";
 import { groupLabel, labelsOf, taskLabel } from "../../../lib/naming/labels.ts";
 import { namesOf, withoutSuffix } from "../../../lib/naming/names.ts";
 import { rpcPort } from "../../../lib/serf/config.ts";

@@ -15,7 +15,7 @@ import { compareNames } from "../../../lib/serf/members.ts";
 import { namesOf, withoutSuffix } from "../../../lib/naming/names.ts";
 import { agentsAmong, type FoundContainer } from "../../../lib/docker/found.ts";
 import { listContainers } from "../../../lib/docker/inventory.ts";
-import { UserError } from "../../../lib/host/errors.ts";
+import { UserError } from "../../../lib/system/errors.ts";
 import { currentProject, type Stack } from "./state.ts";
 
 /**

@@ -1,9 +1,9 @@
 /** Keeps Pulumi's last listing of a configuration, without secrets, since starting Pulumi takes longer than many commands. */
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import { parseJson } from "../../../lib/host/json.ts";
-import { ownFolder } from "../../../lib/host/ownFolder.ts";
-import { stackFileOf } from "../../../lib/host/projectFiles.ts";
+import { parseJson } from "../../../lib/system/json.ts";
+import { ownFolder } from "../../../lib/pulumi/ownFolder.ts";
+import { stackFileOf } from "../../../lib/pulumi/projectFiles.ts";
 import { readIfExists, replaceFile } from "./salt.ts";
 import { hasEmbeddedBackend } from "./stateFiles.ts";
 

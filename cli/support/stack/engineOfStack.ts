@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { clientEngine, engineAt, pingEngine } from "../../../lib/docker/engine.ts";
-import { isMap, parseJson } from "../../../lib/host/json.ts";
-import { isInOtherProgram } from "../../../lib/host/usage.ts";
+import { isMap, parseJson } from "../../../lib/system/json.ts";
+import { isInOtherProgram } from "../../../lib/pulumi/usage.ts";
 import { labelsOf, stateLabel } from "../../../lib/naming/labels.ts";
 import { project, namesOf } from "../../../lib/naming/names.ts";
 import { statesOf, describeOwner } from "../../../lib/cluster/observe/leftovers.ts";
@@ -13,12 +13,12 @@ import {
   parseEngineHost,
 } from "../../../lib/docker/host.ts";
 import { listContainers, listVolumes } from "../../../lib/docker/inventory.ts";
-import { backendName, hasOrganizations, isSameBackend } from "../../../lib/host/backend.ts";
-import { UserError } from "../../../lib/host/errors.ts";
-import { printNote } from "../../../lib/host/printable.ts";
-import { firstAnswer } from "../../../lib/host/run.ts";
-import { decodedText } from "../../../lib/host/localFiles.ts";
-import { stackFileOf } from "../../../lib/host/projectFiles.ts";
+import { backendName, hasOrganizations, isSameBackend } from "../../../lib/pulumi/backend.ts";
+import { UserError } from "../../../lib/system/errors.ts";
+import { printNote } from "../../../lib/output/printable.ts";
+import { firstAnswer } from "../../../lib/system/run.ts";
+import { decodedText } from "../../../lib/system/localFiles.ts";
+import { stackFileOf } from "../../../lib/pulumi/projectFiles.ts";
 import type { ImageNeeds } from "../../setup/toolchain.ts";
 import type { StackSettings } from "./settings.ts";
 import { ownerOf, readState, type Stack } from "./state.ts";

@@ -1,8 +1,8 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { interruptionVariable, requestInterruption } from "../../../lib/host/interruption.ts";
-import { printNote } from "../../../lib/host/printable.ts";
+import { interruptionVariable, requestInterruption } from "../../../lib/system/interruption.ts";
+import { printNote } from "../../../lib/output/printable.ts";
 import { summarizeNames } from "../../../lib/serf/members.ts";
 import { defaultOutput, type ProgramOutput, pulumi } from "./stack.ts";
 

@@ -1,8 +1,8 @@
 /** The passphrase that encrypts the states, and what to do when it is missing or wrong. */
 import { existsSync } from "node:fs";
-import { scriptLine } from "../../../lib/host/advice.ts";
-import { emptyPassphraseError, passphraseVariable } from "../../../lib/host/emptyPassphrase.ts";
-import { UserError } from "../../../lib/host/errors.ts";
+import { scriptLine } from "../../../lib/output/advice.ts";
+import { emptyPassphraseError, passphraseVariable } from "../../../lib/pulumi/emptyPassphrase.ts";
+import { UserError } from "../../../lib/system/errors.ts";
 import { hasEmbeddedBackend } from "./stateFiles.ts";
 
 /** The variable, or the path of the file, that has the passphrase. */

@@ -1,9 +1,9 @@
 import { createInterface } from "node:readline/promises";
 import type { Writable } from "node:stream";
-import { ownCommand } from "../../../lib/host/advice.ts";
-import { UserError } from "../../../lib/host/errors.ts";
-import { withOrganization } from "../../../lib/host/organization.ts";
-import { print } from "../../../lib/host/printable.ts";
+import { ownCommand } from "../../../lib/output/advice.ts";
+import { UserError } from "../../../lib/system/errors.ts";
+import { withOrganization } from "../../../lib/pulumi/organization.ts";
+import { print } from "../../../lib/output/printable.ts";
 import { type Stack, stacksThatAreUp } from "./state.ts";
 
 /**

@@ -11,12 +11,12 @@ import { mkdir, readdir, realpath, rename, rm, writeFile } from "node:fs/promise
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { parse, type ScalarTag, type Tags } from "yaml";
-import { commandStackVariable } from "../../../lib/host/organization.ts";
+import { commandStackVariable } from "../../../lib/pulumi/organization.ts";
 import { project } from "../../../lib/naming/names.ts";
-import { ownFolder } from "../../../lib/host/ownFolder.ts";
-import { decodedText } from "../../../lib/host/localFiles.ts";
-import { configFiles, readYaml, stackFileOf, stackOfFile } from "../../../lib/host/projectFiles.ts";
-import { startTimeOf } from "../../../lib/host/startTime.mjs";
+import { ownFolder } from "../../../lib/pulumi/ownFolder.ts";
+import { decodedText } from "../../../lib/system/localFiles.ts";
+import { configFiles, readYaml, stackFileOf, stackOfFile } from "../../../lib/pulumi/projectFiles.ts";
+import { startTimeOf } from "../../../lib/system/startTime.mjs";
 import { localStateText } from "./stateFiles.ts";
 
 /** The contents of configuration files, by path. */

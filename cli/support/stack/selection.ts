@@ -1,13 +1,13 @@
 /** Chooses the stack of a command that names none, and helps with a name that is unknown. */
 import { existsSync } from "node:fs";
-import { UserError } from "../../../lib/host/errors.ts";
+import { UserError } from "../../../lib/system/errors.ts";
 import {
   parseStackName,
   withOrganization,
   withoutProject,
-} from "../../../lib/host/organization.ts";
-import { printNote } from "../../../lib/host/printable.ts";
-import { configFiles, stackFileOf, stackOfFile } from "../../../lib/host/projectFiles.ts";
+} from "../../../lib/pulumi/organization.ts";
+import { printNote } from "../../../lib/output/printable.ts";
+import { configFiles, stackFileOf, stackOfFile } from "../../../lib/pulumi/projectFiles.ts";
 import { isStackName } from "../../../lib/naming/names.ts";
 import { ask } from "./question.ts";
 import { listStacks, type Stack } from "./state.ts";

@@ -1,12 +1,12 @@
 /** Calls Pulumi for the commands. */
 import type { ChildProcess } from "node:child_process";
 import { constants, hostname } from "node:os";
-import { hasOrganizations } from "../../../lib/host/backend.ts";
-import { foreground } from "../../../lib/host/foreground.mjs";
-import { inOrganization } from "../../../lib/host/organization.ts";
-import { retry } from "../../../lib/host/poll.ts";
-import { printNote } from "../../../lib/host/printable.ts";
-import { CommandError, run, type RunOptions } from "../../../lib/host/run.ts";
+import { hasOrganizations } from "../../../lib/pulumi/backend.ts";
+import { foreground } from "../../../lib/system/foreground.mjs";
+import { inOrganization } from "../../../lib/pulumi/organization.ts";
+import { retry } from "../../../lib/system/poll.ts";
+import { printNote } from "../../../lib/output/printable.ts";
+import { CommandError, run, type RunOptions } from "../../../lib/system/run.ts";
 import { requirePassphrase } from "./passphrase.ts";
 import { withoutSalts } from "./salt.ts";
 import { removeEmptyAttributes } from "./stateFiles.ts";

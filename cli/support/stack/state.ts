@@ -11,13 +11,13 @@ import {
   recordedOwner,
 } from "../../../lib/cluster/state/recorded.ts";
 import type { Engine, Engines } from "../../../lib/docker/engine.ts";
-import { ownCommand, scriptLine, stackTitle, upCommand } from "../../../lib/host/advice.ts";
-import { passphraseVariable } from "../../../lib/host/emptyPassphrase.ts";
-import { UserError } from "../../../lib/host/errors.ts";
-import { withoutProject } from "../../../lib/host/organization.ts";
-import { projectName } from "../../../lib/host/projectFiles.ts";
-import { CommandError } from "../../../lib/host/run.ts";
-import { isInOtherProgram } from "../../../lib/host/usage.ts";
+import { ownCommand, scriptLine, stackTitle, upCommand } from "../../../lib/output/advice.ts";
+import { passphraseVariable } from "../../../lib/pulumi/emptyPassphrase.ts";
+import { UserError } from "../../../lib/system/errors.ts";
+import { withoutProject } from "../../../lib/pulumi/organization.ts";
+import { projectName } from "../../../lib/pulumi/projectFiles.ts";
+import { CommandError } from "../../../lib/system/run.ts";
+import { isInOtherProgram } from "../../../lib/pulumi/usage.ts";
 import type { Owner } from "../../../lib/naming/labels.ts";
 import { namePart, namesFromLabels, project, volumesOn } from "../../../lib/naming/names.ts";
 import { type RecordedResource, volumeType } from "../../../lib/naming/resourceTypes.ts";

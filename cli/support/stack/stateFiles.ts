@@ -6,9 +6,9 @@ import { homedir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { gunzipSync, zstdDecompressSync } from "node:zlib";
-import { backendUrl } from "../../../lib/host/backend.ts";
+import { backendUrl } from "../../../lib/pulumi/backend.ts";
 import { project } from "../../../lib/naming/names.ts";
-import { ownFolder } from "../../../lib/host/ownFolder.ts";
+import { ownFolder } from "../../../lib/pulumi/ownFolder.ts";
 
 interface StateFile {
   readonly version?: number;

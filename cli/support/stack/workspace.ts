@@ -6,10 +6,10 @@ import { createHash } from "node:crypto";
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { pulumiHome } from "../../../lib/host/backend.ts";
-import { parseJson } from "../../../lib/host/json.ts";
-import { withoutProject } from "../../../lib/host/organization.ts";
-import { ownFolder } from "../../../lib/host/ownFolder.ts";
+import { pulumiHome } from "../../../lib/pulumi/backend.ts";
+import { parseJson } from "../../../lib/system/json.ts";
+import { withoutProject } from "../../../lib/pulumi/organization.ts";
+import { ownFolder } from "../../../lib/pulumi/ownFolder.ts";
 import { project } from "../../../lib/naming/names.ts";
 import { replaceFile } from "./salt.ts";
 

@@ -2,7 +2,7 @@
 import { EngineError } from "../../../lib/docker/api.ts";
 import { execute } from "../../../lib/docker/exec.ts";
 import type { FoundContainer } from "../../../lib/docker/found.ts";
-import { ownCommand } from "../../../lib/host/advice.ts";
+import { ownCommand } from "../../../lib/output/advice.ts";
 
 /** A job as `components/apps/images/scheduler/main.go` prints it, with times of its time zone. */
 export interface JobStatus {

@@ -7,8 +7,8 @@ import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { memberNameOf } from "../../../lib/cluster/membership/own.ts";
-import { ownPath } from "../../../lib/host/packageFolder.ts";
-import { onOneLine, printable } from "../../../lib/host/printable.ts";
+import { ownPath } from "../../../lib/pulumi/packageFolder.ts";
+import { onOneLine, printable } from "../../../lib/output/printable.ts";
 import { formatHeadline, isHealthy, noStatus, type Note, statusNotes } from "./screen.ts";
 import type { Status } from "./types.ts";
 

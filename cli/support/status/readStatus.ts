@@ -2,9 +2,9 @@
 import { findUnretired } from "../../../lib/apps/compose/containers.ts";
 import { describeOwner } from "../../../lib/cluster/observe/leftovers.ts";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
-import { ownCommand, upCommand } from "../../../lib/host/advice.ts";
-import { UserError } from "../../../lib/host/errors.ts";
-import { formatTable } from "../../../lib/host/table.ts";
+import { ownCommand, upCommand } from "../../../lib/output/advice.ts";
+import { UserError } from "../../../lib/system/errors.ts";
+import { formatTable } from "../../../lib/output/table.ts";
 import {
   groupLabel,
   isAgentRole,

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { hashBuild } from "../../docker/images/buildContext.ts";
-import { ownPath } from "../../host/packageFolder.ts";
+import { ownPath } from "../../pulumi/packageFolder.ts";
 import { imageName } from "../../naming/names.ts";
 import { balancerImageType, type RecordedResource } from "../../naming/resourceTypes.ts";
 

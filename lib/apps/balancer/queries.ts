@@ -7,7 +7,7 @@
 import { createHmac } from "node:crypto";
 import { membersSeenBy, type View, withAgent } from "../../cluster/membership/views.ts";
 import type { Engine } from "../../docker/engine.ts";
-import { poll } from "../../host/poll.ts";
+import { poll } from "../../system/poll.ts";
 import { tokenPath } from "../../serf/config.ts";
 import { readAgentFile } from "../../serf/open.ts";
 import { roleTag } from "../../serf/tags.ts";

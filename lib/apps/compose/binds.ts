@@ -2,8 +2,8 @@
 import { existsSync, statSync } from "node:fs";
 import { extname, join, posix, relative, resolve } from "node:path";
 import { contextFiles } from "../../docker/images/buildContext.ts";
-import { UserError } from "../../host/errors.ts";
-import { filesBelow, isWithin, realPath, sizeOf } from "../../host/localFiles.ts";
+import { UserError } from "../../system/errors.ts";
+import { filesBelow, isWithin, realPath, sizeOf } from "../../system/localFiles.ts";
 import { type Conversion, projectPath, type Service } from "./conversion.ts";
 import { field, servicesIn } from "./inputs.ts";
 import type { ComposeMount } from "./model.ts";

@@ -1,7 +1,7 @@
 /** Converts a service's `image` or `build`. */
 import { isAbsolute, relative, resolve } from "node:path";
 import { sshSource } from "../../docker/images/builder.ts";
-import { isWithin, realPath } from "../../host/localFiles.ts";
+import { isWithin, realPath } from "../../system/localFiles.ts";
 import {
   type Conversion,
   isStorable,

@@ -5,10 +5,10 @@ import { type Engine, type Engines, listOnEach } from "../../docker/engine.ts";
 import type { FoundContainer, InspectedContainer } from "../../docker/found.ts";
 import { findContainers } from "../../docker/inventory.ts";
 import { inspectIfExists } from "../../docker/requests.ts";
-import { unsetAdvice } from "../../host/advice.ts";
-import { UserError } from "../../host/errors.ts";
-import { readText, realPath } from "../../host/localFiles.ts";
-import { onOneLine } from "../../host/printable.ts";
+import { unsetAdvice } from "../../output/advice.ts";
+import { UserError } from "../../system/errors.ts";
+import { readText, realPath } from "../../system/localFiles.ts";
+import { onOneLine } from "../../output/printable.ts";
 
 export function composeLabel({ labels }: FoundContainer, key: string): string {
   return labels[`com.docker.compose.${key}`] ?? "";

@@ -1,6 +1,6 @@
 /** What the parts of an import share. */
 import { relative, resolve, sep } from "node:path";
-import { isMap } from "../../host/json.ts";
+import { isMap } from "../../system/json.ts";
 import type { Dockerfile } from "./dockerfile.ts";
 import type { ImageFacts } from "./images.ts";
 import type { Literals } from "./literals.ts";

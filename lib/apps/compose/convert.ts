@@ -2,7 +2,7 @@
  * Converts a Compose project to the settings of a stack. For every key of every service, the stack does what Compose
  * does, or a note says what differs and what to do.
  */
-import { sizeOf } from "../../host/localFiles.ts";
+import { sizeOf } from "../../system/localFiles.ts";
 import { shell } from "../entrypoint.ts";
 import { builderOf, convertSource, type ImageTag, missingTags } from "./build.ts";
 import { convertCommands } from "./commands.ts";

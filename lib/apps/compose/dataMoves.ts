@@ -2,7 +2,7 @@
 import { isAbsolute, posix } from "node:path";
 import { imageVolumeName } from "../../cluster/data/groupVolumes.ts";
 import { isTemporary } from "../../docker/mounts.ts";
-import { isWithin, sizeOf } from "../../host/localFiles.ts";
+import { isWithin, sizeOf } from "../../system/localFiles.ts";
 import { joinerName, namesOf, project as pulumiProject } from "../../naming/names.ts";
 import { contentOf, hasOwner, overlap } from "./binds.ts";
 import { type Conversion, projectPath, type Service } from "./conversion.ts";

@@ -1,8 +1,8 @@
 /** What a Dockerfile says about its image. Variables are not expanded, so an instruction with one counts as unknown. */
 import { join, posix, resolve } from "node:path";
 import { instructionsOf } from "../../docker/images/dockerfile.ts";
-import { parseJson } from "../../host/json.ts";
-import { readText } from "../../host/localFiles.ts";
+import { parseJson } from "../../system/json.ts";
+import { readText } from "../../system/localFiles.ts";
 import { shell } from "../entrypoint.ts";
 import type { ComposeBuild } from "./model.ts";
 

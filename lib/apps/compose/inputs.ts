@@ -4,9 +4,9 @@
  */
 import { delimiter, dirname, isAbsolute, resolve } from "node:path";
 import { parseAllDocuments } from "yaml";
-import { mayBeIgnored } from "../../host/gitIgnore.ts";
-import { isMap } from "../../host/json.ts";
-import { expandHome, readText, realPath } from "../../host/localFiles.ts";
+import { mayBeIgnored } from "../../system/gitIgnore.ts";
+import { isMap } from "../../system/json.ts";
+import { expandHome, readText, realPath } from "../../system/localFiles.ts";
 import { EnvFormatError, parseEnvFile } from "../../settings/program/envFormat.ts";
 import { expand } from "../../settings/program/expansion.ts";
 

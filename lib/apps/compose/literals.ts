@@ -2,7 +2,7 @@
  * Tells what is written in the Compose files from what Compose has filled in, from `.env`, an `env_file` or the shell.
  * Whatever is not found in the files is private, so a file that cannot be read leaks nothing.
  */
-import { isMap } from "../../host/json.ts";
+import { isMap } from "../../system/json.ts";
 import { type Span, splitWords } from "./shellWords.ts";
 
 export interface PrivateSpan extends Span {

@@ -1,6 +1,6 @@
 /** Converts a service's mounts and configs, apart from what becomes a volume. */
 import { isTemporary } from "../../docker/mounts.ts";
-import { isWithin, sizeOf } from "../../host/localFiles.ts";
+import { isWithin, sizeOf } from "../../system/localFiles.ts";
 import { maxFolderFiles } from "../../settings/program/files.ts";
 import {
   type BindKind,

@@ -1,7 +1,7 @@
 /** Converts the keys that become `containerOptions`. */
 import { resolve } from "node:path";
-import { isMap, parseJson } from "../../host/json.ts";
-import { readText } from "../../host/localFiles.ts";
+import { isMap, parseJson } from "../../system/json.ts";
+import { readText } from "../../system/localFiles.ts";
 import { composeOptions } from "../../settings/apps/composeWords.ts";
 import type { Conversion, Service } from "./conversion.ts";
 import { type ComposeService, mebibytes } from "./model.ts";

@@ -1,10 +1,10 @@
 /** Lets Docker Compose parse a project. */
 import type { ExecFileException } from "node:child_process";
 import { dirname, resolve } from "node:path";
-import { UserError } from "../../host/errors.ts";
-import { isMap, isNestedTooDeeply, nestingError } from "../../host/json.ts";
-import { onOneLine } from "../../host/printable.ts";
-import { CommandError, run, runWithErrorOutput } from "../../host/run.ts";
+import { UserError } from "../../system/errors.ts";
+import { isMap, isNestedTooDeeply, nestingError } from "../../system/json.ts";
+import { onOneLine } from "../../output/printable.ts";
+import { CommandError, run, runWithErrorOutput } from "../../system/run.ts";
 import type { StartOptions } from "./containers.ts";
 import { findInputs, type Inputs, servicesIn } from "./inputs.ts";
 import type { ComposeProject, ComposeService } from "./model.ts";

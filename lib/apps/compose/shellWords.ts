@@ -1,5 +1,5 @@
 /** Reads and writes commands for a POSIX shell. */
-import { shellQuote } from "../../host/shellQuote.ts";
+import { shellQuote } from "../../system/shellQuote.ts";
 
 /** A part of a text. */
 export interface Span {

@@ -1,10 +1,10 @@
 /** Decides which local files an import may read. A Compose file may be somebody else's, and name any path. */
 import { homedir } from "node:os";
 import { join, relative, resolve } from "node:path";
-import { UserError } from "../../host/errors.ts";
-import { filesBelow, isWithin, realPath, sizeOf } from "../../host/localFiles.ts";
-import { onOneLine } from "../../host/printable.ts";
-import { secretFileDetector } from "../../host/secretFiles.ts";
+import { UserError } from "../../system/errors.ts";
+import { filesBelow, isWithin, realPath, sizeOf } from "../../system/localFiles.ts";
+import { onOneLine } from "../../output/printable.ts";
+import { secretFileDetector } from "../../pulumi/secretFiles.ts";
 import type { Conversion, ImportOptions, Service, Subject } from "./conversion.ts";
 import type { Input } from "./inputs.ts";
 

@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { isSameFolder } from "../../docker/mounts.ts";
-import { realPath } from "../../host/localFiles.ts";
+import { realPath } from "../../system/localFiles.ts";
 import type { Conversion, Service } from "./conversion.ts";
 import { normalizeImage } from "./images.ts";
 import { type ComposeProject, type ComposeService, countOf, volumeNameOf } from "./model.ts";

@@ -3,7 +3,7 @@ import { imageVolumeName } from "../../cluster/data/groupVolumes.ts";
 import { listOnEach } from "../../docker/engine.ts";
 import { listVolumes } from "../../docker/inventory.ts";
 import { isAnonymous, isHostFolder, isSameFolder } from "../../docker/mounts.ts";
-import { ownCommand, unsetAdvice } from "../../host/advice.ts";
+import { ownCommand, unsetAdvice } from "../../output/advice.ts";
 import type { AppContext } from "../plan/context.ts";
 import { appInstanceData } from "../plan/instanceData.ts";
 import type { ComposeContainer } from "./containers.ts";

@@ -1,7 +1,7 @@
 /** Converts a service's variables and secrets. Nothing private remains in the result. */
 import { basename } from "node:path/posix";
-import { isMap } from "../../host/json.ts";
-import { readText, sizeOf } from "../../host/localFiles.ts";
+import { isMap } from "../../system/json.ts";
+import { readText, sizeOf } from "../../system/localFiles.ts";
 import { isSecretName } from "../../settings/secrets.ts";
 import { secretsFolder } from "../../docker/secrets.ts";
 import { type Conversion, isStorable, projectPath, type Service } from "./conversion.ts";

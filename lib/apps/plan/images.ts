@@ -10,7 +10,7 @@ import { loginFor, type RegistryLogin } from "../../docker/images/logins.ts";
 import type { ImagePullInput } from "../../docker/images/pull.ts";
 import { type Registry, registryOf } from "../../docker/images/registry.ts";
 import type { RunningImage } from "../../docker/images/runningImage.ts";
-import { ownPath } from "../../host/packageFolder.ts";
+import { ownPath } from "../../pulumi/packageFolder.ts";
 import { appLabel, engineLabel, groupLabel } from "../../naming/labels.ts";
 import { perEngineName } from "../../naming/names.ts";
 import type { App } from "../../settings/apps/app.ts";

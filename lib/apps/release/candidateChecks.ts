@@ -1,7 +1,7 @@
 /** The health checks of one release, which remember how each candidate has behaved. */
-import { poll } from "../../host/poll.ts";
-import { printNote } from "../../host/printable.ts";
-import { pause } from "../../host/run.ts";
+import { poll } from "../../system/poll.ts";
+import { printNote } from "../../output/printable.ts";
+import { pause } from "../../system/run.ts";
 import {
   awaitHealthy,
   type CheckedInstance,

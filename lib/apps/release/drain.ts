@@ -2,7 +2,7 @@
 import { EngineError } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { stateOf } from "../../docker/requests.ts";
-import { poll } from "../../host/poll.ts";
+import { poll } from "../../system/poll.ts";
 import { queryBalancer } from "../balancer/control.ts";
 import { proxiedConnections } from "../groupProxy.ts";
 import { pollInterval } from "../health.ts";

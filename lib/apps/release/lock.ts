@@ -6,10 +6,10 @@ import { existsSync } from "node:fs";
 import type { Claim } from "../../cluster/data/claim.ts";
 import { withDataLock } from "../../cluster/data/dataLock.ts";
 import type { Engines } from "../../docker/engine.ts";
-import { printNote } from "../../host/printable.ts";
+import { printNote } from "../../output/printable.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { lockPath } from "../../naming/locks.ts";
-import { withLock } from "../../host/lock.mjs";
+import { withLock } from "../../system/lock.mjs";
 
 export function withReleaseLock<T>(labels: Labels, work: () => Promise<T>): Promise<T> {
   return withLock(lockPath(labels, "release"), work);

@@ -9,7 +9,7 @@ import { appRole, groupLabel, type Labels, memberLabel, roleLabel } from "../../
 import { readConfigVolume, writeAgentFiles } from "../../cluster/containers/configVolume.ts";
 import { agentsAmong, type FoundContainer } from "../../docker/found.ts";
 import { inspect } from "../../docker/inventory.ts";
-import { parseJson } from "../../host/json.ts";
+import { parseJson } from "../../system/json.ts";
 
 /** Whether a container is released, by its ID. */
 export type ReleaseMarks = ReadonlyMap<string, boolean>;

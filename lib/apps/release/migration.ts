@@ -6,8 +6,8 @@ import { inspect, listOwnContainers } from "../../docker/inventory.ts";
 import { containerLog, describeLogTail } from "../../docker/logs.ts";
 import { isAnonymous, isTemporary } from "../../docker/mounts.ts";
 import { stopContainer } from "../../docker/requests.ts";
-import { poll } from "../../host/poll.ts";
-import { onOneLine, quoted, printNote } from "../../host/printable.ts";
+import { poll } from "../../system/poll.ts";
+import { onOneLine, quoted, printNote } from "../../output/printable.ts";
 import { groupLabel, type Labels, releaseRole, roleLabel } from "../../naming/labels.ts";
 import { filesIn } from "../files.ts";
 import {

@@ -1,5 +1,5 @@
 /** What a failed release says about the site. It claims only what it has checked. */
-import { ownCommand, rollbackCommand } from "../../host/advice.ts";
+import { ownCommand, rollbackCommand } from "../../output/advice.ts";
 import type { Refusal } from "./site.ts";
 
 /** A previous version that runs on data that the failed release may have changed. */

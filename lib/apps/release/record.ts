@@ -8,7 +8,7 @@ import type { NamedEngine } from "../../docker/host.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { readConfigVolume, writeAgentFiles } from "../../cluster/containers/configVolume.ts";
 import { agentsAmong, type FoundContainer } from "../../docker/found.ts";
-import { isMap, parseJson } from "../../host/json.ts";
+import { isMap, parseJson } from "../../system/json.ts";
 import type { AppCheck } from "../instances.ts";
 import type { ReleaseInput } from "./input.ts";
 import { lastVersions, type Version } from "../versions.ts";

@@ -5,7 +5,7 @@ import { type Engines, listOnEach } from "../../docker/engine.ts";
 import { type FoundContainer, isOn } from "../../docker/found.ts";
 import { listOwnContainers } from "../../docker/inventory.ts";
 import { storedEngines } from "../../docker/storedEngines.ts";
-import { printNote } from "../../host/printable.ts";
+import { printNote } from "../../output/printable.ts";
 import { validateCustomLines } from "./balancing.ts";
 import { addPreviousAssets } from "../files.ts";
 import { balancingWithOthers } from "./otherApps.ts";

@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { hashBuild, type ImageSource } from "../../docker/images/buildContext.ts";
-import { expandHome, readText } from "../../host/localFiles.ts";
-import { pluginPath } from "../../host/packageFolder.ts";
+import { expandHome, readText } from "../../system/localFiles.ts";
+import { pluginPath } from "../../pulumi/packageFolder.ts";
 import { imageName, type Names } from "../../naming/names.ts";
 import type { FallbackImages } from "../../serf/image.ts";
 import type { BuildSource } from "./builds.ts";

@@ -1,4 +1,4 @@
-import { parseJson } from "../../host/json.ts";
+import { parseJson } from "../../system/json.ts";
 import type { ConfigurationsInput } from "./configurations.ts";
 
 /**

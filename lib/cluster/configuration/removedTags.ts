@@ -1,6 +1,6 @@
 import type { Engine } from "../../docker/engine.ts";
-import { isMap, parseJson } from "../../host/json.ts";
-import { poll } from "../../host/poll.ts";
+import { isMap, parseJson } from "../../system/json.ts";
+import { poll } from "../../system/poll.ts";
 import type { Member } from "../../serf/members.ts";
 import { type NamedAgent, ownMembers } from "../membership/own.ts";
 import { closeViews, containerView, membersSeenBy } from "../membership/views.ts";

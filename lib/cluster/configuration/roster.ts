@@ -1,6 +1,6 @@
 /** The files by which a member decides which events its handlers get; see docker/member/internal/events. */
 import { randomUUID } from "node:crypto";
-import { isMap, parseJson } from "../../host/json.ts";
+import { isMap, parseJson } from "../../system/json.ts";
 import type { Roster } from "../../serf/config.ts";
 import type { DeclaredEvent } from "../../settings/events.ts";
 import type { AgentContainer } from "../containers/description.ts";

@@ -2,7 +2,7 @@
 import type { Engine } from "../../docker/engine.ts";
 import type { FoundContainer, InspectedContainer } from "../../docker/found.ts";
 import { inspectIfExists } from "../../docker/requests.ts";
-import { mapParallel } from "../../host/run.ts";
+import { mapParallel } from "../../system/run.ts";
 import type { ContainerInputs } from "./args.ts";
 import { isAgentVariable, processLimit } from "./description.ts";
 import { recordedVariables } from "./userContainer.ts";

@@ -9,8 +9,8 @@ import {
   stateOf,
   stopContainer,
 } from "../../docker/requests.ts";
-import { quoted } from "../../host/printable.ts";
-import { mapParallel, pause } from "../../host/run.ts";
+import { quoted } from "../../output/printable.ts";
+import { mapParallel, pause } from "../../system/run.ts";
 import {
   isAgentRole,
   isAppRole,

@@ -1,7 +1,7 @@
 /** Every member mounts the configuration volume, and a workload may be root. Files for the balancers alone are in a volume of their own. */
 import type { Engine } from "../../docker/engine.ts";
 import { listVolumes } from "../../docker/inventory.ts";
-import { isMap, parseJson } from "../../host/json.ts";
+import { isMap, parseJson } from "../../system/json.ts";
 import type { VolumeNames } from "../../naming/names.ts";
 
 export const privateFolder = "/etc/serf/private";

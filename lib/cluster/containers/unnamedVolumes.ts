@@ -14,8 +14,8 @@ import {
   stopContainer,
   withContainer,
 } from "../../docker/requests.ts";
-import { UserError } from "../../host/errors.ts";
-import { onOneLine, quoted } from "../../host/printable.ts";
+import { UserError } from "../../system/errors.ts";
+import { onOneLine, quoted } from "../../output/printable.ts";
 import { type Labels, roleLabel } from "../../naming/labels.ts";
 import { isScratch } from "./volumes.ts";
 

@@ -1,5 +1,5 @@
 import { dataAmong, isAnonymous, isTemporary, type Mount } from "../../docker/mounts.ts";
-import { parseJson } from "../../host/json.ts";
+import { parseJson } from "../../system/json.ts";
 import { scratchLabel } from "../../naming/labels.ts";
 import type { Outputs } from "../../naming/resourceTypes.ts";
 import type { Program } from "../../settings/program/program.ts";

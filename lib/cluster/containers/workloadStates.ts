@@ -5,8 +5,8 @@ import { engineTime } from "../../docker/engineInfo.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { inspect } from "../../docker/inventory.ts";
 import { isCrashLooping } from "../../docker/restarts.ts";
-import { poll } from "../../host/poll.ts";
-import { mapParallel } from "../../host/run.ts";
+import { poll } from "../../system/poll.ts";
+import { mapParallel } from "../../system/run.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { agentContainersOn } from "./lifecycle.ts";
 import {

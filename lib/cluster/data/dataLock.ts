@@ -14,11 +14,11 @@ import { engineTime } from "../../docker/engineInfo.ts";
 import type { FoundVolume } from "../../docker/found.ts";
 import { listVolumes } from "../../docker/inventory.ts";
 import { createVolume } from "../../docker/requests.ts";
-import { upCommand } from "../../host/advice.ts";
-import { UserError } from "../../host/errors.ts";
-import { poll, retry } from "../../host/poll.ts";
-import { onOneLine } from "../../host/printable.ts";
-import { startTimeOf } from "../../host/startTime.mjs";
+import { upCommand } from "../../output/advice.ts";
+import { UserError } from "../../system/errors.ts";
+import { poll, retry } from "../../system/poll.ts";
+import { onOneLine } from "../../output/printable.ts";
+import { startTimeOf } from "../../system/startTime.mjs";
 import { type Labels, projectLabel, stackLabel } from "../../naming/labels.ts";
 import { type Claim, mountIfExists, revokeClaim } from "./claim.ts";
 

@@ -11,7 +11,7 @@ import type { NamedEngine } from "../../docker/host.ts";
 import { listContainers, listVolumes } from "../../docker/inventory.ts";
 import { isAnonymous, type Mount } from "../../docker/mounts.ts";
 import { storedEngine } from "../../docker/storedEngines.ts";
-import { isMap } from "../../host/json.ts";
+import { isMap } from "../../system/json.ts";
 import {
   appRole,
   groupLabel,

@@ -7,7 +7,7 @@ import { ignoreEngineError } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { findImage } from "../../docker/images/pull.ts";
 import { isAnonymous, isSameFolder, isTemporary, type Mount } from "../../docker/mounts.ts";
-import { onOneLine } from "../../host/printable.ts";
+import { onOneLine } from "../../output/printable.ts";
 import { imageFolderLabel } from "../../naming/labels.ts";
 import { dataFolder } from "../../serf/config.ts";
 import { reservedPathAt } from "../../settings/program/memberPaths.ts";

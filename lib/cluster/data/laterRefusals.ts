@@ -2,7 +2,7 @@
  * The containers of a running stack show which volumes are in use. After a destroy or a restore only the volumes are left,
  * so the data guard cannot tell one that was given up from one that is about to be lost.
  */
-import { destroyCommand } from "../../host/advice.ts";
+import { destroyCommand } from "../../output/advice.ts";
 import { type ImageData, type InstanceData, lostMounts } from "./dataGuard.ts";
 import { detachingKey, entryOf } from "./detachedVolumes.ts";
 

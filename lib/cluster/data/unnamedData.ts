@@ -3,8 +3,8 @@ import type { Engine } from "../../docker/engine.ts";
 import { agentsAmong, type FoundContainer } from "../../docker/found.ts";
 import { findContainers, inspect, listOwnContainers } from "../../docker/inventory.ts";
 import { createVolume } from "../../docker/requests.ts";
-import { upCommand } from "../../host/advice.ts";
-import { onOneLine } from "../../host/printable.ts";
+import { upCommand } from "../../output/advice.ts";
+import { onOneLine } from "../../output/printable.ts";
 import {
   appRole,
   groupLabel,

@@ -1,6 +1,6 @@
 /** Decides which of the events in the setting `events` an `up` sends, for that `up` and for its review. */
 import { isDeepStrictEqual } from "node:util";
-import { parseJson } from "../../host/json.ts";
+import { parseJson } from "../../system/json.ts";
 import { commandType, memberEventsType } from "../../naming/resourceTypes.ts";
 import type { DeclaredEvent } from "../../settings/events.ts";
 import { handlersOf } from "../../settings/groups.ts";

@@ -1,7 +1,7 @@
 /** Sends the events that a stack declares, and waits until their handlers have succeeded. */
 import type { Engine } from "../../docker/engine.ts";
 import { engineFrom, type Stored } from "../../docker/storedEngines.ts";
-import { onOneLine, printNote } from "../../host/printable.ts";
+import { onOneLine, printNote } from "../../output/printable.ts";
 import { type Member, summarizeNames } from "../../serf/members.ts";
 import { type ContainerView, synchronize, withAgent } from "../membership/views.ts";
 import { collectOutcomes, describeOutcome, type Outcome } from "../results/outcomes.ts";

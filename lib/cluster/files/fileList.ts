@@ -7,8 +7,8 @@ import { join } from "node:path/posix";
 import type { ArchivedFile } from "../../docker/archive.ts";
 import type { Engine } from "../../docker/engine.ts";
 import type { FoundContainer } from "../../docker/found.ts";
-import { isMap, parseJson } from "../../host/json.ts";
-import { onOneLine } from "../../host/printable.ts";
+import { isMap, parseJson } from "../../system/json.ts";
+import { onOneLine } from "../../output/printable.ts";
 import { groupLabel } from "../../naming/labels.ts";
 import {
   type MountedVolumes,

@@ -1,7 +1,7 @@
 /** Reads the setting `files`: what a user's container gets in addition to its image. */
 import { constants, readFileSync, statSync } from "node:fs";
 import { join } from "node:path/posix";
-import { expandHome, filesBelow, sizeOf } from "../../host/localFiles.ts";
+import { expandHome, filesBelow, sizeOf } from "../../system/localFiles.ts";
 import type { Program } from "../../settings/program/program.ts";
 
 /** A file that is copied into a container. The state stores its content, encrypted, and not its source path. */

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { readFile, writeFile, mkdir, readlink, rename, rm, symlink } from "node:fs/promises";
 import { basename, resolve } from "node:path";
 import { type Engine, runDocker } from "../../docker/engine.ts";
-import { atMostEvery, poll } from "../../host/poll.ts";
+import { atMostEvery, poll } from "../../system/poll.ts";
 import { type AgentOptions, differsOnlyInReloadable, groupConfig } from "../../serf/config.ts";
 import { keyringFile, noKey, parseKeyring } from "../../serf/keyring.ts";
 import {
@@ -27,7 +27,7 @@ import { type Labels, roleLabel } from "../../naming/labels.ts";
 import type { Member } from "../../serf/members.ts";
 import { logsOfExited, removeContainers } from "../containers/lifecycle.ts";
 import { listContainers, listOwnContainers } from "../../docker/inventory.ts";
-import { printNote } from "../../host/printable.ts";
+import { printNote } from "../../output/printable.ts";
 import type { Secrets } from "../configuration/configurations.ts";
 import { recordDeclaredTags, reloadHostAgent } from "../membership/hostReload.ts";
 import { ownAddressAdvice } from "../membership/peers.ts";

@@ -1,6 +1,6 @@
 /** Finds handlers that cannot run in an image, before any member gets them. */
 import type { Engine } from "../../docker/engine.ts";
-import { onOneLine } from "../../host/printable.ts";
+import { onOneLine } from "../../output/printable.ts";
 import { runTrial, type Trial } from "./trial.ts";
 
 export interface HandlerCheckInput extends Trial {

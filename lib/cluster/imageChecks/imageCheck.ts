@@ -4,8 +4,8 @@ import type { Engine } from "../../docker/engine.ts";
 import { containerLog } from "../../docker/logs.ts";
 import type { ContainerLimits } from "../../docker/limits.ts";
 import { startContainer, stateOf, withContainer } from "../../docker/requests.ts";
-import { poll } from "../../host/poll.ts";
-import { quoted } from "../../host/printable.ts";
+import { poll } from "../../system/poll.ts";
+import { quoted } from "../../output/printable.ts";
 import { type Labels, roleLabel } from "../../naming/labels.ts";
 import {
   configFile,

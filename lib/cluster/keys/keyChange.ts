@@ -8,7 +8,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { FoundContainer } from "../../docker/found.ts";
-import { byUsage, configCommand, ownCommand } from "../../host/advice.ts";
+import { byUsage, configCommand, ownCommand } from "../../output/advice.ts";
 import { stackLabel } from "../../naming/labels.ts";
 import type { Member } from "../../serf/members.ts";
 import { gossipEndpoint } from "../../serf/start.ts";

@@ -1,9 +1,9 @@
 /** Rotates the gossip key of a running cluster. */
 import { isDeepStrictEqual } from "node:util";
 import type { Engine } from "../../docker/engine.ts";
-import { poll } from "../../host/poll.ts";
-import { printNote } from "../../host/printable.ts";
-import { firstAnswer } from "../../host/run.ts";
+import { poll } from "../../system/poll.ts";
+import { printNote } from "../../output/printable.ts";
+import { firstAnswer } from "../../system/run.ts";
 import { ownKeyringPath } from "../../serf/config.ts";
 import { noKey, parseKeyring } from "../../serf/keyring.ts";
 import type { Member } from "../../serf/members.ts";

@@ -1,6 +1,6 @@
 import { basename, dirname } from "node:path";
 import type { FoundContainer } from "../../docker/found.ts";
-import { firstAnswer, mapParallel } from "../../host/run.ts";
+import { firstAnswer, mapParallel } from "../../system/run.ts";
 import { configFolder, keyringPath, ownKeyringPath } from "../../serf/config.ts";
 import { parseKeyring } from "../../serf/keyring.ts";
 import type { Member } from "../../serf/members.ts";

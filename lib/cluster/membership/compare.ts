@@ -1,7 +1,7 @@
 /** Decides which members are alive, for convergence, rolling changes, drift and the tests. */
 import type { Engine } from "../../docker/engine.ts";
-import { byUsage, ownCommand } from "../../host/advice.ts";
-import { onOneLine, printNote } from "../../host/printable.ts";
+import { byUsage, ownCommand } from "../../output/advice.ts";
+import { onOneLine, printNote } from "../../output/printable.ts";
 import type { Labels } from "../../naming/labels.ts";
 import type { ExpectedMember, Member } from "../../serf/members.ts";
 import { foreignContainersOnNetwork } from "../containers/guests.ts";

@@ -1,10 +1,10 @@
 /** The members of other stacks that a cluster lists as failed: which of them still run, and how to forget the rest. */
 import type { FoundContainer } from "../../docker/found.ts";
-import { upCommand } from "../../host/advice.ts";
-import { UserError } from "../../host/errors.ts";
-import { onOneLine } from "../../host/printable.ts";
-import { mapParallel } from "../../host/run.ts";
-import { shellQuote } from "../../host/shellQuote.ts";
+import { upCommand } from "../../output/advice.ts";
+import { UserError } from "../../system/errors.ts";
+import { onOneLine } from "../../output/printable.ts";
+import { mapParallel } from "../../system/run.ts";
+import { shellQuote } from "../../system/shellQuote.ts";
 import { probeKey, type UsesKey } from "../../serf/keyProbe.ts";
 import { type ListedMember, type Member, summarizeNames } from "../../serf/members.ts";
 import { openInContainer } from "../../serf/open.ts";

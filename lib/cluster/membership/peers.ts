@@ -2,8 +2,8 @@
 import { ignoreEngineError } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { execute } from "../../docker/exec.ts";
-import { parseJson } from "../../host/json.ts";
-import { onOneLine } from "../../host/printable.ts";
+import { parseJson } from "../../system/json.ts";
+import { onOneLine } from "../../output/printable.ts";
 import { memberProgram } from "../../naming/names.ts";
 
 export interface PeerStatus {

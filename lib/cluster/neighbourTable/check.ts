@@ -2,7 +2,7 @@
 import type { Engine } from "../../docker/engine.ts";
 import { isEngineOnThisHost } from "../../docker/engineInfo.ts";
 import { listContainers } from "../../docker/inventory.ts";
-import { assignment, byUsage, setAdvice } from "../../host/advice.ts";
+import { assignment, byUsage, setAdvice } from "../../output/advice.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { agentsOnHost } from "../../settings/groups.ts";
 import type { ClusterSettings } from "../../settings/types.ts";

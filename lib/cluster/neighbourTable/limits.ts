@@ -5,8 +5,8 @@ import type { Engine } from "../../docker/engine.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { isEngineOnThisHost } from "../../docker/engineInfo.ts";
 import { listContainers } from "../../docker/inventory.ts";
-import { withLock } from "../../host/lock.mjs";
-import { printNote } from "../../host/printable.ts";
+import { withLock } from "../../system/lock.mjs";
+import { printNote } from "../../output/printable.ts";
 import {
   type Demand,
   demandOf,

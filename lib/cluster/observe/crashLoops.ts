@@ -5,7 +5,7 @@
 import type { FoundContainer, InspectedContainer, Inventory } from "../../docker/found.ts";
 import { inspectIfExists } from "../../docker/requests.ts";
 import { isBackedOff } from "../../docker/restarts.ts";
-import { mapParallel } from "../../host/run.ts";
+import { mapParallel } from "../../system/run.ts";
 
 const maxConcurrentRequests = 16;
 

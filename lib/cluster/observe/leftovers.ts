@@ -12,8 +12,8 @@ import { isPinned } from "../../docker/images/pinned.ts";
 import { isManagedContainer, listAll, listNetworks, stackImage } from "../../docker/inventory.ts";
 import { removeIfExists } from "../../docker/requests.ts";
 import type { SwarmObject } from "../../docker/swarm.ts";
-import { backendAddress } from "../../host/backend.ts";
-import { onOneLine } from "../../host/printable.ts";
+import { backendAddress } from "../../pulumi/backend.ts";
+import { onOneLine } from "../../output/printable.ts";
 import {
   backendLabel,
   hasLabels,

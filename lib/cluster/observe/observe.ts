@@ -14,7 +14,7 @@ import {
   type FoundContainer,
   type Inventory,
 } from "../../docker/found.ts";
-import { firstAnswer, mapParallel } from "../../host/run.ts";
+import { firstAnswer, mapParallel } from "../../system/run.ts";
 import { type AgentView, canTalk, leadingView, readAgentView } from "../membership/agentView.ts";
 import { byName, findUnexpectedMembers, withGracefulLeaves } from "../membership/compare.ts";
 import {

@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import { onOneLine } from "../../host/printable.ts";
+import { onOneLine } from "../../output/printable.ts";
 import { keyringPath, tokenPath } from "../../serf/config.ts";
 import { keyringFile } from "../../serf/keyring.ts";
 import type { Member } from "../../serf/members.ts";

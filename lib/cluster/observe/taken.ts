@@ -14,9 +14,9 @@ import { prefixOf } from "../../docker/subnet.ts";
 import { isEngineOnThisHost } from "../../docker/engineInfo.ts";
 import type { Inventory } from "../../docker/found.ts";
 import { listContainers, listNetworks, listVolumes } from "../../docker/inventory.ts";
-import { parseJson } from "../../host/json.ts";
-import { withLock } from "../../host/lock.mjs";
-import { startTimeOf } from "../../host/startTime.mjs";
+import { parseJson } from "../../system/json.ts";
+import { withLock } from "../../system/lock.mjs";
+import { startTimeOf } from "../../system/startTime.mjs";
 import {
   noUsedAddresses,
   type UsedAddresses,
@@ -25,7 +25,7 @@ import {
   type AutoPorts,
   mergeUsedAddresses,
 } from "../../settings/allocate.ts";
-import { readProcNet } from "../../host/procNet.ts";
+import { readProcNet } from "../../system/procNet.ts";
 
 /**
  * The subnets and ports that others use, according to the Docker engine and, if it is on this Linux host, the kernel.

@@ -7,7 +7,7 @@
  * A joiner's ports follow from its address on the cluster's network, which it keeps for as long as it exists.
  */
 import { indexOfAddress } from "../../docker/subnet.ts";
-import { assignment } from "../../host/advice.ts";
+import { assignment } from "../../output/advice.ts";
 import { memberSuffix } from "../../naming/names.ts";
 import { rpcPort } from "../../serf/config.ts";
 import { formatRange } from "../../settings/advertise.ts";

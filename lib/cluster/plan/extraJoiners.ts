@@ -1,6 +1,6 @@
 /** Joiners that `index.ts` declares beyond the settings. The plan is made before that, so they get plain containers. */
-import { setAdvice } from "../../host/advice.ts";
-import { UserError } from "../../host/errors.ts";
+import { setAdvice } from "../../output/advice.ts";
+import { UserError } from "../../system/errors.ts";
 import type { GroupSettings } from "../../serf/config.ts";
 import { memberTags } from "../../serf/tags.ts";
 import { hasEngineList } from "../../settings/engines.ts";

@@ -1,7 +1,7 @@
 /** Preflight checks for a stack whose members are, or have been, part of a cluster across machines. */
 import { networkInterfaces } from "node:os";
 import { type FoundContainer, runningAgentContainers } from "../../docker/found.ts";
-import { assignment, destroyCommand } from "../../host/advice.ts";
+import { assignment, destroyCommand } from "../../output/advice.ts";
 import { gossipPortLabel } from "../../naming/labels.ts";
 import type { Names } from "../../naming/names.ts";
 import { runningAgents } from "../../serf/stackAgent.ts";

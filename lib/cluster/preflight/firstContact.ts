@@ -1,4 +1,4 @@
-import { parseJson } from "../../host/json.ts";
+import { parseJson } from "../../system/json.ts";
 import { unknownString } from "../../naming/resourceTypes.ts";
 import { configFile, type ReloadableConfig } from "../../serf/config.ts";
 import { gossipEndpoint } from "../../serf/start.ts";

@@ -4,7 +4,7 @@ import type { EngineInfo } from "../../docker/engineInfo.ts";
 import { runningAgentContainers, type FoundContainer } from "../../docker/found.ts";
 import { inspectIfExists } from "../../docker/requests.ts";
 import { connectFrom } from "../../docker/tunnel.ts";
-import { assignment, byUsage, setAdvice, upCommand } from "../../host/advice.ts";
+import { assignment, byUsage, setAdvice, upCommand } from "../../output/advice.ts";
 import { type Names, withoutSuffix } from "../../naming/names.ts";
 import type { Member } from "../../serf/members.ts";
 import {

@@ -1,5 +1,5 @@
 /** Finds the resources that Pulumi's option `--replace` must leave alone. */
-import { destroyCommand } from "../../host/advice.ts";
+import { destroyCommand } from "../../output/advice.ts";
 import { appRole, roleLabel } from "../../naming/labels.ts";
 import {
   commandType,

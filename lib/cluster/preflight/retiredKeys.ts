@@ -1,8 +1,8 @@
 /** A key is often rotated because it has leaked, and a reverted stack file would bring it back. So the state remembers their hashes. */
 import { createHash } from "node:crypto";
 import { runningAgentContainers } from "../../docker/found.ts";
-import { byUsage, setAdvice } from "../../host/advice.ts";
-import { isMap, parseJson } from "../../host/json.ts";
+import { byUsage, setAdvice } from "../../output/advice.ts";
+import { isMap, parseJson } from "../../system/json.ts";
 import { perEngineName } from "../../naming/names.ts";
 import { clusterSecretsType, commandType } from "../../naming/resourceTypes.ts";
 import { noKey, setKeyCommand } from "../../serf/keyring.ts";

@@ -10,8 +10,8 @@ import {
   type SwarmMembership,
   swarmMembership,
 } from "../../docker/swarm.ts";
-import { destroyCommand } from "../../host/advice.ts";
-import { isShared } from "../../host/backend.ts";
+import { destroyCommand } from "../../output/advice.ts";
+import { isShared } from "../../pulumi/backend.ts";
 import { owns } from "../../naming/labels.ts";
 import { volumesOn } from "../../naming/names.ts";
 import type { ClusterSettings } from "../../settings/types.ts";

@@ -4,7 +4,7 @@ import type { Engine } from "../../docker/engine.ts";
 import { engineInfo, isEngineOnThisHost } from "../../docker/engineInfo.ts";
 import type { FoundContainer, FoundNetwork, Inventory } from "../../docker/found.ts";
 import { overlaps } from "../../docker/subnet.ts";
-import { assignment, byUsage } from "../../host/advice.ts";
+import { assignment, byUsage } from "../../output/advice.ts";
 import { owns } from "../../naming/labels.ts";
 import type { Names } from "../../naming/names.ts";
 import { metricsPorts } from "../../settings/metrics.ts";

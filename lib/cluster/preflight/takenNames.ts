@@ -1,6 +1,6 @@
 import type { FoundNetwork, Inventory, OtherStateObjects } from "../../docker/found.ts";
-import { assignment, byUsage, destroyCommand, ownCommand } from "../../host/advice.ts";
-import { wayToShare } from "../../host/backend.ts";
+import { assignment, byUsage, destroyCommand, ownCommand } from "../../output/advice.ts";
+import { wayToShare } from "../../pulumi/backend.ts";
 import { type Labels, type Owner, owns, stackLabel, stateLabel } from "../../naming/labels.ts";
 import { joinerNames } from "../../settings/groups.ts";
 import { statesOf, describeOwner } from "../observe/leftovers.ts";

@@ -1,6 +1,6 @@
 /** Decides from the members' replies what has happened to an event or a query. */
-import { poll } from "../../host/poll.ts";
-import { onOneLine, quoted } from "../../host/printable.ts";
+import { poll } from "../../system/poll.ts";
+import { onOneLine, quoted } from "../../output/printable.ts";
 import type { Addressee, Relay, Reply, Run, Sent } from "./relay.ts";
 
 export interface Recipient extends Addressee {

@@ -3,7 +3,7 @@ import { createInterface } from "node:readline";
 import type { Duplex } from "node:stream";
 import type { Engine } from "../../docker/engine.ts";
 import { openTunnel } from "../../docker/tunnel.ts";
-import { UserError } from "../../host/errors.ts";
+import { UserError } from "../../system/errors.ts";
 import type { LamportRange } from "../../serf/rpc.ts";
 
 /** An event or a query that has been sent. */

@@ -3,7 +3,7 @@
  * Pulumi does not see it. If the program ends with an error, Pulumi does not touch those that still wait.
  */
 import { engineRetries } from "../../docker/api.ts";
-import { retry } from "../../host/poll.ts";
+import { retry } from "../../system/poll.ts";
 import type { ObservedMembers } from "./health.ts";
 import type { Outcome, ScheduledMember } from "./member.ts";
 import type { Hold, Schedule, ScheduledTask } from "./schedule.ts";

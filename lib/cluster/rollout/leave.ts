@@ -2,10 +2,10 @@
 import { EngineError, engineRetries } from "../../docker/api.ts";
 import type { Engines } from "../../docker/engine.ts";
 import type { FoundContainer } from "../../docker/found.ts";
-import { upCommand } from "../../host/advice.ts";
-import { UserError } from "../../host/errors.ts";
-import { poll, retry } from "../../host/poll.ts";
-import { pause } from "../../host/run.ts";
+import { upCommand } from "../../output/advice.ts";
+import { UserError } from "../../system/errors.ts";
+import { poll, retry } from "../../system/poll.ts";
+import { pause } from "../../system/run.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { removeContainers } from "../containers/lifecycle.ts";
 import { describeWorkloads } from "../containers/readiness.ts";

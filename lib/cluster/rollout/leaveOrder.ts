@@ -1,6 +1,6 @@
 /** Plans which members leave for good, and in which order. `up` and the review both take the steps from here. */
-import { UserError } from "../../host/errors.ts";
-import { parseJson } from "../../host/json.ts";
+import { UserError } from "../../system/errors.ts";
+import { parseJson } from "../../system/json.ts";
 import { labelIn, containerType, type Outputs } from "../../naming/resourceTypes.ts";
 import { groupLabel, roleLabel, workloadLabel } from "../../naming/labels.ts";
 import { compareNames } from "../../serf/members.ts";

@@ -3,7 +3,7 @@
  * Pulumi knows which members go, and it deletes them all at once. These commands then keep the budget, in any order.
  */
 import type { Engine } from "../../docker/engine.ts";
-import { withLock } from "../../host/lock.mjs";
+import { withLock } from "../../system/lock.mjs";
 import type { Labels } from "../../naming/labels.ts";
 import { lockPath } from "../../naming/locks.ts";
 import { agentContainers, removeContainers } from "../containers/lifecycle.ts";

@@ -1,5 +1,5 @@
 /** Builds the graph of a change from the members that the program has declared. */
-import { UserError } from "../../host/errors.ts";
+import { UserError } from "../../system/errors.ts";
 import { specLabel, workloadLabel } from "../../naming/labels.ts";
 import { containerType, labelIn } from "../../naming/resourceTypes.ts";
 import { runningHostAgent } from "../../serf/process.ts";

@@ -1,6 +1,6 @@
 /** Puts the progress and the failures of a schedule into words. */
 import { howOften } from "../../docker/restarts.ts";
-import { upCommand } from "../../host/advice.ts";
+import { upCommand } from "../../output/advice.ts";
 import { summarizeNames } from "../../serf/members.ts";
 import { adviceOnExits, adviceOnLateWorkload, describeWorkloads } from "../containers/readiness.ts";
 import type { ObservedMembers } from "./health.ts";

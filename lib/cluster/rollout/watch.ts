@@ -1,6 +1,6 @@
 /** Watches a cluster while its members are replaced. */
 import { type Engines, listOnEach } from "../../docker/engine.ts";
-import { atMostEvery } from "../../host/poll.ts";
+import { atMostEvery } from "../../system/poll.ts";
 import { agentsAmong } from "../../docker/found.ts";
 import { listOwnContainers } from "../../docker/inventory.ts";
 import { hasWorkload, whyWorkloadIsNotReady } from "../containers/readiness.ts";

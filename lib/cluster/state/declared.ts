@@ -2,7 +2,7 @@
  * The part of `RecordedState` that comes from the resources' inputs: what the last `up` declared, which `npm run drift`
  * compares with the observed state. Pulumi gives only the commands those inputs, not the program.
  */
-import { parseJson } from "../../host/json.ts";
+import { parseJson } from "../../system/json.ts";
 import { isAgentRole, releaseRole, roleLabel } from "../../naming/labels.ts";
 import { perEngineName } from "../../naming/names.ts";
 import {

@@ -1,14 +1,14 @@
 /** The convergence check for Swarm services: an `up` finishes when the tasks have formed a cluster. */
 import type { Engine } from "../../docker/engine.ts";
 import type { Stored } from "../../docker/storedEngines.ts";
-import { atMostEvery, poll } from "../../host/poll.ts";
+import { atMostEvery, poll } from "../../system/poll.ts";
 import type { Member } from "../../serf/members.ts";
 import type { Profile } from "../../serf/start.ts";
 import { stableTaskName } from "../../naming/names.ts";
 import { EngineError } from "../../docker/api.ts";
-import { quoted } from "../../host/printable.ts";
-import { pause } from "../../host/run.ts";
-import { formatTable } from "../../host/table.ts";
+import { quoted } from "../../output/printable.ts";
+import { pause } from "../../system/run.ts";
+import { formatTable } from "../../output/table.ts";
 import {
   type Difference,
   hasFormed,

@@ -13,7 +13,7 @@ import {
   type SwarmObject,
   type SwarmPart,
 } from "../../docker/swarm.ts";
-import { poll } from "../../host/poll.ts";
+import { poll } from "../../system/poll.ts";
 import { type Labels, ownerLabel, projectLabel } from "../../naming/labels.ts";
 import { project } from "../../naming/names.ts";
 

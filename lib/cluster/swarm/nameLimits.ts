@@ -1,5 +1,5 @@
 /** Swarm limits the length of names, and would refuse a longer one halfway through an `up`. */
-import { byUsage } from "../../host/advice.ts";
+import { byUsage } from "../../output/advice.ts";
 import { automaticName, type NamingContext } from "../../naming/autonaming.ts";
 import { secretType, serviceConfigType, serviceType } from "../../naming/resourceTypes.ts";
 import type { PlannedService } from "./plan.ts";

@@ -1,7 +1,7 @@
 /** Who would notice how a stack's members end. A graceful leave takes three seconds. */
 import type { Engine } from "../../docker/engine.ts";
 import { type FoundContainer, runningAgentContainers } from "../../docker/found.ts";
-import { parseJson } from "../../host/json.ts";
+import { parseJson } from "../../system/json.ts";
 import { groupLabel } from "../../naming/labels.ts";
 import { configFile, configFolder } from "../../serf/config.ts";
 import { openWithFiles } from "../../serf/open.ts";

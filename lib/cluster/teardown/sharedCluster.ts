@@ -1,6 +1,6 @@
 import type { Engine } from "../../docker/engine.ts";
 import { type FoundContainer, runningAgentContainers } from "../../docker/found.ts";
-import { poll } from "../../host/poll.ts";
+import { poll } from "../../system/poll.ts";
 import type { Member } from "../../serf/members.ts";
 import { openInContainer } from "../../serf/open.ts";
 import { gossipEndpoint } from "../../serf/start.ts";

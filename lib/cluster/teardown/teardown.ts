@@ -11,9 +11,9 @@ import {
 } from "../../docker/inventory.ts";
 import { removeIfExists } from "../../docker/requests.ts";
 import { enginesFrom } from "../../docker/storedEngines.ts";
-import { UserError } from "../../host/errors.ts";
-import { printNote } from "../../host/printable.ts";
-import { CommandError, run } from "../../host/run.ts";
+import { UserError } from "../../system/errors.ts";
+import { printNote } from "../../output/printable.ts";
+import { CommandError, run } from "../../system/run.ts";
 import {
   appRole,
   isAppRole,

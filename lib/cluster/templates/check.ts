@@ -1,7 +1,7 @@
 /** Finds the errors of templates that show without a cluster, before any member gets them. */
 import type { Engine } from "../../docker/engine.ts";
 import { findImage } from "../../docker/images/pull.ts";
-import { onOneLine } from "../../host/printable.ts";
+import { onOneLine } from "../../output/printable.ts";
 import type { Labels } from "../../naming/labels.ts";
 import type { Edition } from "../../serf/config.ts";
 import { forMembers, type Template } from "../../settings/program/templates.ts";

@@ -1,5 +1,5 @@
 /** Explains images that the Docker engine's processor cannot run. */
-import { onOneLine } from "../../host/printable.ts";
+import { onOneLine } from "../../output/printable.ts";
 import { type Labels, roleLabel } from "../../naming/labels.ts";
 import { ignoreEngineError } from "../api.ts";
 import { type ArchivedFile, putFiles } from "../archive.ts";

@@ -3,7 +3,7 @@ import dockerignore from "@balena/dockerignore";
 import { createHash } from "node:crypto";
 import { existsSync, lstatSync, readFileSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
-import { filesBelow } from "../../host/localFiles.ts";
+import { filesBelow } from "../../system/localFiles.ts";
 
 export interface ImageSource {
   /** The folder as the user wrote it; it may begin with `~/`. */

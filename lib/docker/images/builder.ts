@@ -3,11 +3,11 @@
  */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { UserError } from "../../host/errors.ts";
+import { UserError } from "../../system/errors.ts";
 import { buildKitClient } from "../client.ts";
 import type { Engine } from "../engine.ts";
 import { type ImageSource } from "./buildContext.ts";
-import { expandHome } from "../../host/localFiles.ts";
+import { expandHome } from "../../system/localFiles.ts";
 import {
   type BuildKitFeature,
   buildKitFeature,

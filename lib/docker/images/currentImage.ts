@@ -1,6 +1,6 @@
 /** Resolves the image that a tag currently points to. A push to the registry or a local build can move a tag. */
 import { isDeepStrictEqual } from "node:util";
-import { CommandError } from "../../host/run.ts";
+import { CommandError } from "../../system/run.ts";
 import { ignoreEngineError } from "../api.ts";
 import type { Engine } from "../engine.ts";
 import type { RegistryLogin } from "./logins.ts";

@@ -12,9 +12,9 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, isAbsolute, join, relative } from "node:path";
-import { UserError } from "../../host/errors.ts";
-import { decodedText, filesBelow, isWithin, realPath, sizeOf } from "../../host/localFiles.ts";
-import { onOneLine } from "../../host/printable.ts";
+import { UserError } from "../../system/errors.ts";
+import { decodedText, filesBelow, isWithin, realPath, sizeOf } from "../../system/localFiles.ts";
+import { onOneLine } from "../../output/printable.ts";
 import type { ArchiveEntry } from "../archive.ts";
 import { ignoreRules } from "./buildContext.ts";
 

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { clientConfig } from "../context.ts";
-import { isMap, parseJson } from "../../host/json.ts";
-import { run } from "../../host/run.ts";
+import { isMap, parseJson } from "../../system/json.ts";
+import { run } from "../../system/run.ts";
 
 export interface RegistryLogin {
   /** The registry's host with its port, also as a URL. */

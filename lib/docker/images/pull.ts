@@ -1,4 +1,4 @@
-import { CommandError } from "../../host/run.ts";
+import { CommandError } from "../../system/run.ts";
 import { type Engine, runDocker } from "../engine.ts";
 import { requestIfExists } from "../requests.ts";
 import { type RegistryLogin, withLogin } from "./logins.ts";

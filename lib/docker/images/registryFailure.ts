@@ -1,6 +1,6 @@
 /** What it means when a registry does not say which image a tag names. */
-import { UserError } from "../../host/errors.ts";
-import { onOneLine, shortened } from "../../host/printable.ts";
+import { UserError } from "../../system/errors.ts";
+import { onOneLine, shortened } from "../../output/printable.ts";
 import type { ImagePullInput } from "./pull.ts";
 
 export interface RegistryFailure {

@@ -3,8 +3,8 @@
  * and no rollback undoes that. The user asks for one by changing `image`, or by building the tag on the engine.
  */
 import { isDeepStrictEqual } from "node:util";
-import { setAdvice } from "../../host/advice.ts";
-import { UserError } from "../../host/errors.ts";
+import { setAdvice } from "../../output/advice.ts";
+import { UserError } from "../../system/errors.ts";
 import type { Engine } from "../engine.ts";
 import { findOrigin, isSameImage } from "./currentImage.ts";
 import { digestsOf, findImage, pullImage, repositoryOf } from "./pull.ts";

@@ -2,9 +2,9 @@
  * What a saved plan says about containers and images. Tags may have moved since it was reviewed, and the settings
  * that other resources provide were not known then. A member that crashes may have been up or down at that moment.
  */
-import { tryReadFile } from "../../host/optionalFiles.ts";
+import { tryReadFile } from "../../system/optionalFiles.ts";
 import { containerType, imageType, unknownString } from "../../naming/resourceTypes.ts";
-import { isMap, parseJson } from "../../host/json.ts";
+import { isMap, parseJson } from "../../system/json.ts";
 
 /** Source: https://github.com/pulumi/pulumi/blob/v3.276.0/sdk/go/common/apitype/plan.go */
 interface InputDiff {

@@ -1,8 +1,8 @@
 /** Decides which image the tag of an app or a workload stands for in one run of the program. A tag can move at any time. */
 import { isDeepStrictEqual } from "node:util";
 import { unknownString } from "../../naming/resourceTypes.ts";
-import { setAdvice } from "../../host/advice.ts";
-import { UserError } from "../../host/errors.ts";
+import { setAdvice } from "../../output/advice.ts";
+import { UserError } from "../../system/errors.ts";
 import { ignoreEngineError } from "../api.ts";
 import type { Engine } from "../engine.ts";
 import { type CurrentImage, currentImage, isSameImage } from "./currentImage.ts";

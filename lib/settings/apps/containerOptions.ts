@@ -1,6 +1,6 @@
 /** The setting `containerOptions` of an app: inputs of `docker.Container` that have no setting of their own. */
 import type { ContainerArgs } from "@pulumi/docker";
-import { isMap } from "../../host/json.ts";
+import { isMap } from "../../system/json.ts";
 import { newInstances } from "../values/effects.ts";
 import { json } from "../values/kinds.ts";
 

@@ -1,5 +1,5 @@
 /** Which app gets which requests. */
-import { assignment } from "../../host/advice.ts";
+import { assignment } from "../../output/advice.ts";
 import type { BalancedApp } from "./balancedApps.ts";
 import type { Balancer } from "./balancer.ts";
 import { nonHttpPorts, wantedPorts } from "./ports.ts";

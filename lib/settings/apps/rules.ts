@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
 import { dynamicCapacity, prefixFor } from "../../docker/subnet.ts";
-import { assignment, byUsage, configCommand, setAdvice, unsetAdvice } from "../../host/advice.ts";
+import { assignment, byUsage, configCommand, setAdvice, unsetAdvice } from "../../output/advice.ts";
 import { joinerId } from "../../naming/names.ts";
 import { unknownString } from "../../naming/resourceTypes.ts";
 import { guestPattern } from "../../serf/guests.ts";

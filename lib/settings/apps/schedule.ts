@@ -1,7 +1,7 @@
 /** Job schedules in five-field crontab syntax. `components/apps/images/scheduler` reads the normalized form. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { packageFolder } from "../../host/packageFolder.ts";
+import { packageFolder } from "../../pulumi/packageFolder.ts";
 import { optionalText, text, wholeNumber } from "../values/kinds.ts";
 
 const fields = [

@@ -1,5 +1,5 @@
 /** Settings that are commands: a list of arguments, or one string. */
-import { parseJson } from "../../host/json.ts";
+import { parseJson } from "../../system/json.ts";
 import { texts } from "../values/strings.ts";
 import type { Setting } from "../values/kinds.ts";
 import type { Form } from "../values/reader.ts";

@@ -1,6 +1,6 @@
 /** Reads the files in the setting `envFile` of apps and workloads. Their values are secrets. */
 import { maskedVariables } from "../../docker/secrets.ts";
-import { onOneLine } from "../../host/printable.ts";
+import { onOneLine } from "../../output/printable.ts";
 import { unknownString } from "../../naming/resourceTypes.ts";
 import type { Report } from "../values/reader.ts";
 import { type Assignment, EnvFormatError, parseEnvFile } from "./envFormat.ts";

@@ -1,5 +1,5 @@
 /** The settings that take local files into a user's container. */
-import { parseJson } from "../../host/json.ts";
+import { parseJson } from "../../system/json.ts";
 import { absolutePath } from "../values/paths.ts";
 import { newInstances } from "../values/effects.ts";
 import { stringMap } from "../values/strings.ts";

@@ -1,5 +1,5 @@
-import { isMap, isNestedTooDeeply, nestingError, parseJson } from "../../host/json.ts";
-import { similarName } from "../../host/spelling.ts";
+import { isMap, isNestedTooDeeply, nestingError, parseJson } from "../../system/json.ts";
+import { similarName } from "../../output/spelling.ts";
 
 /** The allowed values of a string, and its parser. */
 export interface Form<T> {

@@ -1,5 +1,5 @@
 /** Strings as YAML and Pulumi deliver them, and settings that are lists or maps of strings. */
-import { byUsage, configCommand } from "../../host/advice.ts";
+import { byUsage, configCommand } from "../../output/advice.ts";
 import { newInstances } from "./effects.ts";
 import { json, type Setting } from "./kinds.ts";
 import { type Form, quote, type SettingsReader } from "./reader.ts";

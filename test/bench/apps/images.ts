@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { run } from "../../../lib/host/run.ts";
+import { run } from "../../../lib/system/run.ts";
 import { type GoProgram, provideProgram } from "../support/goProgram.ts";
 import { benchLabel, keptImage } from "../support/place.ts";
 import { type Version, versions, webImage } from "./names.ts";

@@ -5,7 +5,7 @@ import { parseArgs } from "node:util";
 import { chosenEngine } from "../../../lib/docker/context.ts";
 import { clientEngine } from "../../../lib/docker/engine.ts";
 import { isLocalEngine } from "../../../lib/docker/host.ts";
-import { UserError } from "../../../lib/host/errors.ts";
+import { UserError } from "../../../lib/system/errors.ts";
 import { main } from "../../../cli/setup/main.ts";
 import { rejectOptionsConsumedByNpm } from "../../../cli/setup/npmOptions.ts";
 import { pinnedImage } from "../../../cli/setup/parts/baseImages.ts";

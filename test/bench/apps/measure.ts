@@ -1,4 +1,4 @@
-import { pause } from "../../../lib/host/run.ts";
+import { pause } from "../../../lib/system/run.ts";
 import { rest, say } from "../support/run.ts";
 import type { AppContender, Deployment } from "./contender.ts";
 import { balancerPort } from "./names.ts";

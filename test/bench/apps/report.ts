@@ -1,4 +1,4 @@
-import { markdownTable } from "../../../lib/host/table.ts";
+import { markdownTable } from "../../../lib/output/table.ts";
 import { formatRatio, formatSeconds, median, ratio, unknown } from "../report/figures.ts";
 import { machinePart } from "../report/markdown.ts";
 import type { Version } from "./names.ts";

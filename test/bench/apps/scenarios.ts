@@ -1,4 +1,4 @@
-import { pause, run } from "../../../lib/host/run.ts";
+import { pause, run } from "../../../lib/system/run.ts";
 import { docker } from "../../support/docker.ts";
 import type { AppContender, Deployment } from "./contender.ts";
 import type { Version } from "./names.ts";

@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { run } from "../../../lib/host/run.ts";
+import { run } from "../../../lib/system/run.ts";
 import { docker } from "../../support/docker.ts";
 import { benchLabel } from "../support/place.ts";
 import { folderPrefix } from "../support/projectCopy.ts";

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { Agent, type IncomingMessage, request, type RequestOptions } from "node:http";
 import { connect, type Socket } from "node:net";
 import { finished } from "node:stream/promises";
-import { pause } from "../../../lib/host/run.ts";
+import { pause } from "../../../lib/system/run.ts";
 
 export const requestKinds = ["GET", "POST", "late request", "slow response"] as const;
 

@@ -4,7 +4,7 @@ import { stopGrace } from "../../../lib/serf/stop.ts";
 import { withWriter, writeConfigVolume } from "../../../lib/cluster/containers/configVolume.ts";
 import { engineMounts, engineContainer } from "../../../lib/cluster/containers/description.ts";
 import { query } from "../../../lib/docker/api.ts";
-import { mapParallel } from "../../../lib/host/run.ts";
+import { mapParallel } from "../../../lib/system/run.ts";
 import { type Agent, agents, configFiles } from "../support/agents.ts";
 import { commandTimeout } from "../support/child.ts";
 import type { Contender } from "../support/contender.ts";

@@ -2,7 +2,7 @@ import { createRequire } from "node:module";
 import { cpus, release, totalmem } from "node:os";
 import { query } from "../../../lib/docker/api.ts";
 import { clientEngine } from "../../../lib/docker/engine.ts";
-import { run } from "../../../lib/host/run.ts";
+import { run } from "../../../lib/system/run.ts";
 import { readLimits } from "../../../lib/cluster/neighbourTable/limits.ts";
 import { ours } from "../contenders/ours.ts";
 import { composePeer, findProgram, programVersion, terraformPeer } from "../support/goProgram.ts";

@@ -12,7 +12,7 @@ import {
   listNetworks,
   listVolumes,
 } from "../../../lib/docker/inventory.ts";
-import { mapParallel, pause } from "../../../lib/host/run.ts";
+import { mapParallel, pause } from "../../../lib/system/run.ts";
 import { benchLabel, keptImage, stack } from "../support/place.ts";
 import { folderPrefix } from "../support/projectCopy.ts";
 import { say } from "../support/run.ts";

@@ -1,4 +1,4 @@
-import { markdownTable } from "../../../lib/host/table.ts";
+import { markdownTable } from "../../../lib/output/table.ts";
 import {
   formatBytes,
   formatRatio,

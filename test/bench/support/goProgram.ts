@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { run } from "../../../lib/host/run.ts";
+import { run } from "../../../lib/system/run.ts";
 import { cached, provide } from "../../../cli/setup/tools/cache.ts";
 import { findGo } from "../../../cli/setup/tools/goToolchain.ts";
 import { during } from "../../../cli/setup/tools/progress.ts";

@@ -1,5 +1,5 @@
 /** Run-wide helpers: progress reports, and stopping children and cleaning up after an interrupt. */
-import { pause } from "../../../lib/host/run.ts";
+import { pause } from "../../../lib/system/run.ts";
 
 /** Reports progress on standard error. */
 export function say(text: string): void {

@@ -1,7 +1,7 @@
 import { mkdir, rename, rm } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
-import { run } from "../../../lib/host/run.ts";
+import { run } from "../../../lib/system/run.ts";
 import { pinnedImage } from "../../../cli/setup/parts/baseImages.ts";
 import { provide } from "../../../cli/setup/tools/cache.ts";
 import { installPackages } from "../../../cli/setup/tools/debian.ts";

@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { UserError } from "../../../lib/host/errors.ts";
-import { run } from "../../../lib/host/run.ts";
+import { UserError } from "../../../lib/system/errors.ts";
+import { run } from "../../../lib/system/run.ts";
 
 /**
  * Fetches the lists of Debian's testing suite from this machine's mirror into a folder. The machine's own lists stay as they are.

@@ -1,9 +1,9 @@
 /** A current Docker: the engine built from its Go modules, the client and buildx from conda-forge. */
 import { join } from "node:path";
-import { UserError } from "../../../lib/host/errors.ts";
-import { run } from "../../../lib/host/run.ts";
+import { UserError } from "../../../lib/system/errors.ts";
+import { run } from "../../../lib/system/run.ts";
 import { provide } from "../../../cli/setup/tools/cache.ts";
-import { isOnPath } from "../../../lib/host/searchPath.ts";
+import { isOnPath } from "../../../lib/system/searchPath.ts";
 import { installPackages } from "../../../cli/setup/tools/debian.ts";
 import { buildEnv } from "../../../cli/setup/tools/goTools.ts";
 import { findGo } from "../../../cli/setup/tools/goToolchain.ts";

@@ -6,7 +6,7 @@ import { mkdir, symlink } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { clientEngine } from "../../../lib/docker/engine.ts";
 import { fallbackImages } from "../../../lib/docker/images/fallbackImages.ts";
-import { UserError } from "../../../lib/host/errors.ts";
+import { UserError } from "../../../lib/system/errors.ts";
 import { reporterArgs, vitestCommand } from "../../../cli/development/testSuites.ts";
 import { main } from "../../../cli/setup/main.ts";
 import { toolchain } from "../../../cli/setup/toolchain.ts";

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { parse } from "yaml";
-import { run } from "../../../lib/host/run.ts";
+import { run } from "../../../lib/system/run.ts";
 import { docker } from "../../support/docker.ts";
 import { codeBlocksIn } from "../../unit/support/documents.ts";
 import { remainsOf } from "../support/inspect.ts";

@@ -6,7 +6,7 @@ import { verifyArchive } from "../../../lib/cluster/data/backup/archive.ts";
 import { type BackupSource, writeBackup } from "../../../lib/cluster/data/backup/backup.ts";
 import { clientEngine, type Engine } from "../../../lib/docker/engine.ts";
 import { inspect } from "../../../lib/docker/inventory.ts";
-import { pause, run } from "../../../lib/host/run.ts";
+import { pause, run } from "../../../lib/system/run.ts";
 import { docker } from "../../support/docker.ts";
 import { randomNumbers } from "../../support/random.ts";
 import { attributesImage } from "../support/backups.ts";

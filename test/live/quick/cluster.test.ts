@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import type { StoredConvergenceInput } from "../../../lib/cluster/membership/convergence.ts";
-import { run } from "../../../lib/host/run.ts";
+import { run } from "../../../lib/system/run.ts";
 import { docker } from "../../support/docker.ts";
 import { expectFormed, memberNames } from "../support/formed.ts";
 import { hostAgentOf } from "../support/hostAgent.ts";

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { setRestartPolicy } from "../../../lib/docker/containerChanges.ts";
 import { clientEngine } from "../../../lib/docker/engine.ts";
 import { inspect } from "../../../lib/docker/inventory.ts";
-import { pause } from "../../../lib/host/run.ts";
+import { pause } from "../../../lib/system/run.ts";
 import { docker } from "../../support/docker.ts";
 import { busyboxImage } from "../support/baseImages.ts";
 import { randomNumbers } from "../../support/random.ts";

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { startTimeOf } from "../../../lib/host/startTime.mjs";
+import { startTimeOf } from "../../../lib/system/startTime.mjs";
 import type { Member } from "../../../lib/serf/members.ts";
 import { docker } from "../../support/docker.ts";
 import { whyEngineIsElsewhere } from "./enginePlace.ts";

@@ -14,7 +14,7 @@ import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { afterAll, beforeAll, expect } from "vitest";
 import { clientEngine } from "../../../lib/docker/engine.ts";
-import { type CommandError, run, type RunOptions } from "../../../lib/host/run.ts";
+import { type CommandError, run, type RunOptions } from "../../../lib/system/run.ts";
 import { projectLabel, stackLabel } from "../../../lib/naming/labels.ts";
 import { npmCommand } from "../../../cli/setup/npm.mjs";
 import { toolchain } from "../../../cli/setup/toolchain.ts";

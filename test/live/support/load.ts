@@ -1,7 +1,7 @@
 /** Generates load that resembles many browsers, which retry a request when its keep-alive connection was closed. */
 import { Agent, request } from "node:http";
 import type { Socket } from "node:net";
-import { pause } from "../../../lib/host/run.ts";
+import { pause } from "../../../lib/system/run.ts";
 
 /** The results of the requests. */
 export interface Served {

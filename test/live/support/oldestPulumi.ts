@@ -11,7 +11,7 @@ import {
   pulumiProgram,
   pulumiVersionFlag,
 } from "../../../cli/setup/tools/goTools.ts";
-import { run } from "../../../lib/host/run.ts";
+import { run } from "../../../lib/system/run.ts";
 import manifest from "../../../package.json" with { type: "json" };
 
 export const oldestPulumi = manifest.dependencies["@pulumi/pulumi"].replace("^", "");

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { clientEngine } from "../../../lib/docker/engine.ts";
 import type { RecordedResource } from "../../../lib/naming/resourceTypes.ts";
-import { run } from "../../../lib/host/run.ts";
+import { run } from "../../../lib/system/run.ts";
 import { toolchain } from "../../../cli/setup/toolchain.ts";
 import type { Project, Result } from "./project.ts";
 

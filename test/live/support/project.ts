@@ -20,7 +20,7 @@ import { runningAgents } from "../../../lib/serf/stackAgent.ts";
 import { labelsOf, stateLabel } from "../../../lib/naming/labels.ts";
 import type { Member } from "../../../lib/serf/members.ts";
 import { namesOf } from "../../../lib/naming/names.ts";
-import { run } from "../../../lib/host/run.ts";
+import { run } from "../../../lib/system/run.ts";
 import {
   removeObjects,
   readObjects,

@@ -1,6 +1,6 @@
 import { mayInstall } from "../../../cli/setup/npm.mjs";
 import { installPackages, whyPackagesUnavailable } from "../../../cli/setup/tools/debian.ts";
-import { findExecutables } from "../../../lib/host/searchPath.ts";
+import { findExecutables } from "../../../lib/system/searchPath.ts";
 
 /** Installs the server and `promtool` if necessary. Returns the reason if they are not available. */
 export async function providePrometheus(): Promise<string | undefined> {

@@ -1,6 +1,6 @@
 import { listContainers } from "../../../lib/docker/inventory.ts";
 import { listedEngine } from "../../../lib/docker/storedEngines.ts";
-import { mapParallel, pause } from "../../../lib/host/run.ts";
+import { mapParallel, pause } from "../../../lib/system/run.ts";
 import { withAgent, closeViews, type View } from "../../../lib/cluster/membership/views.ts";
 import type { BedEngine } from "./bed/bedEngine.ts";
 

@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { run } from "../../../lib/host/run.ts";
+import { run } from "../../../lib/system/run.ts";
 import { busyboxImage } from "../support/baseImages.ts";
 import { describeUnless } from "../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../support/hosts/site.ts";

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, inject, vi } from "vitest";
 import { throughAgent } from "../../../cli/support/agents.ts";
 import { fallbackImages } from "../../../lib/docker/images/fallbackImages.ts";
 import { listedEngine } from "../../../lib/docker/storedEngines.ts";
-import { pause } from "../../../lib/host/run.ts";
+import { pause } from "../../../lib/system/run.ts";
 import type { Member } from "../../../lib/serf/members.ts";
 import { stableTaskName } from "../../../lib/naming/names.ts";
 import { loadWarmImages } from "../support/hosts/warmImages.ts";

@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { parse } from "yaml";
 import type { Status } from "../../../cli/support/status/types.ts";
-import { run } from "../../../lib/host/run.ts";
+import { run } from "../../../lib/system/run.ts";
 import { FreshRoot, whyRootsUnavailable } from "../long/machine/freshRoot.ts";
 import { describeUnless } from "../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../support/hosts/site.ts";

@@ -10,7 +10,7 @@ import { FakeEngine } from "../support/fakeEngine.ts";
 import { runAgent } from "../support/fakeMembers.ts";
 
 // Each round of the command takes a second of a simulated clock.
-vi.mock(import("../../../lib/host/run.ts"), async (original) => ({
+vi.mock(import("../../../lib/system/run.ts"), async (original) => ({
   ...(await original()),
   pause: async <T>() => {
     await new Promise((resolve) => setTimeout(resolve, 1));

@@ -2,7 +2,7 @@
 import { globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Document, parse } from "yaml";
-import { isMap } from "../../../lib/host/json.ts";
+import { isMap } from "../../../lib/system/json.ts";
 import { codeBlocksIn } from "./documents.ts";
 
 type Values = Readonly<Record<string, unknown>>;

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { MockMonitor } from "@pulumi/pulumi/runtime/mocks.js";
 import { afterAll } from "vitest";
-import { skipPromiseStacks } from "../../../lib/host/sdkPatches.mjs";
+import { skipPromiseStacks } from "../../../lib/pulumi/sdkPatches.mjs";
 import type { RecordedResource } from "../../../lib/naming/resourceTypes.ts";
 import type { ConfigurationsInput } from "../../../lib/cluster/configuration/configurations.ts";
 import { configurationsIn as readVariables } from "../../../lib/cluster/configuration/configurationVariables.ts";

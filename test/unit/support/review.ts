@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { vi } from "vitest";
 import { offlineVariable } from "../../../lib/cluster/preflight/offline.ts";
-import { isMap } from "../../../lib/host/json.ts";
+import { isMap } from "../../../lib/system/json.ts";
 import { protectionType, type RecordedResource } from "../../../lib/naming/resourceTypes.ts";
 import { factsVariable, parseFacts } from "../../../lib/review/facts.ts";
 import type { Preview, PreviewStep } from "../../../lib/review/preview.ts";

@@ -3,7 +3,7 @@ import { symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import { run } from "../../../lib/host/run.ts";
+import { run } from "../../../lib/system/run.ts";
 import { Machine } from "../../workflows/machine.ts";
 import { type Host, runWorkflow } from "../../workflows/runner.ts";
 
@@ -80,7 +80,7 @@ async function rollOut(inputs: object = { "pull-request": "7", commit }) {
 
 test("only the plan is taken, and no program of the checkout is replaced", async () => {
   pack("plan-prod.json", reviewed);
-  for (const program of [".ci/reach-engine", "github/reviewedPlan.ts", "lib/host/errors.ts"]) {
+  for (const program of [".ci/reach-engine", "github/reviewedPlan.ts", "lib/system/errors.ts"]) {
     pack(program, `#!/bin/sh\n: >${stolen}\n`);
   }
   const { applied, log } = await rollOut();

@@ -1,5 +1,5 @@
 // Package masking hides the container's secrets in a handler's output before it is shortened, and before other members
-// can ask for it. lib/host/masking.ts masks what the commands read from Docker. Both pass test/support/maskingCases.json.
+// can ask for it. lib/output/masking.ts masks what the commands read from Docker. Both pass test/support/maskingCases.json.
 package masking
 
 import (

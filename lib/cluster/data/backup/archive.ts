@@ -13,8 +13,8 @@ import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { extract } from "tar-stream";
-import { UserError } from "../../../host/errors.ts";
-import { isMap, parseJson } from "../../../host/json.ts";
+import { UserError } from "../../../system/errors.ts";
+import { isMap, parseJson } from "../../../system/json.ts";
 import type { IdMaps } from "./owners.ts";
 
 export interface Manifest {

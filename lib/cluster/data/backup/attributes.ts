@@ -10,8 +10,8 @@ import { buildImage } from "../../../docker/images/build.ts";
 import { hashBuild } from "../../../docker/images/buildContext.ts";
 import { findImage } from "../../../docker/images/pull.ts";
 import { startContainer, awaitExitCode } from "../../../docker/requests.ts";
-import { packageFolder } from "../../../host/packageFolder.ts";
-import { onOneLine, printNote } from "../../../host/printable.ts";
+import { packageFolder } from "../../../pulumi/packageFolder.ts";
+import { onOneLine, printNote } from "../../../output/printable.ts";
 
 /** Files that have something in common. */
 interface Finding {

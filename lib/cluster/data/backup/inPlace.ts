@@ -4,9 +4,9 @@ import { existsSync } from "node:fs";
 import { type Engine, engineNamed } from "../../../docker/engine.ts";
 import type { FoundContainer, FoundVolume } from "../../../docker/found.ts";
 import { findContainers, inspect, listOwnContainers } from "../../../docker/inventory.ts";
-import { upCommand } from "../../../host/advice.ts";
-import { UserError } from "../../../host/errors.ts";
-import { print } from "../../../host/printable.ts";
+import { upCommand } from "../../../output/advice.ts";
+import { UserError } from "../../../system/errors.ts";
+import { print } from "../../../output/printable.ts";
 import {
   copierLabel,
   groupLabel,

@@ -19,9 +19,9 @@ import {
   startContainer,
   stopContainer,
 } from "../../../docker/requests.ts";
-import { upCommand } from "../../../host/advice.ts";
-import { UserError } from "../../../host/errors.ts";
-import { onOneLine, printNote } from "../../../host/printable.ts";
+import { upCommand } from "../../../output/advice.ts";
+import { UserError } from "../../../system/errors.ts";
+import { onOneLine, printNote } from "../../../output/printable.ts";
 import {
   copierLabel,
   ofAnyState,

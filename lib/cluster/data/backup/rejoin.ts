@@ -4,8 +4,8 @@
  */
 import type { Engines } from "../../../docker/engine.ts";
 import { type FoundContainer, runningAgentContainers } from "../../../docker/found.ts";
-import { poll } from "../../../host/poll.ts";
-import { onOneLine, printNote } from "../../../host/printable.ts";
+import { poll } from "../../../system/poll.ts";
+import { onOneLine, printNote } from "../../../output/printable.ts";
 import { groupLabel, type Labels, workloadLabel } from "../../../naming/labels.ts";
 import type { Member } from "../../../serf/members.ts";
 import { agentContainersOn } from "../../containers/lifecycle.ts";

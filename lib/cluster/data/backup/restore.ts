@@ -8,9 +8,9 @@ import type { Engine } from "../../../docker/engine.ts";
 import type { FoundVolume } from "../../../docker/found.ts";
 import { findContainers, listVolumes } from "../../../docker/inventory.ts";
 import { createVolume } from "../../../docker/requests.ts";
-import { destroyCommand } from "../../../host/advice.ts";
-import { UserError } from "../../../host/errors.ts";
-import { onOneLine, printNote } from "../../../host/printable.ts";
+import { destroyCommand } from "../../../output/advice.ts";
+import { UserError } from "../../../system/errors.ts";
+import { onOneLine, printNote } from "../../../output/printable.ts";
 import {
   groupLabel,
   hasLabels,

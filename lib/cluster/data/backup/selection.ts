@@ -1,7 +1,7 @@
 /** Decides which volumes go into a backup, and which come out of it. */
 import { isAnonymous } from "../../../docker/mounts.ts";
-import { destroyCommand, upCommand } from "../../../host/advice.ts";
-import { UserError } from "../../../host/errors.ts";
+import { destroyCommand, upCommand } from "../../../output/advice.ts";
+import { UserError } from "../../../system/errors.ts";
 import { groupLabel, pathLabel } from "../../../naming/labels.ts";
 import { namesFromLabels } from "../../../naming/names.ts";
 import {

@@ -3,9 +3,9 @@ import type { Engine } from "../../../docker/engine.ts";
 import type { FoundContainer, InspectedContainer } from "../../../docker/found.ts";
 import { findContainers, listContainers } from "../../../docker/inventory.ts";
 import { inspectIfExists } from "../../../docker/requests.ts";
-import { UserError } from "../../../host/errors.ts";
-import { poll } from "../../../host/poll.ts";
-import { onOneLine, print } from "../../../host/printable.ts";
+import { UserError } from "../../../system/errors.ts";
+import { poll } from "../../../system/poll.ts";
+import { onOneLine, print } from "../../../output/printable.ts";
 import {
   copierLabel,
   jobRole,

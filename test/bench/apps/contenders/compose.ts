@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { runChild } from "../../support/child.ts";
 import {

@@ -1,4 +1,4 @@
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { benchLabel } from "../../support/place.ts";
 import {

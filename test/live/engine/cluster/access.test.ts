@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { type CommandError, run } from "../../../../lib/host/run.ts";
+import { type CommandError, run } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { logsOf } from "../../support/agents.ts";
 import { fieldOf, membersIn } from "../../support/inspect.ts";

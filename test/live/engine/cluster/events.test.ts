@@ -4,7 +4,7 @@ import "../../../../cli/event.ts";
 import "../../../../cli/members.ts";
 import "../../../../cli/query.ts";
 import { clusterEvents, eventJson } from "../../../../cli/support/events.ts";
-import { UserError } from "../../../../lib/host/errors.ts";
+import { UserError } from "../../../../lib/system/errors.ts";
 import type { QueryRecord } from "../../../../lib/serf/messages.ts";
 import { docker } from "../../../support/docker.ts";
 import { expectNoTunnels } from "../../support/agents.ts";

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../../support/hosts/site.ts";
 

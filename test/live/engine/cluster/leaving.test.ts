@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { removeAgentsUsingVolume } from "../../../../lib/cluster/teardown/teardown.ts";
-import { startTimeOf } from "../../../../lib/host/startTime.mjs";
+import { startTimeOf } from "../../../../lib/system/startTime.mjs";
 import { readRunningAgent } from "../../../../lib/serf/process.ts";
 import { signalsDuring } from "../../support/engineEvents.ts";
 import { ClusterBed } from "./bed.ts";

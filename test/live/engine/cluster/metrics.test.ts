@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { expect, onTestFinished, test } from "vitest";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { newKey } from "../../../../lib/serf/keyring.ts";
 import { docker } from "../../../support/docker.ts";
 import { describeUnless } from "../../support/describeUnless.ts";

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { newKey } from "../../../../lib/serf/keyring.ts";
 import type { SerfEvent } from "../../../../lib/serf/messages.ts";
 import { openInContainer } from "../../../../lib/serf/open.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { signalAgent } from "../../support/agents.ts";
 import { ClusterBed } from "./bed.ts";
 

@@ -12,7 +12,7 @@ import { withVolumes } from "../../../../lib/cluster/data/backup/transfer.ts";
 import { putArchive } from "../../../../lib/docker/archive.ts";
 import { clientEngine, engineAt, environmentFor } from "../../../../lib/docker/engine.ts";
 import { listVolumes } from "../../../../lib/docker/inventory.ts";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { docker } from "../../../support/docker.ts";
 import { attributesImage } from "../../support/backups.ts";

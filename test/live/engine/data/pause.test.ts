@@ -6,7 +6,7 @@ import { writeBackup } from "../../../../lib/cluster/data/backup/backup.ts";
 import { pauseProcesses } from "../../../../lib/cluster/data/backup/pause.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { execute } from "../../../../lib/docker/exec.ts";
-import { pause, run } from "../../../../lib/host/run.ts";
+import { pause, run } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { attributesImage } from "../../support/backups.ts";
 import { busyboxImage } from "../../support/baseImages.ts";

@@ -11,7 +11,7 @@ import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { buildImage, type ImageBuild } from "../../../../lib/docker/images/build.ts";
 import { createVolume, removeIfExists, stopContainer } from "../../../../lib/docker/requests.ts";
-import { CommandError, runWithErrorOutput } from "../../../../lib/host/run.ts";
+import { CommandError, runWithErrorOutput } from "../../../../lib/system/run.ts";
 import { appLabel, labelsIn } from "../../../../lib/naming/labels.ts";
 import { proxyImage } from "../../../../lib/naming/names.ts";
 import { newKey } from "../../../../lib/serf/keyring.ts";

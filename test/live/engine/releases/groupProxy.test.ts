@@ -6,7 +6,7 @@ import { drain } from "../../../../lib/apps/release/drain.ts";
 import { checkProxyImage, proxyCapability, routeTo } from "../../../../lib/apps/groupProxy.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { buildImage } from "../../../../lib/docker/images/build.ts";
-import { pause, run } from "../../../../lib/host/run.ts";
+import { pause, run } from "../../../../lib/system/run.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";

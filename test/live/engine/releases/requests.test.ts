@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from "vitest";
-import { pause, run } from "../../../../lib/host/run.ts";
+import { pause, run } from "../../../../lib/system/run.ts";
 import { newKey } from "../../../../lib/serf/keyring.ts";
 import { docker } from "../../../support/docker.ts";
 import { fieldOf } from "../../support/inspect.ts";

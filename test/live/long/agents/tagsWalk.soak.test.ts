@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { busyboxImage } from "../../support/baseImages.ts";

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { ask } from "../../support/ask.ts";
 import { busyboxImage, haproxyImage } from "../../support/baseImages.ts";

@@ -6,7 +6,7 @@ import type { Status } from "../../../../cli/support/status/types.ts";
 import { balancerStatus } from "../../../../lib/apps/balancer/control.ts";
 import { isOverdue } from "../../../../lib/apps/servers.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { selfSigned, startPebble } from "../../support/pebble/pebble.ts";
 import { logsOf } from "../../support/agents.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Status } from "../../../../cli/support/status/types.ts";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { projectWith } from "../../support/stack.ts";
 import { scriptedGroup, ScriptedStack } from "./scripted.ts";

@@ -1,6 +1,6 @@
 import { chmodSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { addressesOf, containersWith, fieldOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";

@@ -11,7 +11,7 @@ import { provideProgram } from "../../../bench/support/goProgram.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { findImage } from "../../../../lib/docker/images/pull.ts";
 import { resolveTag } from "../../../../lib/docker/images/tags.ts";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { eventually } from "../../support/hosts/eventually.ts";

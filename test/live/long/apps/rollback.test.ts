@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { containersWith, fieldOf } from "../../support/inspect.ts";
 import { atOnce } from "../../support/plainPulumi.ts";

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import type { Status } from "../../../../cli/support/status/types.ts";
-import { poll } from "../../../../lib/host/poll.ts";
-import { pause } from "../../../../lib/host/run.ts";
+import { poll } from "../../../../lib/system/poll.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { containersWith, fieldOf } from "../../support/inspect.ts";
 import { Load } from "../../support/load.ts";

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { codeBlocksIn } from "../../../unit/support/documents.ts";
 import { runIn } from "../../support/installedProgram.ts";

@@ -1,7 +1,7 @@
 /** Creates keys and certificates for a Docker host, in the files that SSH and Docker expect. */
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 
 /**
  * Creates both sides' keys for a root login.

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from "vitest";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { packedPackage, programFor } from "../../support/installedProgram.ts";
 import { remainsOf } from "../../support/inspect.ts";

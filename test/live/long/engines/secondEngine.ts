@@ -1,7 +1,7 @@
 /** A Docker engine that simulates a remote one: it is reached over SSH, and over TCP with TLS. */
 import { existsSync, readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { installPackages, whyPackagesUnavailable } from "../../../../cli/setup/tools/debian.ts";
 import { makeCertificates, makeSshKeys } from "./credentials.ts";
 import { startDockerd } from "../../support/hosts/dockerd.ts";

@@ -1,7 +1,7 @@
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { isLocalEngine } from "../../../../lib/docker/host.ts";
 import type { Member } from "../../../../lib/serf/members.ts";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import {
   compareMembers,
   findUnexpectedMembers,

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { defaultLimits, type Thresholds } from "../../../../lib/cluster/neighbourTable/demand.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { limits, setLimits } from "../../support/neighbourLimits.ts";

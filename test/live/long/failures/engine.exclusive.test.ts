@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { containersOf } from "../../support/inspect.ts";
 import { Cluster, measure, whyFailuresUnavailable } from "./cluster.ts";
 import { EngineProcess, whyRestartUnavailable } from "./engineProcess.ts";

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { startEngine } from "../../../../cli/setup/parts/engine.ts";
 import { allProcesses, endAll, processOf } from "../../support/hosts/processes.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { agentPid, containersOf, fieldOf } from "../../support/inspect.ts";
 import { Cluster, measure, whyFailuresUnavailable } from "./cluster.ts";

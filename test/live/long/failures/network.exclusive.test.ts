@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { containersOf } from "../../support/inspect.ts";
 import { Cluster, measure, whyFailuresUnavailable } from "./cluster.ts";
 import { faults } from "./faults.ts";

@@ -1,6 +1,6 @@
 /** Drops packets on the bridge of a cluster's network, and so between its members. */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 
 const chain = "SERF-FAULTS";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { logsOf } from "../../support/agents.ts";
 import { Cluster, measure, whyFailuresUnavailable } from "./cluster.ts";

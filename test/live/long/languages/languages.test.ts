@@ -1,7 +1,7 @@
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { beforeAll, expect, test } from "vitest";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { buildEnv, buildFlags } from "../../../../cli/setup/tools/goTools.ts";
 import { findGo } from "../../../../cli/setup/tools/goToolchain.ts";
 import { packedPackage, programFor } from "../../support/installedProgram.ts";

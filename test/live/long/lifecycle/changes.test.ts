@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { expect, test, vi } from "vitest";
-import { startTimeOf } from "../../../../lib/host/startTime.mjs";
+import { startTimeOf } from "../../../../lib/system/startTime.mjs";
 import { docker } from "../../../support/docker.ts";
 import { containersOf, fieldOf, membersIn, withStatus } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createSocket } from "node:dgram";
 import { createServer } from "node:net";
 import { expect, test } from "vitest";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { killTree } from "../../support/hosts/processes.ts";

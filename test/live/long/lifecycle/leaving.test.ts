@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { beforeAll, expect, test } from "vitest";
-import { startTimeOf } from "../../../../lib/host/startTime.mjs";
+import { startTimeOf } from "../../../../lib/system/startTime.mjs";
 import { signalsDuring } from "../../support/engineEvents.ts";
 import { PlainPulumi } from "../../support/plainPulumi.ts";
 import { remainsOf } from "../../support/inspect.ts";

@@ -9,7 +9,7 @@ import {
 } from "node:fs";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { containersOf, remainsOf } from "../../support/inspect.ts";
 import { atOnce } from "../../support/plainPulumi.ts";

@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from "vitest";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { containersWith } from "../../support/inspect.ts";

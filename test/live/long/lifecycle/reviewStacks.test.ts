@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { currentUser } from "../../../../lib/host/backend.ts";
+import { currentUser } from "../../../../lib/pulumi/backend.ts";
 import { docker } from "../../../support/docker.ts";
 import { containersOf, membersIn, remainsOf, withStatus } from "../../support/inspect.ts";
 import { removeRemains } from "../../support/project.ts";

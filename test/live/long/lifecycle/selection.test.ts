@@ -1,6 +1,6 @@
 /** Pulumi's selected stack and its salts, with the real CLI. Nothing is deployed. */
 import { expect, test } from "vitest";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { projectWith } from "../../support/stack.ts";
 
 const stack = "e2e-selection";

@@ -1,4 +1,4 @@
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
 import type { FreshRoot } from "./freshRoot.ts";

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { JsonTestResults } from "vitest/node";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { findConda, provideClient } from "../../current/docker.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { startDockerd } from "../../support/hosts/dockerd.ts";

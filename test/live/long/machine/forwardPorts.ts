@@ -4,7 +4,7 @@
  */
 import { connect, createServer, type Server } from "node:net";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 
 interface Port {
   readonly IP?: string;

@@ -1,7 +1,7 @@
 import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { whyPackagesUnavailable, retryAfterAptUpdate } from "../../../../cli/setup/tools/debian.ts";
 
 /** Why a fresh root cannot be created here; undefined when it can. */

@@ -11,7 +11,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { homedir } from "node:os";
 import { basename, join, resolve } from "node:path";
-import { foreground } from "../../../../lib/host/foreground.mjs";
+import { foreground } from "../../../../lib/system/foreground.mjs";
 import { toolSourcesHash } from "../../../../cli/setup/tools/goTools.ts";
 import { docker } from "../../../support/docker.ts";
 import { eventually } from "../../support/hosts/eventually.ts";

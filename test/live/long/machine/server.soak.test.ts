@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { askSecurely } from "../../support/ask.ts";
 import { describeUnless } from "../../support/describeUnless.ts";

@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from "vitest";
-import { retry } from "../../../../lib/host/poll.ts";
-import { pause } from "../../../../lib/host/run.ts";
+import { retry } from "../../../../lib/system/poll.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { newKey } from "../../../../lib/serf/keyring.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { describeUnless } from "../../support/describeUnless.ts";

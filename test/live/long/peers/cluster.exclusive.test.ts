@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { afterEach, beforeAll, expect, test } from "vitest";
 import { parse } from "yaml";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { newKey } from "../../../../lib/serf/keyring.ts";
 import { haproxyImage } from "../../support/baseImages.ts";
 import { describeUnless } from "../../support/describeUnless.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { newKey } from "../../../../lib/serf/keyring.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../../support/hosts/site.ts";

@@ -1,7 +1,7 @@
 import { appendFileSync, readFileSync, rmSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { CommandError, pause, run } from "../../../../lib/host/run.ts";
+import { CommandError, pause, run } from "../../../../lib/system/run.ts";
 import { codeBlocksIn } from "../../../unit/support/documents.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { describeUnless } from "../../support/describeUnless.ts";

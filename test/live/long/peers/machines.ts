@@ -2,7 +2,7 @@
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll } from "vitest";
-import { pause, run } from "../../../../lib/host/run.ts";
+import { pause, run } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { startDockerd } from "../../support/hosts/dockerd.ts";
 import { eventually } from "../../support/hosts/eventually.ts";

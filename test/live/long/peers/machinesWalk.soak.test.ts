@@ -1,5 +1,5 @@
 import { onTestFailed, test } from "vitest";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { describeUnless } from "../../support/describeUnless.ts";

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { beforeAll, expect, test } from "vitest";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { newKey } from "../../../../lib/serf/keyring.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../../support/hosts/site.ts";

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { runningAgents } from "../../../../lib/serf/stackAgent.ts";
 import { docker } from "../../../support/docker.ts";
 import { killTree } from "../../support/hosts/processes.ts";

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { findGo } from "../../../../cli/setup/tools/goToolchain.ts";
-import { pause, run } from "../../../../lib/host/run.ts";
+import { pause, run } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { eventually } from "../../support/hosts/eventually.ts";

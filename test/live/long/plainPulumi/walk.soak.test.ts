@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { removeEmptyAttributes } from "../../../../cli/support/stack/stateFiles.ts";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { killTree } from "../../support/hosts/processes.ts";
 import { Load } from "../../support/load.ts";

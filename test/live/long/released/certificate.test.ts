@@ -1,6 +1,6 @@
 // Version 0.6.0 had the balancer's files in the volume that all members mount. The tests run in order.
 import { beforeAll, expect, test } from "vitest";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { askSecurely } from "../../support/ask.ts";
 import { busyboxImage } from "../../support/baseImages.ts";

@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { beforeAll, expect, test } from "vitest";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { pack, packedPackage, programFor } from "../../support/installedProgram.ts";
 import { releasedWithApps } from "../../support/released.ts";

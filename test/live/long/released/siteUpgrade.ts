@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { queryBalancer } from "../../../../lib/apps/balancer/control.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { ask } from "../../support/ask.ts";
 import { busyboxImage } from "../../support/baseImages.ts";

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { copyImage } from "../../../../lib/apps/compose/dataMoves.ts";
 import { findCompose } from "../../../../lib/apps/compose/read.ts";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { followEdits, type Groups, relaxedPolicies } from "../../../support/importAdvice.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { describeUnless } from "../../support/describeUnless.ts";

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync } from "node:fs";
 import { beforeAll, expect, test, vi } from "vitest";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { busyboxImage } from "../../support/baseImages.ts";

@@ -3,7 +3,7 @@ import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { readRunningAgent } from "../../../../lib/serf/process.ts";
 import { listContainers } from "../../../../lib/docker/inventory.ts";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { connectToHostAgent } from "../../../../lib/serf/open.ts";
 import { SerfRpc } from "../../../../lib/serf/rpc.ts";
 import { withStatus } from "../../support/inspect.ts";

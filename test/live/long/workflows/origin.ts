@@ -1,7 +1,7 @@
 /** A repository with this project, whose only stack is a test's. */
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { type Config, configText } from "../../support/project.ts";
 import { temporaryFolder } from "../../support/stack.ts";
 

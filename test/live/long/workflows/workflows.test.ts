@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import type { RunResult, Trigger } from "../../../workflows/runner.ts";
 import { containersOf } from "../../support/inspect.ts";

@@ -1,6 +1,6 @@
 /** What the HAProxy example has to withstand. */
 import { expect } from "vitest";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 
 /** Serf turns the join of such a server into an update, and one of its tags would be a line of HAProxy's configuration. */
 export const hostileWeb = {

@@ -4,7 +4,7 @@ import { probeApp } from "../../../../lib/apps/instances.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import type { BalancedInstance } from "../../../../lib/settings/apps/balancedApps.ts";
 import { connectFrom } from "../../../../lib/docker/tunnel.ts";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { ask } from "../../support/ask.ts";
 import { Load } from "../../support/load.ts";

@@ -3,7 +3,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { balancerContext } from "../../../../lib/apps/balancer/image.ts";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { ask } from "../../support/ask.ts";
 import { haproxyImage } from "../../support/baseImages.ts";

@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
-import { startTimeOf } from "../../../../lib/host/startTime.mjs";
-import { pause } from "../../../../lib/host/run.ts";
+import { startTimeOf } from "../../../../lib/system/startTime.mjs";
+import { pause } from "../../../../lib/system/run.ts";
 import { CommandStack } from "./stack.ts";
 
 // Cases that the recorded program does not cover.

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { runGo } from "../../../../cli/development/goPrograms.ts";
 import { findGo } from "../../../../cli/setup/tools/goToolchain.ts";
 import { proxyCapability } from "../../../../lib/apps/groupProxy.ts";
-import type { CommandError } from "../../../../lib/host/run.ts";
+import type { CommandError } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { temporaryFolder } from "../../support/stack.ts";

@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { type CommandError, run } from "../../../../lib/host/run.ts";
+import { type CommandError, run } from "../../../../lib/system/run.ts";
 import { offlineVariable } from "../../../../lib/cluster/preflight/offline.ts";
 import { factsVariable, parseFacts } from "../../../../lib/review/facts.ts";
 import { parsePreview, type Preview } from "../../../../lib/review/preview.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { putArchive } from "../../../../lib/docker/archive.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { newKey } from "../../../../lib/serf/keyring.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";

@@ -1,4 +1,4 @@
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 
 /**
  * Polls until something is found.

@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, openSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { foreground } from "../../../../lib/host/foreground.mjs";
-import { run, type RunOptions } from "../../../../lib/host/run.ts";
+import { foreground } from "../../../../lib/system/foreground.mjs";
+import { run, type RunOptions } from "../../../../lib/system/run.ts";
 import { removeCgroups } from "./cgroups.ts";
 import { containerMounts } from "./mounts.ts";
 import { makeNamespaces, within } from "./namespaces.ts";

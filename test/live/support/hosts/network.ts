@@ -1,7 +1,7 @@
 /** The network between this machine and its simulated hosts: a bridge, and a link into each host. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { overlaps } from "../../../../lib/docker/subnet.ts";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 
 /** A network's name and addresses. */
 export interface NetworkPlan {

@@ -1,5 +1,5 @@
-import { run } from "../../../../lib/host/run.ts";
-import { startTimeOf } from "../../../../lib/host/startTime.mjs";
+import { run } from "../../../../lib/system/run.ts";
+import { startTimeOf } from "../../../../lib/system/startTime.mjs";
 import { eventually } from "./eventually.ts";
 
 /** A process. The start time distinguishes it from a later one with the same pid. */

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { removeCgroups } from "./cgroups.ts";
 import { SimulatedHost } from "./host.ts";
 import { makeNetwork, type NetworkPlan, removeNetwork } from "./network.ts";

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import type { NetworkPlan } from "./network.ts";
 
 /** Everything on this machine, other than processes, that has a site's name or addresses. */

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { request } from "node:https";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { provideProgram } from "../../../bench/support/goProgram.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../baseImages.ts";

@@ -1,6 +1,6 @@
 /** Records what live tests measure, and writes it into the tables of the documents. */
 import { appendFileSync } from "node:fs";
-import { paddedMarkdownTable } from "../../../../lib/host/table.ts";
+import { paddedMarkdownTable } from "../../../../lib/output/table.ts";
 
 /** A cell with what was measured. */
 interface Measured {

@@ -3,8 +3,8 @@ import { mkdirSync, readdirSync } from "node:fs";
 import { hostname } from "node:os";
 import { join, resolve } from "node:path";
 import type { TestProject } from "vitest/node";
-import { run } from "../../../../lib/host/run.ts";
-import { startTimeOf } from "../../../../lib/host/startTime.mjs";
+import { run } from "../../../../lib/system/run.ts";
+import { startTimeOf } from "../../../../lib/system/startTime.mjs";
 import { whyHostsUnavailable } from "../hosts/site.ts";
 import { fillBuildCache } from "./buildCache.ts";
 

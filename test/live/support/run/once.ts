@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { inject } from "vitest";
-import { withLock } from "../../../../lib/host/lock.mjs";
+import { withLock } from "../../../../lib/system/lock.mjs";
 
 /**
  * A folder that the first test file to ask for it fills, while the others wait. It lasts until the run ends. The global

@@ -1,6 +1,6 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { stackLabel } from "../../../../lib/naming/labels.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
 import { startDockerd } from "../../support/hosts/dockerd.ts";

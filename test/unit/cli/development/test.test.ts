@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 const foreground = vi.hoisted(() =>
   vi.fn<(file: string, args: readonly string[]) => Promise<number>>(),
 );
-vi.mock(import("../../../../lib/host/foreground.mjs"), () => ({ foreground }));
+vi.mock(import("../../../../lib/system/foreground.mjs"), () => ({ foreground }));
 
 const { argv } = process;
 

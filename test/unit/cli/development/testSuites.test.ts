@@ -63,7 +63,7 @@ test("--record is refused where nothing is measured", async () => {
 });
 
 test("a name that matches no file of the suite is refused, also beside one that does", async () => {
-  const names = ["./test/unit/lib/host/table.test.ts:3", "subnett", "test/live/swarm"];
+  const names = ["./test/unit/lib/output/table.test.ts:3", "subnett", "test/live/swarm"];
   await expect(planRun("main", names)).rejects.toThrow(
     "No test file of this suite matches subnett, test/live/swarm.",
   );

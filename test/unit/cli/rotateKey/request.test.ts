@@ -9,7 +9,7 @@ import { unfinishedMark } from "../../../../cli/support/stack/recovery.ts";
 import { runPulumi } from "../../../../cli/support/stack/stack.ts";
 import { readState } from "../../../../cli/support/stack/state.ts";
 import { bringUp, planRefreshOptions } from "../../../../cli/support/up.ts";
-import { stackFileOf } from "../../../../lib/host/projectFiles.ts";
+import { stackFileOf } from "../../../../lib/pulumi/projectFiles.ts";
 import { gossipKeyError } from "../../../../lib/serf/keyring.ts";
 import { clusterSecretsType } from "../../../../lib/naming/resourceTypes.ts";
 import { labels } from "../../support/cluster.ts";
@@ -30,7 +30,7 @@ vi.mock(import("../../../../cli/support/stack/state.ts"), async (original) => ({
   ...(await original()),
   readState: vi.fn(),
 }));
-vi.mock(import("../../../../lib/host/projectFiles.ts"), async (original) => ({
+vi.mock(import("../../../../lib/pulumi/projectFiles.ts"), async (original) => ({
   ...(await original()),
   stackFileOf: vi.fn(),
 }));

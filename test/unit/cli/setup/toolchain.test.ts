@@ -3,7 +3,7 @@ import { readdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { query } from "../../../../lib/docker/api.ts";
-import { run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/system/run.ts";
 import { EngineServer } from "../../support/engineServer.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 

@@ -1,8 +1,8 @@
 import { Readable } from "node:stream";
 import { expect, test } from "vitest";
 import { type LogLine, logLines } from "../../../../cli/support/logLines.ts";
-import { maskOf } from "../../../../lib/host/masking.ts";
-import { onOneLine, printable, quoted } from "../../../../lib/host/printable.ts";
+import { maskOf } from "../../../../lib/output/masking.ts";
+import { onOneLine, printable, quoted } from "../../../../lib/output/printable.ts";
 import { randomNumbers } from "../../../support/random.ts";
 
 const time = "2026-12-31T12:00:00.000000001Z";

@@ -14,7 +14,7 @@ import {
   waitEntrypoint,
 } from "../../../../lib/apps/entrypoint.ts";
 import { secretsFolder } from "../../../../lib/docker/secrets.ts";
-import { run as runScript } from "../../../../lib/host/run.ts";
+import { run as runScript } from "../../../../lib/system/run.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 
-const imports = `import { rollbackCommand } from "./lib/host/advice.ts";
+const imports = `import { rollbackCommand } from "./lib/output/advice.ts";
 import { inputFrom, printResult, runWithStdinInput } from "./lib/cluster/helperScript.ts";
 const advise = () => rollbackCommand(["db"]);`;
 

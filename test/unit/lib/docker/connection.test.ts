@@ -4,7 +4,7 @@ import type { AddressInfo, ListenOptions } from "node:net";
 import { delimiter, join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
 import { clientEngine, pingEngine } from "../../../../lib/docker/engine.ts";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 let server: Server | undefined;

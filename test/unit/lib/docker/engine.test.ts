@@ -9,7 +9,7 @@ import {
   pingEngine,
   runDocker,
 } from "../../../../lib/docker/engine.ts";
-import { pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/system/run.ts";
 import { onlyEngine } from "../../support/engines.ts";
 import { fakeClients } from "../../support/fakeClient.ts";
 import { EngineServer } from "../../support/engineServer.ts";

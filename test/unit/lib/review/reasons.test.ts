@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { rootCertificates } from "node:tls";
 import { describe, expect, test } from "vitest";
-import { isMap } from "../../../../lib/host/json.ts";
+import { isMap } from "../../../../lib/system/json.ts";
 import { markdownReview } from "../../../../lib/review/markdown.ts";
 import { appSettings } from "../../../../lib/settings/apps/app.ts";
 import { balancerSettings, tlsSettings } from "../../../../lib/settings/apps/balancer.ts";

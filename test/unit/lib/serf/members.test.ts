@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { formatMembers } from "../../../../lib/serf/members.ts";
-import { formatTable } from "../../../../lib/host/table.ts";
+import { formatTable } from "../../../../lib/output/table.ts";
 
 test("tables are aligned and have no trailing spaces", () => {
   expect(

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
-import { startTimeOf } from "../../../../lib/host/startTime.mjs";
+import { startTimeOf } from "../../../../lib/system/startTime.mjs";
 import { agentFiles, readRunningAgent, stopAgent } from "../../../../lib/serf/process.ts";
 import { startProcess } from "../../support/agentProcess.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";

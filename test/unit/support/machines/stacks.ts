@@ -15,8 +15,8 @@ import { observeCluster } from "../../../../lib/cluster/observe/observe.ts";
 import { sharedClusterErrors } from "../../../../lib/cluster/preflight/advertised.ts";
 import { readRecordedState } from "../../../../lib/cluster/state/recorded.ts";
 import { listContainers } from "../../../../lib/docker/inventory.ts";
-import { UserError } from "../../../../lib/host/errors.ts";
-import { stackFileOf } from "../../../../lib/host/projectFiles.ts";
+import { UserError } from "../../../../lib/system/errors.ts";
+import { stackFileOf } from "../../../../lib/pulumi/projectFiles.ts";
 import {
   clusterSecretsType,
   commandType,
@@ -41,11 +41,11 @@ vi.mock(import("../../../../cli/support/stack/salt.ts"), async (original) => ({
   ...(await original()),
   withoutSalts: <T>(work: () => Promise<T>) => work(),
 }));
-vi.mock(import("../../../../lib/host/projectFiles.ts"), async (original) => ({
+vi.mock(import("../../../../lib/pulumi/projectFiles.ts"), async (original) => ({
   ...(await original()),
   stackFileOf: vi.fn(),
 }));
-vi.mock(import("../../../../lib/host/run.ts"), async (original) => ({
+vi.mock(import("../../../../lib/system/run.ts"), async (original) => ({
   ...(await original()),
   pause: (() => Promise.resolve()) as never,
 }));

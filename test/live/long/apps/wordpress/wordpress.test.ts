@@ -1,6 +1,6 @@
 import { cpSync, readFileSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
-import { run } from "../../../../../lib/host/run.ts";
+import { run } from "../../../../../lib/system/run.ts";
 import { describeUnless } from "../../../support/describeUnless.ts";
 import { servedDuring } from "../../../support/load.ts";
 import { containersWith } from "../../../support/inspect.ts";

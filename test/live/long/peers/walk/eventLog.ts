@@ -1,6 +1,6 @@
 /** The events of a walk, and the stacks whose handlers may run each of them. */
 import { expect } from "vitest";
-import { pause } from "../../../../../lib/host/run.ts";
+import { pause } from "../../../../../lib/system/run.ts";
 import { members, type WalkedStack } from "./walkedStack.ts";
 
 /** Milliseconds before a first contact in which an event may still reach the other side; see docs/teams/peers.md. */

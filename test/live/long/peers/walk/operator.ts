@@ -1,6 +1,6 @@
 /** A user who runs the commands, and knows no repair but those that their messages name. */
 import { expect } from "vitest";
-import { pause } from "../../../../../lib/host/run.ts";
+import { pause } from "../../../../../lib/system/run.ts";
 import { newKey } from "../../../../../lib/serf/keyring.ts";
 import { stack as stackName } from "../machines.ts";
 import { members, type WalkedStack } from "./walkedStack.ts";

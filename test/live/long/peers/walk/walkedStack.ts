@@ -2,8 +2,8 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { expect } from "vitest";
-import { poll } from "../../../../../lib/host/poll.ts";
-import { CommandError } from "../../../../../lib/host/run.ts";
+import { poll } from "../../../../../lib/system/poll.ts";
+import { CommandError } from "../../../../../lib/system/run.ts";
 import type { Member } from "../../../../../lib/serf/members.ts";
 import { gossipEndpoint } from "../../../../../lib/serf/start.ts";
 import { type Machine, stack } from "../machines.ts";

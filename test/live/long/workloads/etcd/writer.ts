@@ -1,4 +1,4 @@
-import { CommandError, pause } from "../../../../../lib/host/run.ts";
+import { CommandError, pause } from "../../../../../lib/system/run.ts";
 
 /** Runs a script in a container on the cluster's network, and returns its output. */
 type Shell = (script: string) => Promise<string>;

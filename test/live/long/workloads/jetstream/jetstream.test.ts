@@ -1,6 +1,6 @@
 import { cpSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
-import { run } from "../../../../../lib/host/run.ts";
+import { run } from "../../../../../lib/system/run.ts";
 import { docker } from "../../../../support/docker.ts";
 import { eventsDuring } from "../../../support/engineEvents.ts";
 import { containersOf, remainsOf } from "../../../support/inspect.ts";

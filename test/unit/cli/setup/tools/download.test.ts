@@ -16,7 +16,7 @@ import {
   downloadTools,
   pinnedReleases,
 } from "../../../../../cli/setup/tools/download.ts";
-import { UserError } from "../../../../../lib/host/errors.ts";
+import { UserError } from "../../../../../lib/system/errors.ts";
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
 /** Long enough for a busy machine. */

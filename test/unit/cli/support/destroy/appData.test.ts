@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { destroy } from "../../../../../cli/support/destroy.ts";
 import { removeLost } from "../../../../../cli/support/lostState.ts";
 import { runPulumi } from "../../../../../cli/support/stack/stack.ts";
-import { backendName } from "../../../../../lib/host/backend.ts";
+import { backendName } from "../../../../../lib/pulumi/backend.ts";
 import { labels } from "../../../support/cluster.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 import { stateOf, types } from "../../../support/mocks.ts";

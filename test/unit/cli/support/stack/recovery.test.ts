@@ -12,7 +12,7 @@ import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
 const own = vi.hoisted(() => ({ ownFolder: "/nonexistent" }));
 
-vi.mock("../../../../../lib/host/ownFolder.ts", () => own);
+vi.mock("../../../../../lib/pulumi/ownFolder.ts", () => own);
 vi.mock(import("../../../../../cli/support/stack/stack.ts"));
 
 beforeEach(() => {

@@ -7,9 +7,9 @@ import { ask } from "../../../../../cli/support/stack/question.ts";
 import { unfinishedMark } from "../../../../../cli/support/stack/recovery.ts";
 import { runPulumi } from "../../../../../cli/support/stack/stack.ts";
 import { keepingSelection, userSelections } from "../../../../../cli/support/stack/workspace.ts";
-import { UserError } from "../../../../../lib/host/errors.ts";
-import { commandStackVariable } from "../../../../../lib/host/organization.ts";
-import { CommandError } from "../../../../../lib/host/run.ts";
+import { UserError } from "../../../../../lib/system/errors.ts";
+import { commandStackVariable } from "../../../../../lib/pulumi/organization.ts";
+import { CommandError } from "../../../../../lib/system/run.ts";
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
 const env = vi.hoisted(() => ({ PULUMI_HOME: "home", PULUMI_BACKEND_URL: "" }));

@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { readSettings, StackSettings } from "../../../../../cli/support/stack/settings.ts";
-import { run } from "../../../../../lib/host/run.ts";
+import { run } from "../../../../../lib/system/run.ts";
 
 vi.mock("../../../../../cli/support/stack/stack.ts", async (original) => ({
   ...(await original<object>()),

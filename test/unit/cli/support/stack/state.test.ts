@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { readState, refuseUnusable, type Stack } from "../../../../../cli/support/stack/state.ts";
-import { run } from "../../../../../lib/host/run.ts";
+import { run } from "../../../../../lib/system/run.ts";
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
 const output = vi.hoisted(() => ({ text: "", hangs: false }));

@@ -2,8 +2,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { afterEach, expect, test, vi } from "vitest";
 import { pulumiCommand } from "../../../../../components/stack/pulumiInternals.ts";
 
-vi.mock("../../../../../lib/host/ancestors.ts", () => ({ findAncestor: () => undefined }));
-vi.mock("../../../../../lib/host/packageFolder.ts", async (original) => ({
+vi.mock("../../../../../lib/system/ancestors.ts", () => ({ findAncestor: () => undefined }));
+vi.mock("../../../../../lib/pulumi/packageFolder.ts", async (original) => ({
   ...(await original<object>()),
   isStartedByPulumi: () => true,
 }));

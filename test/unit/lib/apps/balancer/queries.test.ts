@@ -14,7 +14,7 @@ vi.mock(import("../../../../../lib/cluster/membership/views.ts"), { spy: true })
 vi.mock(import("../../../../../lib/serf/open.ts"), () => ({
   readAgentFile: () => Promise.resolve("token"),
 }));
-vi.mock("../../../../../lib/host/run.ts", async (original) => ({
+vi.mock("../../../../../lib/system/run.ts", async (original) => ({
   ...(await original<object>()),
   pause: (time: number) => Promise.resolve(void vi.setSystemTime(Date.now() + time)),
 }));

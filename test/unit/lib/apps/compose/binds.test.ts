@@ -1,7 +1,7 @@
 import { chmodSync, chownSync, symlinkSync } from "node:fs";
 import { resolve } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { isWithin } from "../../../../../lib/host/localFiles.ts";
+import { isWithin } from "../../../../../lib/system/localFiles.ts";
 import { randomNumbers } from "../../../../support/random.ts";
 import { bind, built, convert, enterEmptyFolder, image, volume, write } from "./converted.ts";
 

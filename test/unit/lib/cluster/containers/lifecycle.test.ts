@@ -13,7 +13,7 @@ import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { randomNumbers } from "../../../../support/random.ts";
 import { FakeEngine, refusal } from "../../../support/fakeEngine.ts";
 
-vi.mock("../../../../../lib/host/run.ts", async (original) => ({
+vi.mock("../../../../../lib/system/run.ts", async (original) => ({
   ...(await original<object>()),
   // The fake agents need no time to leave.
   pause: () => Promise.resolve(),

@@ -17,7 +17,7 @@ import { type FakeContainer, FakeEngine } from "../../../support/fakeEngine.ts";
 import { memberIn, runAgent } from "../../../support/fakeMembers.ts";
 import { place } from "../../../support/settings.ts";
 
-vi.mock("../../../../../lib/host/run.ts", async (original) => ({
+vi.mock("../../../../../lib/system/run.ts", async (original) => ({
   ...(await original<object>()),
   pause: () => Promise.resolve(),
 }));

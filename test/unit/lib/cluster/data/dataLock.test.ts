@@ -11,7 +11,7 @@ import { FakeEngine, type FakeVolume, refusal } from "../../../support/fakeEngin
 
 const sleep = (time: number) => new Promise<void>((done) => setTimeout(done, time));
 
-vi.mock("../../../../../lib/host/run.ts", async (original) => ({
+vi.mock("../../../../../lib/system/run.ts", async (original) => ({
   ...(await original<object>()),
   pause: (time: number) => new Promise<void>((done) => setTimeout(done, time)),
 }));

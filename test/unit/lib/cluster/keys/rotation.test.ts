@@ -11,7 +11,7 @@ import { runAgent } from "../../../support/fakeMembers.ts";
 
 // `test/live/engine/cluster/rotation.test.ts` has what real agents do with these requests.
 
-vi.mock("../../../../../lib/host/run.ts", async (original) => ({
+vi.mock("../../../../../lib/system/run.ts", async (original) => ({
   ...(await original<object>()),
   pause: () => Promise.resolve(),
 }));

@@ -26,7 +26,7 @@ import { FakeEngine } from "../../../support/fakeEngine.ts";
 
 vi.mock(import("../../../../../lib/cluster/rollout/watch.ts"));
 vi.mock(import("../../../../../lib/cluster/containers/workloadStates.ts"));
-vi.mock("../../../../../lib/host/run.ts", async (original) => ({
+vi.mock("../../../../../lib/system/run.ts", async (original) => ({
   ...(await original<object>()),
   pause: (milliseconds: number) => new Promise<void>((done) => setTimeout(done, milliseconds)),
 }));

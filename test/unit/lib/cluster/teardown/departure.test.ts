@@ -9,7 +9,7 @@ import {
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 
-vi.mock(import("../../../../../lib/host/run.ts"), async (original) => ({
+vi.mock(import("../../../../../lib/system/run.ts"), async (original) => ({
   ...(await original()),
   pause: () => setTimeout(10),
 }));

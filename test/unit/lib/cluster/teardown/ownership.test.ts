@@ -7,11 +7,11 @@ import {
   removeAgentsUsingVolume,
   removeUnrecorded,
 } from "../../../../../lib/cluster/teardown/teardown.ts";
-import { run } from "../../../../../lib/host/run.ts";
+import { run } from "../../../../../lib/system/run.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { type FakeContainer, FakeEngine } from "../../../support/fakeEngine.ts";
 
-vi.mock(import("../../../../../lib/host/run.ts"), async (original) => ({
+vi.mock(import("../../../../../lib/system/run.ts"), async (original) => ({
   ...(await original()),
   run: vi.fn(),
 }));

@@ -8,7 +8,7 @@ import { groupLabel, labelsOf, roleLabel } from "../../../../../lib/naming/label
 import { FakeEngine, refusal } from "../../../support/fakeEngine.ts";
 
 // Time passes only in the pauses between two polls.
-vi.mock("../../../../../lib/host/run.ts", async (original) => ({
+vi.mock("../../../../../lib/system/run.ts", async (original) => ({
   ...(await original<object>()),
   pause: (milliseconds: number) =>
     Promise.resolve(void vi.setSystemTime(Date.now() + milliseconds)),

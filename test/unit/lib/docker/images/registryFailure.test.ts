@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { UserError } from "../../../../../lib/host/errors.ts";
+import { UserError } from "../../../../../lib/system/errors.ts";
 import { registryFailure, warnOrRefuse } from "../../../../../lib/docker/images/registryFailure.ts";
 import { randomNumbers } from "../../../../support/random.ts";
 

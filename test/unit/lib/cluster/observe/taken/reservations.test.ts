@@ -5,8 +5,8 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { noUsedAddresses, type UsedAddresses } from "../../../../../../lib/settings/allocate.ts";
 import { reserve } from "../../../../../../lib/cluster/observe/taken.ts";
 import { planSubnet } from "../../../../../../lib/docker/subnet.ts";
-import { startTimeOf } from "../../../../../../lib/host/startTime.mjs";
-import { pause } from "../../../../../../lib/host/run.ts";
+import { startTimeOf } from "../../../../../../lib/system/startTime.mjs";
+import { pause } from "../../../../../../lib/system/run.ts";
 
 let folder: string;
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { shellQuote } from "../../../../../../lib/host/shellQuote.ts";
+import { shellQuote } from "../../../../../../lib/system/shellQuote.ts";
 import { splitArguments } from "../../../../../../lib/settings/program/commands.ts";
 import { parsePort } from "../../../../../../lib/settings/program/publishedPorts.ts";
 import { appNotes } from "../../../../../../lib/settings/apps/rules.ts";

@@ -2,7 +2,7 @@
 import { statSync } from "node:fs";
 import { join, relative, resolve, sep } from "node:path";
 import { pulumiHome } from "./backend.ts";
-import { isWithin, realPath } from "./localFiles.ts";
+import { isWithin, realPath } from "../system/localFiles.ts";
 import { ownFolder } from "./ownFolder.ts";
 
 /** In any project, these hold the state, the passphrase, Pulumi's logins and the agents' files. */

@@ -3,7 +3,7 @@ import {
   matchesUrn,
   mayBeTargeted,
   parsePulumiArguments,
-} from "../../../../lib/host/pulumiCommand.ts";
+} from "../../../../lib/pulumi/pulumiCommand.ts";
 import { randomNumbers } from "../../../support/random.ts";
 
 test.each([

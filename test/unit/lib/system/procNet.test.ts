@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { portsIn, routesIn, tcpListen } from "../../../../lib/host/procNet.ts";
+import { portsIn, routesIn, tcpListen } from "../../../../lib/system/procNet.ts";
 
 const routes = `Iface	Destination	Gateway 	Flags	RefCnt	Use	Metric	Mask		MTU	Window	IRTT
 eth0	00000000	010200C0	0003	0	0	0	00000000	0	0	0

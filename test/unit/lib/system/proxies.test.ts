@@ -3,7 +3,7 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { hasProxy, proxyEnvironment, withLoopback } from "../../../../lib/host/proxies.mjs";
+import { hasProxy, proxyEnvironment, withLoopback } from "../../../../lib/system/proxies.mjs";
 
 test.each([
   [undefined, "localhost,127.0.0.1,::1"],

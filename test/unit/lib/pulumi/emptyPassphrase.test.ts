@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { emptyPassphraseError } from "../../../../lib/host/emptyPassphrase.ts";
+import { emptyPassphraseError } from "../../../../lib/pulumi/emptyPassphrase.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 const before = process.cwd();

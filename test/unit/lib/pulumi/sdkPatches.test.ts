@@ -1,13 +1,13 @@
 import { execFileSync } from "node:child_process";
 import { expect, test } from "vitest";
-import { patchLoadedSdk } from "../../../../lib/host/sdkPatches.mjs";
+import { patchLoadedSdk } from "../../../../lib/pulumi/sdkPatches.mjs";
 
 /** Declares a resource, and returns how many stacks the SDK has captured for it. */
 function capturedStacks(env: Record<string, string>): number {
   const script = `
     import "./lib/host/preload.mjs";
     import * as pulumi from "@pulumi/pulumi";
-    import { skipPromiseStacks } from "./lib/host/sdkPatches.mjs";
+    import { skipPromiseStacks } from "./lib/pulumi/sdkPatches.mjs";
     skipPromiseStacks();
     let stacks = 0;
     const { defineProperty } = Object;

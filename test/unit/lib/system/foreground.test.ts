@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
 
-const module = pathToFileURL(resolve("lib/host/foreground.mjs")).href;
+const module = pathToFileURL(resolve("lib/system/foreground.mjs")).href;
 
 /** Reports when it is ready for signals, and exits with 10 plus the number of signals. */
 const counting = `

@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
-import { atMostEvery, poll, retry } from "../../../../lib/host/poll.ts";
-import { pause } from "../../../../lib/host/run.ts";
+import { atMostEvery, poll, retry } from "../../../../lib/system/poll.ts";
+import { pause } from "../../../../lib/system/run.ts";
 
 function counter() {
   let count = 0;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { formatTable, wrapCells } from "../../../../lib/host/table.ts";
+import { formatTable, wrapCells } from "../../../../lib/output/table.ts";
 
 test("a wide cell is broken at spaces, or where it has none at the width", () => {
   const rows = [

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import { printHighlighted } from "../../../../lib/host/printable.ts";
+import { printHighlighted } from "../../../../lib/output/printable.ts";
 
 test.each([
   ["a terminal", true, "", "\u001b[31mfailed\u001b[39m"],

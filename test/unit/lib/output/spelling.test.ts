@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { similarName } from "../../../../lib/host/spelling.ts";
+import { similarName } from "../../../../lib/output/spelling.ts";
 import { table } from "../../../../lib/settings/table.ts";
 
 const names = Object.keys(table);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { codeBlock, inert } from "../../../../lib/host/inert.ts";
+import { codeBlock, inert } from "../../../../lib/output/inert.ts";
 
 const gap = "\u200b";
 

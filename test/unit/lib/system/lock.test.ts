@@ -2,7 +2,7 @@ import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { withLock } from "../../../../lib/host/lock.mjs";
+import { withLock } from "../../../../lib/system/lock.mjs";
 import { randomNumbers } from "../../../support/random.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 

@@ -3,8 +3,8 @@ import { isUtf8 } from "node:buffer";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { parse } from "yaml";
-import { UserError } from "./errors.ts";
-import { decodedText } from "./localFiles.ts";
+import { UserError } from "../system/errors.ts";
+import { decodedText } from "../system/localFiles.ts";
 import { parseStackName } from "./organization.ts";
 
 interface ProjectFile {

@@ -2,9 +2,9 @@
  * The parts of messages that tell the reader what to type. The standalone program has a stack configuration, and either
  * npm scripts or `npx serf-cluster`. In another program, a cluster has arguments instead.
  */
-import { commandStackVariable, inOrganization, runningStack } from "./organization.ts";
-import { isInstalled } from "./packageFolder.ts";
-import { isInOtherProgram } from "./usage.ts";
+import { commandStackVariable, inOrganization, runningStack } from "../pulumi/organization.ts";
+import { isInstalled } from "../pulumi/packageFolder.ts";
+import { isInOtherProgram } from "../pulumi/usage.ts";
 
 /** Each step names its stack: pasted without it, the command would change the default or the selected stack. */
 function stackOption(stack = runningStack()): string {

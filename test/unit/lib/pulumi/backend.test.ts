@@ -10,7 +10,7 @@ import {
   isStateLost,
   isSameBackend,
   wayToShare,
-} from "../../../../lib/host/backend.ts";
+} from "../../../../lib/pulumi/backend.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 const nameOf = (address: string) => backendName({ PULUMI_BACKEND_URL: address });

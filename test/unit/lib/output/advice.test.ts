@@ -1,11 +1,11 @@
 import { afterEach, describe, expect, test, vi } from "vitest";
-import * as advice from "../../../../lib/host/advice.ts";
-import { commandStackVariable } from "../../../../lib/host/organization.ts";
+import * as advice from "../../../../lib/output/advice.ts";
+import { commandStackVariable } from "../../../../lib/pulumi/organization.ts";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
 
 const usage = vi.hoisted(() => ({ isInstalled: false }));
 
-vi.mock("../../../../lib/host/packageFolder.ts", async (original) => ({
+vi.mock("../../../../lib/pulumi/packageFolder.ts", async (original) => ({
   ...(await original<object>()),
   get isInstalled() {
     return usage.isInstalled;

@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parse } from "yaml";
 import { backendAddress, backendName, backendUrl, hasOrganizations } from "./backend.ts";
-import { githubRunner } from "./githubRunner.ts";
+import { githubRunner } from "../system/githubRunner.ts";
 import { ownFolder } from "./ownFolder.ts";
 import { readYaml, stackFileOf } from "./projectFiles.ts";
 

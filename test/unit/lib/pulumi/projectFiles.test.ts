@@ -6,7 +6,7 @@ import {
   projectFolder,
   projectLocations,
   readYaml,
-} from "../../../../lib/host/projectFiles.ts";
+} from "../../../../lib/pulumi/projectFiles.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 const project = process.cwd();

@@ -2,10 +2,10 @@ import { spawnSync } from "node:child_process";
 import { readFileSync, statSync } from "node:fs";
 import { homedir, hostname, userInfo } from "node:os";
 import { join } from "node:path";
-import { isMissing } from "./optionalFiles.ts";
+import { isMissing } from "../system/optionalFiles.ts";
 import { ownFolder } from "./ownFolder.ts";
 import { projectLocations } from "./projectFiles.ts";
-import { shellQuote } from "./shellQuote.ts";
+import { shellQuote } from "../system/shellQuote.ts";
 
 const cloudUrl = /^https?:/;
 

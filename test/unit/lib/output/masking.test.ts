@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { maskOf } from "../../../../lib/host/masking.ts";
-import { quoted } from "../../../../lib/host/printable.ts";
+import { maskOf } from "../../../../lib/output/masking.ts";
+import { quoted } from "../../../../lib/output/printable.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import cases from "../../../support/maskingCases.json" with { type: "json" };
 

@@ -1,7 +1,7 @@
 import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { linkedPath } from "../../../../lib/host/packageFolder.ts";
+import { linkedPath } from "../../../../lib/pulumi/packageFolder.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 let folder: string;
