@@ -14,13 +14,13 @@ import { print, printNote } from "../lib/output/printable.ts";
 import { namesOf, project } from "../lib/naming/names.ts";
 import { hostFoldersOf, sharedVolumesOf } from "../lib/settings/apps/mounts.ts";
 import { appCommands } from "./commandLines/deploy.ts";
-import { attributesImage } from "./support/attributesImage.ts";
-import { stackData } from "./support/data.ts";
-import { interruptible } from "./support/interruptible.ts";
-import { settleKilledRestore } from "./support/killedRestore.ts";
-import { command, resolveUserPath } from "./support/stack/arguments.ts";
-import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
-import { ownerOf, type Stack } from "./support/stack/state.ts";
+import { attributesImage } from "./backup/attributesImage.ts";
+import { stackData } from "./stack/data.ts";
+import { interruptible } from "./stack/interruptible.ts";
+import { settleKilledRestore } from "./backup/killedRestore.ts";
+import { command, resolveUserPath } from "./stack/arguments.ts";
+import { requireOwnCluster } from "./stack/engineOfStack.ts";
+import { ownerOf, type Stack } from "./stack/state.ts";
 
 await command(appCommands.backup, async ({ positionals: [group = "", typed = ""], ...target }) => {
   const file = resolveUserPath(typed);

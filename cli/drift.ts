@@ -6,14 +6,14 @@ import { stackTitle } from "../lib/output/advice.ts";
 import { print, printHighlighted, printNote } from "../lib/output/printable.ts";
 import { formatTable, wrapCells } from "../lib/output/table.ts";
 import { inspectCommands } from "./commandLines/cluster.ts";
-import { healthRows, staleKeyNote } from "./support/drift/health.ts";
-import { unrecorded } from "./support/drift/inspect.ts";
-import { peerRows, plannedChanges, templateRows } from "./support/drift/rows.ts";
-import { topologyOf } from "./support/drift/topology.ts";
-import { command, type CommandStack } from "./support/stack/arguments.ts";
-import { refuseLargeConfig } from "./support/stack/settings.ts";
-import { notUpError } from "./support/stack/state.ts";
-import { refreshOptions } from "./support/up.ts";
+import { healthRows, staleKeyNote } from "./drift/health.ts";
+import { unrecorded } from "./drift/inspect.ts";
+import { peerRows, plannedChanges, templateRows } from "./drift/rows.ts";
+import { topologyOf } from "./drift/topology.ts";
+import { command, type CommandStack } from "./stack/arguments.ts";
+import { refuseLargeConfig } from "./stack/settings.ts";
+import { notUpError } from "./stack/state.ts";
+import { refreshOptions } from "./start/up.ts";
 
 await command(inspectCommands.drift, async ({ options: { json }, ...target }) => {
   const rows = await findDrift(target);

@@ -2,12 +2,12 @@
 import { UserError } from "../lib/system/errors.ts";
 import { eventErrors, eventWarning } from "../lib/serf/eventLimits.ts";
 import { serfCommands } from "./commandLines/cluster.ts";
-import { throughAgent } from "./support/agents.ts";
-import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
-import { payloadFrom } from "./support/events.ts";
-import { timeoutFrom } from "./support/queryTally.ts";
-import { sendAndWait } from "./support/results/event.ts";
-import { command } from "./support/stack/arguments.ts";
+import { throughAgent } from "./stack/agents.ts";
+import { requireOwnCluster } from "./stack/engineOfStack.ts";
+import { payloadFrom } from "./events/events.ts";
+import { timeoutFrom } from "./events/queryTally.ts";
+import { sendAndWait } from "./events/event.ts";
+import { command } from "./stack/arguments.ts";
 import { print, printNote } from "../lib/output/printable.ts";
 
 await command(

@@ -2,9 +2,9 @@
 import { forgetMembers, namesIn } from "../lib/cluster/membership/failedMembers.ts";
 import { print } from "../lib/output/printable.ts";
 import { serfCommands } from "./commandLines/cluster.ts";
-import { runningAgents } from "./support/agents.ts";
-import { command } from "./support/stack/arguments.ts";
-import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
+import { runningAgents } from "./stack/agents.ts";
+import { command } from "./stack/arguments.ts";
+import { requireOwnCluster } from "./stack/engineOfStack.ts";
 
 await command(serfCommands.forget, async ({ positionals, ...target }) => {
   await requireOwnCluster(target, "Nothing was forgotten");

@@ -16,11 +16,11 @@ import {
   findErrors,
   findSecretChanges,
   writeStackFile,
-} from "./support/importedStack.ts";
-import { importReport, list } from "./support/importReport.ts";
-import { starterStack } from "./support/newProject.ts";
-import { command, resolveUserPath } from "./support/stack/arguments.ts";
-import type { Stack } from "./support/stack/state.ts";
+} from "./import/importedStack.ts";
+import { importReport, list } from "./import/importReport.ts";
+import { starterStack } from "./init/newProject.ts";
+import { command, resolveUserPath } from "./stack/arguments.ts";
+import type { Stack } from "./stack/state.ts";
 
 await command(appCommands.import, async ({ positionals, options, ...target }) => {
   const { stack } = target;

@@ -8,9 +8,9 @@ import { entryFile } from "../lib/pulumi/usage.ts";
 import { help } from "./commandLines/help.ts";
 import { toolCommands } from "./commandLines/tools.ts";
 import { main } from "./setup/main.ts";
-import { requireInstallation } from "./support/installation.ts";
-import { addIgnoreRules, projectFiles } from "./support/newProject.ts";
-import { workflowFiles } from "./support/workflows.ts";
+import { requireInstallation } from "./init/installation.ts";
+import { addIgnoreRules, projectFiles } from "./init/newProject.ts";
+import { workflowFiles } from "./init/workflows.ts";
 
 await main(async () => {
   const args = process.argv.slice(2);

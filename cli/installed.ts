@@ -9,7 +9,7 @@ import { hasProxy, proxyEnvironment } from "../lib/system/proxies.mjs";
 import { isInOtherProgram } from "../lib/pulumi/usage.ts";
 import { commandList } from "./commandLines/help.ts";
 import { main } from "./setup/main.ts";
-import { requireInstallation } from "./support/installation.ts";
+import { requireInstallation } from "./init/installation.ts";
 
 /** These also work on the clusters of another program. */
 const clusterCommands = [

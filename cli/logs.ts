@@ -9,13 +9,13 @@ import type { Mask } from "../lib/output/masking.ts";
 import { print } from "../lib/output/printable.ts";
 import { pause } from "../lib/system/run.ts";
 import { inspectCommands } from "./commandLines/cluster.ts";
-import { hostProcessFiles, printHostLog } from "./support/hostProcess.ts";
-import { type LogLine, logLines } from "./support/logLines.ts";
-import { masksOf } from "./support/logMasks.ts";
-import { command } from "./support/stack/arguments.ts";
-import { type StackContainer, stackContainers } from "./support/stack/clusters.ts";
-import { warnIfForeignCluster } from "./support/stack/engineOfStack.ts";
-import type { Stack } from "./support/stack/state.ts";
+import { hostProcessFiles, printHostLog } from "./logs/hostProcess.ts";
+import { type LogLine, logLines } from "./logs/logLines.ts";
+import { masksOf } from "./logs/logMasks.ts";
+import { command } from "./stack/arguments.ts";
+import { type StackContainer, stackContainers } from "./stack/clusters.ts";
+import { warnIfForeignCluster } from "./stack/engineOfStack.ts";
+import type { Stack } from "./stack/state.ts";
 
 /** Milliseconds between polls for new containers. */
 const pollInterval = 2000;

@@ -3,9 +3,9 @@ import { withOwnership } from "../lib/cluster/membership/own.ts";
 import { formatMembers } from "../lib/serf/members.ts";
 import { UserError } from "../lib/system/errors.ts";
 import { inspectCommands, statuses } from "./commandLines/cluster.ts";
-import { explained, tagFilters, throughAgent } from "./support/agents.ts";
-import { command } from "./support/stack/arguments.ts";
-import { warnIfForeignCluster } from "./support/stack/engineOfStack.ts";
+import { explained, tagFilters, throughAgent } from "./stack/agents.ts";
+import { command } from "./stack/arguments.ts";
+import { warnIfForeignCluster } from "./stack/engineOfStack.ts";
 import { print, printHighlighted } from "../lib/output/printable.ts";
 
 await command(inspectCommands.members, async ({ options: { tag, status, json }, ...target }) => {

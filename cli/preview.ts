@@ -12,23 +12,23 @@ import { failedOnlyByPolicy, refusal, parsePreview, reasonOf } from "../lib/revi
 import { deployCommands } from "./commandLines/deploy.ts";
 import { pulumiTools, pulumiWithImages } from "./setup/toolchain.ts";
 import { print } from "../lib/output/printable.ts";
-import { behindBaseCautions } from "./support/behindBase.ts";
-import { runBuildCheck } from "./support/buildCheck/run.ts";
-import { addOrigin, clearPlan, originOf, refuseRunnerEngine } from "./support/plan.ts";
+import { behindBaseCautions } from "./preview/behindBase.ts";
+import { runBuildCheck } from "./preview/buildCheck/run.ts";
+import { addOrigin, clearPlan, originOf, refuseRunnerEngine } from "./start/plan.ts";
 import {
   previewWithPolicies,
   outputFile,
   policyEnvironment,
   policyFlags,
   reviewWriter,
-} from "./support/preview.ts";
-import { type Arguments, command, type CommandStack } from "./support/stack/arguments.ts";
-import { pulumiEnvironment } from "./support/stack/engineOfStack.ts";
-import { requirePassphrase } from "./support/stack/passphrase.ts";
-import { announceNewStack } from "./support/stack/selection.ts";
-import { refuseLargeConfig, scratchBackend } from "./support/stack/settings.ts";
-import { pulumi } from "./support/stack/stack.ts";
-import { planRefreshOptions } from "./support/up.ts";
+} from "./preview/preview.ts";
+import { type Arguments, command, type CommandStack } from "./stack/arguments.ts";
+import { pulumiEnvironment } from "./stack/engineOfStack.ts";
+import { requirePassphrase } from "./stack/passphrase.ts";
+import { announceNewStack } from "./stack/selection.ts";
+import { refuseLargeConfig, scratchBackend } from "./stack/settings.ts";
+import { pulumi } from "./stack/stack.ts";
+import { planRefreshOptions } from "./start/up.ts";
 
 let isReviewed = false;
 

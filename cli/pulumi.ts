@@ -13,8 +13,8 @@ import {
   refuseLarge,
   refuseMisplaced,
   refuseUnprotected,
-} from "./support/configuring.ts";
-import { pulumi, withInput } from "./support/stack/stack.ts";
+} from "./stack/configuring.ts";
+import { pulumi, withInput } from "./stack/stack.ts";
 import { printNote } from "../lib/output/printable.ts";
 
 /** Pulumi's options that change what a command does, and whether each takes a value. */

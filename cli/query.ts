@@ -7,15 +7,15 @@ import { queryErrors } from "../lib/serf/eventLimits.ts";
 import type { QueryRecord } from "../lib/serf/messages.ts";
 import { queryTime } from "../lib/serf/rpc.ts";
 import { serfCommands } from "./commandLines/cluster.ts";
-import { type Agent, throughAgent, explained, tagFilters } from "./support/agents.ts";
-import { shortNameOf } from "./support/stack/clusters.ts";
-import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
-import { payloadFrom, readablePayload, shownPayload } from "./support/events.ts";
-import { expectationFrom, timeoutFrom } from "./support/queryTally.ts";
+import { type Agent, throughAgent, explained, tagFilters } from "./stack/agents.ts";
+import { shortNameOf } from "./stack/clusters.ts";
+import { requireOwnCluster } from "./stack/engineOfStack.ts";
+import { payloadFrom, readablePayload, shownPayload } from "./events/events.ts";
+import { expectationFrom, timeoutFrom } from "./events/queryTally.ts";
 import { outcomeJson } from "../lib/cluster/results/outcomes.ts";
-import { findAddressees } from "./support/results/addressees.ts";
-import { runQuery } from "./support/results/query.ts";
-import { command } from "./support/stack/arguments.ts";
+import { findAddressees } from "./events/addressees.ts";
+import { runQuery } from "./events/query.ts";
+import { command } from "./stack/arguments.ts";
 import { print, printNote, onOneLine } from "../lib/output/printable.ts";
 
 await command(

@@ -14,13 +14,13 @@ import { print, printNote } from "../lib/output/printable.ts";
 import { labelsOf, originLabels } from "../lib/naming/labels.ts";
 import { namesOf, project } from "../lib/naming/names.ts";
 import { appCommands } from "./commandLines/deploy.ts";
-import { attributesImage } from "./support/attributesImage.ts";
-import { interruptible } from "./support/interruptible.ts";
-import { settleKilledRestore } from "./support/killedRestore.ts";
-import { confirmReplacement, previousFileFor, replaceData } from "./support/restoreInPlace.ts";
-import { command, resolveUserPath } from "./support/stack/arguments.ts";
-import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
-import { ownerOf } from "./support/stack/state.ts";
+import { attributesImage } from "./backup/attributesImage.ts";
+import { interruptible } from "./stack/interruptible.ts";
+import { settleKilledRestore } from "./backup/killedRestore.ts";
+import { confirmReplacement, previousFileFor, replaceData } from "./backup/restoreInPlace.ts";
+import { command, resolveUserPath } from "./stack/arguments.ts";
+import { requireOwnCluster } from "./stack/engineOfStack.ts";
+import { ownerOf } from "./stack/state.ts";
 
 await command(
   appCommands.restore,

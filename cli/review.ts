@@ -17,13 +17,13 @@ import {
   readWrittenConfig,
 } from "../lib/settings/writtenConfig.ts";
 import { deployCommands } from "./commandLines/deploy.ts";
-import { writeStackFile } from "./support/importedStack.ts";
-import { reviewWriter } from "./support/preview.ts";
-import { command } from "./support/stack/arguments.ts";
-import { readIfExists } from "./support/stack/salt.ts";
-import type { Stack } from "./support/stack/state.ts";
-import { defaultStack } from "./support/stack/workspace.ts";
-import { startStack } from "./support/start.ts";
+import { writeStackFile } from "./import/importedStack.ts";
+import { reviewWriter } from "./preview/preview.ts";
+import { command } from "./stack/arguments.ts";
+import { readIfExists } from "./stack/salt.ts";
+import type { Stack } from "./stack/state.ts";
+import { defaultStack } from "./stack/workspace.ts";
+import { startStack } from "./start/start.ts";
 
 const header = "# A review stack. The command `review` overwrites this file; do not commit it.\n";
 

@@ -19,13 +19,13 @@ import {
   readHistory,
   refuseMissingImages,
   versionRows,
-} from "./support/rollback/history.ts";
-import { preparePins } from "./support/rollback/pins.ts";
-import { command } from "./support/stack/arguments.ts";
-import { confirmDefaultStack } from "./support/stack/question.ts";
-import { recover } from "./support/stack/recovery.ts";
-import type { Stack } from "./support/stack/state.ts";
-import { bringUp } from "./support/up.ts";
+} from "./rollback/history.ts";
+import { preparePins } from "./rollback/pins.ts";
+import { command } from "./stack/arguments.ts";
+import { confirmDefaultStack } from "./stack/question.ts";
+import { recover } from "./stack/recovery.ts";
+import type { Stack } from "./stack/state.ts";
+import { bringUp } from "./start/up.ts";
 
 await command(
   appCommands.rollback,

@@ -16,20 +16,20 @@ import { keyringPath } from "../lib/serf/config.ts";
 import { newKey } from "../lib/serf/keyring.ts";
 import { readAgentFile } from "../lib/serf/open.ts";
 import { serfCommands } from "./commandLines/cluster.ts";
-import { refuseOtherChanges } from "./support/otherChanges.ts";
-import { command } from "./support/stack/arguments.ts";
-import { recover, unfinishedMark } from "./support/stack/recovery.ts";
-import { replaceFile, withoutSalts } from "./support/stack/salt.ts";
-import { refuseLargeConfig } from "./support/stack/settings.ts";
-import { runPulumi } from "./support/stack/stack.ts";
+import { refuseOtherChanges } from "./rotateKey/otherChanges.ts";
+import { command } from "./stack/arguments.ts";
+import { recover, unfinishedMark } from "./stack/recovery.ts";
+import { replaceFile, withoutSalts } from "./stack/salt.ts";
+import { refuseLargeConfig } from "./stack/settings.ts";
+import { runPulumi } from "./stack/stack.ts";
 import {
   notUpError,
   ownerOf,
   readState,
   refuseUnusable,
   type Stack,
-} from "./support/stack/state.ts";
-import { bringUp } from "./support/up.ts";
+} from "./stack/state.ts";
+import { bringUp } from "./start/up.ts";
 
 await command(serfCommands.rotateKey, async (initial) => {
   const { stack, settings, resources } = initial;

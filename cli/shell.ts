@@ -16,10 +16,10 @@ import { getArchive, putArchive } from "../lib/docker/archive.ts";
 import { inspect } from "../lib/docker/inventory.ts";
 import { secretsFolder } from "../lib/docker/secrets.ts";
 import { inspectCommands } from "./commandLines/cluster.ts";
-import { hostProcessFiles } from "./support/hostProcess.ts";
-import { stackContainers } from "./support/stack/clusters.ts";
-import { command } from "./support/stack/arguments.ts";
-import { warnIfForeignCluster } from "./support/stack/engineOfStack.ts";
+import { hostProcessFiles } from "./logs/hostProcess.ts";
+import { stackContainers } from "./stack/clusters.ts";
+import { command } from "./stack/arguments.ts";
+import { warnIfForeignCluster } from "./stack/engineOfStack.ts";
 
 /** The host settings that a new container copies from the app's container. */
 const copiedHostSettings = ["Memory", "MemorySwap", "CpuPeriod", "CpuQuota", "SecurityOpt", "Init"];

@@ -3,8 +3,8 @@ import { requireEngine } from "../lib/docker/engine.ts";
 import { UserError } from "../lib/system/errors.ts";
 import { keptVolumeNotes } from "../lib/cluster/observe/leftovers.ts";
 import { deployCommands } from "./commandLines/deploy.ts";
-import { command } from "./support/stack/arguments.ts";
-import { jsonOf, prune, readStacks, tableOf } from "./support/stacks.ts";
+import { command } from "./stack/arguments.ts";
+import { jsonOf, prune, readStacks, tableOf } from "./stacks/stacks.ts";
 import { print, printNote } from "../lib/output/printable.ts";
 
 await command(deployCommands.stacks, async ({ options, env, engine }) => {

@@ -1,9 +1,9 @@
 /** `npm start`: brings the stack up and prints the members. */
 import { deployCommands } from "./commandLines/deploy.ts";
-import { resolveUserPath, command } from "./support/stack/arguments.ts";
-import { checkPlan, originOf } from "./support/plan.ts";
-import { announceNewStack } from "./support/stack/selection.ts";
-import { startStack } from "./support/start.ts";
+import { resolveUserPath, command } from "./stack/arguments.ts";
+import { checkPlan, originOf } from "./start/plan.ts";
+import { announceNewStack } from "./stack/selection.ts";
+import { startStack } from "./start/start.ts";
 
 await command(deployCommands.start, async ({ options, ...selected }) => {
   const plan = options.plan === undefined ? undefined : resolveUserPath(options.plan);

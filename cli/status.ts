@@ -9,16 +9,16 @@ import { pause } from "../lib/system/run.ts";
 import { labelFilters, labelsOf } from "../lib/naming/labels.ts";
 import { namesOf } from "../lib/naming/names.ts";
 import { inspectCommands } from "./commandLines/cluster.ts";
-import { RateMeter } from "./support/drift/rates.ts";
-import { clusterEvents } from "./support/events.ts";
-import { noteKilledRestore } from "./support/killedRestore.ts";
-import { command, type CommandStack } from "./support/stack/arguments.ts";
-import { currentProject } from "./support/stack/state.ts";
-import { applyEvent, type PageEvent, PageServer, pageState } from "./support/status/pageServer.ts";
-import { readStatus } from "./support/status/readStatus.ts";
-import { isHealthy, formatStatus } from "./support/status/screen.ts";
-import { siteUrlOf } from "./support/status/siteUrl.ts";
-import type { Status } from "./support/status/types.ts";
+import { RateMeter } from "./drift/rates.ts";
+import { clusterEvents } from "./events/events.ts";
+import { noteKilledRestore } from "./backup/killedRestore.ts";
+import { command, type CommandStack } from "./stack/arguments.ts";
+import { currentProject } from "./stack/state.ts";
+import { applyEvent, type PageEvent, PageServer, pageState } from "./status/pageServer.ts";
+import { readStatus } from "./status/readStatus.ts";
+import { isHealthy, formatStatus } from "./status/screen.ts";
+import { siteUrlOf } from "./status/siteUrl.ts";
+import type { Status } from "./status/types.ts";
 
 /** Milliseconds between polls: with `--watch`, and on the page between events, to update the request rates. */
 const pollInterval = 2000;

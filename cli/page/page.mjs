@@ -1,8 +1,8 @@
 /**
  * The page of `npm run status -- --serve`. Data from members and apps is only ever set as text, never as markup.
  *
- * @import { MemberStatus } from "../support/status/members.ts"
- * @import { PageState } from "../support/status/pageServer.ts"
+ * @import { MemberStatus } from "../status/members.ts"
+ * @import { PageState } from "../status/pageServer.ts"
  */
 
 /** How many samples the request rate graph shows. */

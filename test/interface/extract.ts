@@ -35,7 +35,7 @@ export async function extractInterface(root: string): Promise<string[]> {
 
   const lines = [
     ...commands.flatMap(([name, file]) => describeCommand(source, name, file)),
-    ...describeCommonOptions(source.file("cli/support/stack/arguments.ts")),
+    ...describeCommonOptions(source.file("cli/stack/arguments.ts")),
     ...installed.flatMap((file) => describeInstalledCommands(source.file(file))),
     ...(await configurationKeys(root)).map((key) => `setting ${key}`),
     ...describeOutputs(source),

@@ -1,8 +1,8 @@
 /** Runs a command on a stack that the test describes, without reading it through Pulumi. */
 import { vi } from "vitest";
-import type * as commandLines from "../../cli/support/stack/arguments.ts";
-import { StackSettings } from "../../cli/support/stack/settings.ts";
-import type { Stack } from "../../cli/support/stack/state.ts";
+import type * as commandLines from "../../cli/stack/arguments.ts";
+import { StackSettings } from "../../cli/stack/settings.ts";
+import type { Stack } from "../../cli/stack/state.ts";
 import type { Engines } from "../../lib/docker/engine.ts";
 
 type Command = Parameters<typeof commandLines.command>;
@@ -10,7 +10,7 @@ type Command = Parameters<typeof commandLines.command>;
 /** The commands that have been imported, by name. */
 const loaded = vi.hoisted(() => new Map<string, Command>());
 
-vi.mock(import("../../cli/support/stack/arguments.ts"), async (original) => ({
+vi.mock(import("../../cli/stack/arguments.ts"), async (original) => ({
   ...(await original()),
   command: (...args: unknown[]) => {
     loaded.set((args as Command)[0].name, args as Command);
@@ -50,7 +50,7 @@ export async function invoke(
   args: readonly string[],
   given: GivenStack,
 ): Promise<number> {
-  const { parseCommandLine } = await import("../../cli/support/stack/arguments.ts");
+  const { parseCommandLine } = await import("../../cli/stack/arguments.ts");
   const [line, work] = loaded.get(name)!;
   const target = stackWith(given);
   const parsed = parseCommandLine(line, [

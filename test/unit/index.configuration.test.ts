@@ -2,7 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { StackSettings } from "../../cli/support/stack/settings.ts";
+import { StackSettings } from "../../cli/stack/settings.ts";
 import { stackCluster } from "../../components/stack/cluster.ts";
 import { withProviderEngine } from "../../components/stack/providerEngine.ts";
 import { deployedEngine } from "../../lib/cluster/state/recorded.ts";

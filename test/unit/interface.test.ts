@@ -31,7 +31,7 @@ const renames = [
   ["command rotate-key", "package.json", '"rotate-key":', '"rotate":'],
   ["command serf-cluster monitor", "cli/installed.ts", '"monitor"', '"watch"'],
   ["option preview --offline", "cli/commandLines/deploy.ts", "offline: {", "local: {"],
-  ["option * --stack", "cli/support/stack/arguments.ts", "stack: { value", "name: { value"],
+  ["option * --stack", "cli/stack/arguments.ts", "stack: { value", "name: { value"],
   ["option query takes 2 arguments", "cli/commandLines/cluster.ts", ', "[PAYLOAD]"', ""],
   [
     "option github/reviewedRun.ts --workflow",
@@ -41,8 +41,8 @@ const renames = [
   ],
   ["exit-code drift 2 on failure", "cli/commandLines/cluster.ts", "failure: 2", "failure: 3"],
   ["exit-code github/reviewedRun.ts 2", "github/reviewedRun.ts", "exitCode = 2", "exitCode = 3"],
-  ["json stacks [].hasEnded: boolean", "cli/support/stacks.ts", "hasEnded", "isOver"],
-  ["json monitor .lamport: number", "cli/support/events.ts", "lamport", "clock"],
+  ["json stacks [].hasEnded: boolean", "cli/stacks/stacks.ts", "hasEnded", "isOver"],
+  ["json monitor .lamport: number", "cli/events/events.ts", "lamport", "clock"],
   [
     "setting groups.*.app.containerOptions.shmSize",
     "lib/settings/apps/containerOptions.ts",

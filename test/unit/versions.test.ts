@@ -144,7 +144,7 @@ describe("the update bot", () => {
   test("finds nginx wherever it is suggested, at one version", () => {
     const args = ["grep", "--files-with-matches", "nginx:1\\.[0-9]", "--", ":!test"];
     const files = execFileSync("git", args, { encoding: "utf8" }).trim().split("\n");
-    const [version = ""] = found("cli/support/newProject.ts");
+    const [version = ""] = found("cli/init/newProject.ts");
     for (const file of files) {
       for (const [, tag] of read(file).matchAll(/nginx:(1\.\d+(-alpine)?)/g)) {
         expect(found(file), file).toContain(tag);

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { expect, test, vi } from "vitest";
-import type { ReadablePayload } from "../../../cli/support/events.ts";
+import type { ReadablePayload } from "../../../cli/events/events.ts";
 import type { Member } from "../../../lib/serf/members.ts";
 import { connectToHostAgent } from "../../../lib/serf/open.ts";
 import { SerfRpc } from "../../../lib/serf/rpc.ts";

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import { expect, onTestFinished, test } from "vitest";
-import { PageServer, type PageState, pageState } from "../../../cli/support/status/pageServer.ts";
-import { noStatus } from "../../../cli/support/status/screen.ts";
+import { PageServer, type PageState, pageState } from "../../../cli/status/pageServer.ts";
+import { noStatus } from "../../../cli/status/screen.ts";
 import { docker } from "../../support/docker.ts";
 import { remainsOf } from "../support/inspect.ts";
 import { projectWith } from "../support/stack.ts";

@@ -1,4 +1,4 @@
-import type { Status } from "../../../cli/support/status/types.ts";
+import type { Status } from "../../../cli/status/types.ts";
 import { beforeAll, expect, test } from "vitest";
 import { busyboxImage } from "../support/baseImages.ts";
 import { describeUnless } from "../support/describeUnless.ts";

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, inject, vi } from "vitest";
-import { throughAgent } from "../../../cli/support/agents.ts";
+import { throughAgent } from "../../../cli/stack/agents.ts";
 import { fallbackImages } from "../../../lib/docker/images/fallbackImages.ts";
 import { listedEngine } from "../../../lib/docker/storedEngines.ts";
 import { pause } from "../../../lib/system/run.ts";

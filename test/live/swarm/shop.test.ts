@@ -2,7 +2,7 @@ import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { parse } from "yaml";
-import type { Status } from "../../../cli/support/status/types.ts";
+import type { Status } from "../../../cli/status/types.ts";
 import { run } from "../../../lib/system/run.ts";
 import { FreshRoot, whyRootsUnavailable } from "../long/machine/freshRoot.ts";
 import { describeUnless } from "../support/describeUnless.ts";

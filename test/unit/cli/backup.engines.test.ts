@@ -16,7 +16,7 @@ import { temporaryFolder } from "../support/temporaryFolder.ts";
 vi.mock(import("../../../lib/apps/release/lock.ts"), () => ({
   betweenChanges: <T>(_: unknown, work: (claim: typeof noClaim) => Promise<T>) => work(noClaim),
 }));
-vi.mock(import("../../../cli/support/attributesImage.ts"), () => ({
+vi.mock(import("../../../cli/backup/attributesImage.ts"), () => ({
   attributesImage: () => Promise.resolve("attributes"),
 }));
 

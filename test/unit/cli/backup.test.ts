@@ -19,7 +19,7 @@ vi.mock(import("../../../lib/apps/release/lock.ts"), () => ({
     return work(noClaim).finally(() => (lock.isHeld = false));
   },
 }));
-vi.mock(import("../../../cli/support/attributesImage.ts"), () => ({
+vi.mock(import("../../../cli/backup/attributesImage.ts"), () => ({
   attributesImage: () => Promise.resolve("attributes"),
 }));
 

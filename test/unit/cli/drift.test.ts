@@ -2,8 +2,8 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { invoke } from "../../support/invoke.ts";
 import "../../../cli/drift.ts";
-import type { DriftObservation } from "../../../cli/support/drift/inspect.ts";
-import type { DriftRow } from "../../../cli/support/drift/rows.ts";
+import type { DriftObservation } from "../../../cli/drift/inspect.ts";
+import type { DriftRow } from "../../../cli/drift/rows.ts";
 import { listContainers } from "../../../lib/docker/inventory.ts";
 import { workloadLabel } from "../../../lib/naming/labels.ts";
 import { labels } from "../support/cluster.ts";
@@ -15,11 +15,11 @@ const found = vi.hoisted((): { planned: DriftRow[]; observed: Partial<DriftObser
   observed: {},
 }));
 
-vi.mock(import("../../../cli/support/drift/rows.ts"), async (original) => ({
+vi.mock(import("../../../cli/drift/rows.ts"), async (original) => ({
   ...(await original()),
   plannedChanges: () => Promise.resolve(found.planned),
 }));
-vi.mock("../../../cli/support/drift/topology.ts", () => ({
+vi.mock("../../../cli/drift/topology.ts", () => ({
   topologyOf: () => ({
     inspect: () =>
       Promise.resolve({ containers: [], balancers: [], faults: [], ...found.observed }),

@@ -3,15 +3,15 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { invoke, stackWith } from "../../support/invoke.ts";
 import "../../../cli/logs.ts";
-import { readState } from "../../../cli/support/stack/state.ts";
-import { masksOf } from "../../../cli/support/logMasks.ts";
+import { readState } from "../../../cli/stack/state.ts";
+import { masksOf } from "../../../cli/logs/logMasks.ts";
 import { listContainers } from "../../../lib/docker/inventory.ts";
 import { secretType } from "../../../lib/naming/resourceTypes.ts";
 import { labels } from "../support/cluster.ts";
 import { FakeEngine, refusal } from "../support/fakeEngine.ts";
 import { temporaryFolder } from "../support/temporaryFolder.ts";
 
-vi.mock(import("../../../cli/support/stack/state.ts"), async (original) => ({
+vi.mock(import("../../../cli/stack/state.ts"), async (original) => ({
   ...(await original()),
   readState: vi.fn(),
 }));

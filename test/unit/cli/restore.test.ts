@@ -16,7 +16,7 @@ vi.mock(import("../../../lib/apps/release/lock.ts"), () => ({
   },
 }));
 
-vi.mock(import("../../../cli/support/attributesImage.ts"), () => ({
+vi.mock(import("../../../cli/backup/attributesImage.ts"), () => ({
   attributesImage: () => Promise.resolve("attributes"),
 }));
 

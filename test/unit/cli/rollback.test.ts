@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { stringify } from "yaml";
 import "../../../cli/rollback.ts";
-import { bringUp } from "../../../cli/support/up.ts";
+import { bringUp } from "../../../cli/start/up.ts";
 import { rollbackVariable } from "../../../lib/apps/rollback.ts";
 import type { Version } from "../../../lib/apps/versions.ts";
 import { labelList } from "../../../lib/naming/labels.ts";
@@ -12,8 +12,8 @@ import { labels } from "../support/cluster.ts";
 import { type FakeContainer, FakeEngine } from "../support/fakeEngine.ts";
 import { stateOf, types } from "../support/mocks.ts";
 
-vi.mock(import("../../../cli/support/up.ts"), () => ({ bringUp: vi.fn() }));
-vi.mock(import("../../../cli/support/stack/recovery.ts"), () => ({ recover: vi.fn() }));
+vi.mock(import("../../../cli/start/up.ts"), () => ({ bringUp: vi.fn() }));
+vi.mock(import("../../../cli/stack/recovery.ts"), () => ({ recover: vi.fn() }));
 
 const image = (name: string) => ({ name, reference: `sha256:${name}`, isPulled: false });
 const current = { web: image("web:2"), db: image("db:2") };

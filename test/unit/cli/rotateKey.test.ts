@@ -1,11 +1,11 @@
 import { expect, test, vi } from "vitest";
-import type { CommandStack } from "../../../cli/support/stack/arguments.ts";
+import type { CommandStack } from "../../../cli/stack/arguments.ts";
 
 type Work = (given: Pick<CommandStack, "stack" | "resources">) => Promise<number>;
 
 const rotateKey = vi.hoisted((): { work?: Work } => ({}));
 
-vi.mock("../../../cli/support/stack/arguments.ts", () => ({
+vi.mock("../../../cli/stack/arguments.ts", () => ({
   command: (_: unknown, work: Work) => {
     rotateKey.work = work;
   },

@@ -1,14 +1,14 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { invoke } from "../../support/invoke.ts";
 import "../../../cli/start.ts";
-import { begin, finish, forget } from "../../../cli/support/stack/recovery.ts";
-import { deploy, runPulumi } from "../../../cli/support/stack/stack.ts";
+import { begin, finish, forget } from "../../../cli/stack/recovery.ts";
+import { deploy, runPulumi } from "../../../cli/stack/stack.ts";
 import { resources } from "../support/deployed.ts";
 import { FakeEngine } from "../support/fakeEngine.ts";
 
-vi.mock(import("../../../cli/support/stack/selection.ts"));
-vi.mock(import("../../../cli/support/stack/recovery.ts"));
-vi.mock(import("../../../cli/support/stack/stack.ts"));
+vi.mock(import("../../../cli/stack/selection.ts"));
+vi.mock(import("../../../cli/stack/recovery.ts"));
+vi.mock(import("../../../cli/stack/stack.ts"));
 
 beforeEach(() => {
   vi.resetAllMocks();

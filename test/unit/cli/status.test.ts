@@ -2,8 +2,8 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { invoke } from "../../support/invoke.ts";
 import "../../../cli/status.ts";
-import type { DriftObservation } from "../../../cli/support/drift/inspect.ts";
-import { engineRow } from "../../../cli/support/drift/rows.ts";
+import type { DriftObservation } from "../../../cli/drift/inspect.ts";
+import { engineRow } from "../../../cli/drift/rows.ts";
 import { listContainers } from "../../../lib/docker/inventory.ts";
 import { workloadLabel } from "../../../lib/naming/labels.ts";
 import { keyringPath, ownKeyringPath } from "../../../lib/serf/config.ts";
@@ -17,7 +17,7 @@ import { stateOf, types } from "../support/mocks.ts";
 
 const stack = vi.hoisted(() => ({ isComplete: true, observed: {} }));
 
-vi.mock("../../../cli/support/drift/topology.ts", () => ({
+vi.mock("../../../cli/drift/topology.ts", () => ({
   topologyOf: () => ({
     isComplete: stack.isComplete,
     inspect: () => Promise.resolve(stack.observed),

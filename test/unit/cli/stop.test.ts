@@ -2,14 +2,14 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { type GivenStack, invoke } from "../../support/invoke.ts";
 import "../../../cli/stop.ts";
-import { forget } from "../../../cli/support/stack/recovery.ts";
-import { deploy, runPulumi } from "../../../cli/support/stack/stack.ts";
+import { forget } from "../../../cli/stack/recovery.ts";
+import { deploy, runPulumi } from "../../../cli/stack/stack.ts";
 import type { RecordedResource } from "../../../lib/naming/resourceTypes.ts";
 import { labels as stackLabels } from "../support/cluster.ts";
 import { FakeEngine } from "../support/fakeEngine.ts";
 import { stateOf, types } from "../support/mocks.ts";
 
-vi.mock(import("../../../cli/support/stack/stack.ts"), async (original) => ({
+vi.mock(import("../../../cli/stack/stack.ts"), async (original) => ({
   ...(await original()),
   deploy: vi.fn(),
   runPulumi: vi.fn(),
@@ -17,7 +17,7 @@ vi.mock(import("../../../cli/support/stack/stack.ts"), async (original) => ({
 
 // This machine may have a stack of the same name, whose files, agent and kernel limits must stay.
 vi.mock(import("node:fs/promises"), async (original) => ({ ...(await original()), rm: vi.fn() }));
-vi.mock(import("../../../cli/support/stack/recovery.ts"));
+vi.mock(import("../../../cli/stack/recovery.ts"));
 vi.mock(import("../../../lib/cluster/neighbourTable/limits.ts"));
 vi.mock(import("../../../lib/serf/process.ts"), async (original) => ({
   ...(await original()),

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
-import { workflowFiles } from "../../../cli/support/workflows.ts";
+import { workflowFiles } from "../../../cli/init/workflows.ts";
 import type { Workflow } from "../../workflows/workflow.ts";
 import { errorsIn, type RuleName, rules } from "../../workflows/rules.ts";
 

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import "../../../../cli/event.ts";
 import "../../../../cli/members.ts";
 import "../../../../cli/query.ts";
-import { clusterEvents, eventJson } from "../../../../cli/support/events.ts";
+import { clusterEvents, eventJson } from "../../../../cli/events/events.ts";
 import { UserError } from "../../../../lib/system/errors.ts";
 import type { QueryRecord } from "../../../../lib/serf/messages.ts";
 import { docker } from "../../../support/docker.ts";

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { importReport } from "../../../../cli/support/importReport.ts";
+import { importReport } from "../../../../cli/import/importReport.ts";
 import { convertProject } from "../../../../lib/apps/compose/convert.ts";
 import { variablesIn } from "../../../../lib/apps/compose/inputs.ts";
 import { findCompose, readCompose } from "../../../../lib/apps/compose/read.ts";

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { Agent, request } from "node:https";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { Status } from "../../../../cli/support/status/types.ts";
+import type { Status } from "../../../../cli/status/types.ts";
 import { balancerStatus } from "../../../../lib/apps/balancer/control.ts";
 import { isOverdue } from "../../../../lib/apps/servers.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";

@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from "vitest";
-import type { Status } from "../../../../cli/support/status/types.ts";
+import type { Status } from "../../../../cli/status/types.ts";
 import { docker } from "../../../support/docker.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
 import { fieldOf, remainsOf, containersWith } from "../../support/inspect.ts";

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { Status } from "../../../../cli/support/status/types.ts";
+import type { Status } from "../../../../cli/status/types.ts";
 import { verifyArchive } from "../../../../lib/cluster/data/backup/archive.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Status } from "../../../../cli/support/status/types.ts";
+import type { Status } from "../../../../cli/status/types.ts";
 import { pause } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { projectWith } from "../../support/stack.ts";

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from "vitest";
-import type { Status } from "../../../../cli/support/status/types.ts";
+import type { Status } from "../../../../cli/status/types.ts";
 import { poll } from "../../../../lib/system/poll.ts";
 import { pause } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";

@@ -1,6 +1,6 @@
 import { readdirSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { Status } from "../../../../cli/support/status/types.ts";
+import type { Status } from "../../../../cli/status/types.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { containersWith, membersIn, remainsOf, withStatus } from "../../support/inspect.ts";

@@ -1,5 +1,5 @@
 import { beforeAll, expect, test, vi } from "vitest";
-import type { Status } from "../../../../cli/support/status/types.ts";
+import type { Status } from "../../../../cli/status/types.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { eventsDuring } from "../../support/engineEvents.ts";

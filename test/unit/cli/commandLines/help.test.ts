@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { commandsByTopic, help } from "../../../../cli/commandLines/help.ts";
-import { parseCommandLine } from "../../../../cli/support/stack/arguments.ts";
+import { parseCommandLine } from "../../../../cli/stack/arguments.ts";
 
 const lines = Object.values(commandsByTopic).flat();
 const longLines = (text: string) => text.split("\n").filter((line) => line.length > 80);

@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { invoke } from "../../../support/invoke.ts";
 import "../../../../cli/rotateKey.ts";
-import { previewWithFacts } from "../../../../cli/support/preview.ts";
-import { unfinishedMark } from "../../../../cli/support/stack/recovery.ts";
-import { runPulumi } from "../../../../cli/support/stack/stack.ts";
-import { readState } from "../../../../cli/support/stack/state.ts";
-import { bringUp, planRefreshOptions } from "../../../../cli/support/up.ts";
+import { previewWithFacts } from "../../../../cli/preview/preview.ts";
+import { unfinishedMark } from "../../../../cli/stack/recovery.ts";
+import { runPulumi } from "../../../../cli/stack/stack.ts";
+import { readState } from "../../../../cli/stack/state.ts";
+import { bringUp, planRefreshOptions } from "../../../../cli/start/up.ts";
 import { stackFileOf } from "../../../../lib/pulumi/projectFiles.ts";
 import { gossipKeyError } from "../../../../lib/serf/keyring.ts";
 import { clusterSecretsType } from "../../../../lib/naming/resourceTypes.ts";
@@ -18,15 +18,15 @@ import { FakeEngine } from "../../support/fakeEngine.ts";
 import { memberIn, runAgent } from "../../support/fakeMembers.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
-vi.mock(import("../../../../cli/support/stack/recovery.ts"));
-vi.mock(import("../../../../cli/support/stack/stack.ts"));
-vi.mock(import("../../../../cli/support/up.ts"));
-vi.mock(import("../../../../cli/support/preview.ts"));
-vi.mock(import("../../../../cli/support/stack/salt.ts"), async (original) => ({
+vi.mock(import("../../../../cli/stack/recovery.ts"));
+vi.mock(import("../../../../cli/stack/stack.ts"));
+vi.mock(import("../../../../cli/start/up.ts"));
+vi.mock(import("../../../../cli/preview/preview.ts"));
+vi.mock(import("../../../../cli/stack/salt.ts"), async (original) => ({
   ...(await original()),
   withoutSalts: <T>(work: () => Promise<T>) => work(),
 }));
-vi.mock(import("../../../../cli/support/stack/state.ts"), async (original) => ({
+vi.mock(import("../../../../cli/stack/state.ts"), async (original) => ({
   ...(await original()),
   readState: vi.fn(),
 }));

@@ -1,8 +1,8 @@
 import * as markdown from "prettier/plugins/markdown";
 import { describe, expect, test } from "vitest";
-import { eventLine } from "../../../../cli/support/events.ts";
-import { describeExpiry } from "../../../../cli/support/stacks.ts";
-import { formatStatus, noStatus } from "../../../../cli/support/status/screen.ts";
+import { eventLine } from "../../../../cli/events/events.ts";
+import { describeExpiry } from "../../../../cli/stacks/stacks.ts";
+import { formatStatus, noStatus } from "../../../../cli/status/screen.ts";
 import { driftBody } from "../../../../github/support/drift.ts";
 import { commentOf, parseReview } from "../../../../github/support/review.ts";
 import { describeOwner } from "../../../../lib/cluster/observe/leftovers.ts";

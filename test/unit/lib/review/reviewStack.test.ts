@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { globSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { findErrors } from "../../../../cli/support/importedStack.ts";
+import { findErrors } from "../../../../cli/import/importedStack.ts";
 import { reviewSettings } from "../../../../lib/review/reviewStack.ts";
 import { table } from "../../../../lib/settings/table.ts";
 import {

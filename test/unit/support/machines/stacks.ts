@@ -5,10 +5,10 @@ import { onTestFinished, vi } from "vitest";
 import { invoke } from "../../../support/invoke.ts";
 import "../../../../cli/forget.ts";
 import "../../../../cli/rotateKey.ts";
-import { unfinishedMark } from "../../../../cli/support/stack/recovery.ts";
-import { runPulumi } from "../../../../cli/support/stack/stack.ts";
-import { readState } from "../../../../cli/support/stack/state.ts";
-import { bringUp } from "../../../../cli/support/up.ts";
+import { unfinishedMark } from "../../../../cli/stack/recovery.ts";
+import { runPulumi } from "../../../../cli/stack/stack.ts";
+import { readState } from "../../../../cli/stack/state.ts";
+import { bringUp } from "../../../../cli/start/up.ts";
 import { updateConfigurations } from "../../../../lib/cluster/configuration/configurations.ts";
 import { retiredKeyErrors, usedKeys } from "../../../../lib/cluster/preflight/retiredKeys.ts";
 import { observeCluster } from "../../../../lib/cluster/observe/observe.ts";
@@ -29,15 +29,15 @@ import { place } from "../settings.ts";
 import { temporaryFolder } from "../temporaryFolder.ts";
 import { Cluster, type Machine } from "./cluster.ts";
 
-vi.mock(import("../../../../cli/support/stack/recovery.ts"));
-vi.mock(import("../../../../cli/support/stack/stack.ts"));
-vi.mock(import("../../../../cli/support/up.ts"));
-vi.mock(import("../../../../cli/support/otherChanges.ts"));
-vi.mock(import("../../../../cli/support/stack/state.ts"), async (original) => ({
+vi.mock(import("../../../../cli/stack/recovery.ts"));
+vi.mock(import("../../../../cli/stack/stack.ts"));
+vi.mock(import("../../../../cli/start/up.ts"));
+vi.mock(import("../../../../cli/rotateKey/otherChanges.ts"));
+vi.mock(import("../../../../cli/stack/state.ts"), async (original) => ({
   ...(await original()),
   readState: vi.fn(),
 }));
-vi.mock(import("../../../../cli/support/stack/salt.ts"), async (original) => ({
+vi.mock(import("../../../../cli/stack/salt.ts"), async (original) => ({
   ...(await original()),
   withoutSalts: <T>(work: () => Promise<T>) => work(),
 }));

@@ -2,11 +2,11 @@
 import { randomUUID } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { vi } from "vitest";
-import { destroy } from "../../../../cli/support/destroy.ts";
-import { removeLost } from "../../../../cli/support/lostState.ts";
-import { refuseProtected } from "../../../../cli/support/destroyChecks.ts";
-import { StackSettings } from "../../../../cli/support/stack/settings.ts";
-import { noState } from "../../../../cli/support/stack/state.ts";
+import { destroy } from "../../../../cli/stop/destroy.ts";
+import { removeLost } from "../../../../cli/stop/lostState.ts";
+import { refuseProtected } from "../../../../cli/stop/destroyChecks.ts";
+import { StackSettings } from "../../../../cli/stack/settings.ts";
+import { noState } from "../../../../cli/stack/state.ts";
 import { backendToRecord } from "../../../../components/stack/identity.ts";
 import { removeUnrecordedObjects } from "../../../../components/stack/reconcile.ts";
 import { takenNames } from "../../../../lib/cluster/preflight/takenNames.ts";

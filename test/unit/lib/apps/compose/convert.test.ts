@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import { parse } from "yaml";
-import { describeChanges, stackFileText } from "../../../../../cli/support/importedStack.ts";
+import { describeChanges, stackFileText } from "../../../../../cli/import/importedStack.ts";
 import { randomNumbers } from "../../../../support/random.ts";
 import { errorsIn } from "../../../../../lib/settings/stackFile.ts";
 import { bind, convert, enterEmptyFolder, image, published, volume, write } from "./converted.ts";

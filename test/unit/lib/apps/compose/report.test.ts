@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync } from "node:fs";
 import { beforeEach, expect, test } from "vitest";
-import { importReport } from "../../../../../cli/support/importReport.ts";
+import { importReport } from "../../../../../cli/import/importReport.ts";
 import { observeEngine } from "../../../../../lib/apps/compose/observe.ts";
 import { relaxedPolicies } from "../../../../support/importAdvice.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";

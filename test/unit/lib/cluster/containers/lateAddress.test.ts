@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { unboundContainers } from "../../../../../cli/support/drift/health.ts";
+import { unboundContainers } from "../../../../../cli/drift/health.ts";
 import { listContainers } from "../../../../../lib/docker/inventory.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 

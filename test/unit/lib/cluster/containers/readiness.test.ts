@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { healthRows, unreadyWorkloads } from "../../../../../cli/support/drift/health.ts";
+import { healthRows, unreadyWorkloads } from "../../../../../cli/drift/health.ts";
 import {
   awaitWorkloads,
   readyTimeouts,

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { templateRows } from "../../../../../cli/support/drift/rows.ts";
-import { formatStatus, noStatus } from "../../../../../cli/support/status/screen.ts";
+import { templateRows } from "../../../../../cli/drift/rows.ts";
+import { formatStatus, noStatus } from "../../../../../cli/status/screen.ts";
 import { agentContainers } from "../../../../../lib/cluster/containers/lifecycle.ts";
 import { applyTemplates, awaitTemplates } from "../../../../../lib/cluster/templates/apply.ts";
 import { findTemplateProblems } from "../../../../../lib/cluster/templates/report.ts";

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from "vitest";
-import { peerRows } from "../../../../../../cli/support/drift/rows.ts";
+import { peerRows } from "../../../../../../cli/drift/rows.ts";
 import { checkPeers, peerNotes } from "../../../../../../lib/cluster/membership/peers.ts";
 import { memberProgram } from "../../../../../../lib/naming/names.ts";
 import { type FakeContainer, FakeEngine } from "../../../../support/fakeEngine.ts";

@@ -11,7 +11,7 @@ vi.mock("@pulumi/pulumi", () => ({
   runtime: { isDryRun: () => false, getMonitor: () => undefined },
   log: { info: () => Promise.resolve() },
 }));
-vi.mock("../../../../../../cli/support/stack/stack.ts", async (original) => ({
+vi.mock("../../../../../../cli/stack/stack.ts", async (original) => ({
   ...(await original<object>()),
   deploy: async (_: string, __: string, env: NodeJS.ProcessEnv) => {
     if (env[destroyVariable]) await running.clone!.clear();

@@ -1,0 +1,201 @@
+/** Inspects a cluster for `status` and `drift`. topology.ts chooses between containers and Swarm services. */
+import { recordedDataVolumes } from "../../lib/cluster/data/groupVolumes.ts";
+import type { OwnMember } from "../../lib/cluster/membership/own.ts";
+import type { PeerStatus } from "../../lib/cluster/membership/peers.ts";
+import { checkReachability } from "../../lib/cluster/membership/reachability.ts";
+import { containerView, hostView, type View } from "../../lib/cluster/membership/views.ts";
+import {
+  describeObjects,
+  type FoundState,
+  mountedVolumeNames,
+  readObjects,
+  selectObjects,
+  statesOfObjects,
+  withoutVolumes,
+} from "../../lib/cluster/observe/leftovers.ts";
+import { observeCluster } from "../../lib/cluster/observe/observe.ts";
+import type { DeclaredState } from "../../lib/cluster/state/declared.ts";
+import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
+import { observeSwarm, type SwarmFormationInput } from "../../lib/cluster/swarm/convergence.ts";
+import type { DeclaredService } from "../../lib/cluster/swarm/members.ts";
+import {
+  findTemplateProblems,
+  type TemplateProblem,
+} from "../../lib/cluster/templates/report.ts";
+import type { Engine } from "../../lib/docker/engine.ts";
+import { isEngineOnThisHost } from "../../lib/docker/engineInfo.ts";
+import {
+  type FoundContainer,
+  type FoundVolume,
+  runningAgentContainers,
+} from "../../lib/docker/found.ts";
+import { listContainers, readInventories } from "../../lib/docker/inventory.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { poll } from "../../lib/system/poll.ts";
+import {
+  groupLabel,
+  jobRole,
+  type Labelled,
+  labelsOf,
+  roleLabel,
+  stateLabel,
+} from "../../lib/naming/labels.ts";
+import { isWorkloadAgentVolume, namesOf } from "../../lib/naming/names.ts";
+import { noKey } from "../../lib/serf/keyring.ts";
+import type { ExpectedMember, Member } from "../../lib/serf/members.ts";
+import { balancerGroup } from "../../lib/settings/apps/groups.ts";
+import { throughAgent } from "../stack/agents.ts";
+import { unlabelledData } from "../stack/data.ts";
+import { currentProject, keptVolumes, ownerOf, type Stack } from "../stack/state.ts";
+import { type DriftRow, engineRows, keyRows, membershipRows, stateRow, swarmRows } from "./rows.ts";
+
+/** The observed state of a cluster. */
+export interface DriftObservation {
+  /** The members that the last `up` declared. */
+  readonly expected: readonly ExpectedMember[];
+  /** The stack's members according to the first agent that responds; undefined if none responds. */
+  readonly members: readonly OwnMember[] | undefined;
+  /** The members with which the stack shares its cluster. Default: it is not advertised. */
+  readonly others?: readonly Member[] | undefined;
+  /** Default: the stack has none. */
+  readonly peers?: readonly PeerStatus[];
+  /** Default: no group has templates. */
+  readonly templateProblems?: readonly TemplateProblem[];
+  /** The containers; for Swarm services, the tasks that should be running on any node. */
+  readonly containers: readonly FoundContainer[];
+  /** The reachable agents. */
+  readonly views: readonly View[];
+  /** The reachable balancers. */
+  readonly balancers: readonly FoundContainer[];
+  /** The drift from what the last `up` declared. */
+  readonly faults: readonly DriftRow[];
+}
+
+/** @param comparesKeys whether the members' gossip keys are compared as well. */
+export async function inspectContainers(
+  target: Stack,
+  declared: DeclaredState,
+  comparesKeys: boolean,
+): Promise<DriftObservation> {
+  const { stack, engine, engines } = target;
+  const names = namesOf(currentProject(), stack);
+  const host = hostView(names, declared.host?.rpcPort ?? 0);
+  const inventory = await readInventories(engines, ownerOf(target));
+  const snapshot = await observeCluster(inventory, {
+    host,
+    expectedFor: ({ name }) => declared.agents.get(name),
+    guests: declared.guests,
+    declared: declared.expected,
+  });
+  const { containers } = inventory;
+  const { members, others } = snapshot;
+  const hasKeys = comparesKeys && declared.storage?.gossipKey !== noKey;
+  const keys =
+    hasKeys && members
+      ? await listGossipKeys(engine, stack, members.length + (others?.length ?? 0))
+      : undefined;
+  const expected = declared.expected ?? [];
+  const views = [
+    ...runningAgentContainers(containers).map(containerView),
+    ...(snapshot.host ? [host] : []),
+  ];
+  const listed = declared.storage?.fleets.flatMap(({ peers = [] }) => peers) ?? [];
+  const peers = await checkReachability(engine, { expected, views, peers: listed });
+  return {
+    expected,
+    members,
+    others,
+    peers,
+    templateProblems: await findTemplateProblems(containers, declared.storage?.fleets),
+    containers,
+    views,
+    balancers: runningAgentContainers(containers).filter(
+      ({ labels }) => labels[groupLabel] === balancerGroup,
+    ),
+    faults: [
+      ...engineRows(declared, snapshot, await isEngineOnThisHost(engine)),
+      ...membershipRows(declared, snapshot),
+      ...(hasKeys ? keyRows(declared, snapshot, keys) : []),
+    ],
+  };
+}
+
+export async function inspectServices(
+  engine: Engine,
+  declared: SwarmFormationInput,
+  apps: readonly DeclaredService[],
+): Promise<DriftObservation> {
+  const observation = await observeSwarm(engine, declared);
+  const { expected, swarm, views, error } = observation;
+  const balancerLabels = { ...declared.labels, [groupLabel]: balancerGroup };
+  return {
+    expected,
+    members: views.find(({ error }) => error === undefined)?.members,
+    containers: swarm.tasks.filter(({ isWanted }) => isWanted),
+    views: views.map(({ view }) => view),
+    // Balancers on other nodes are not reachable from here.
+    balancers: runningAgentContainers(
+      error === undefined ? await listContainers(engine, balancerLabels) : [],
+    ),
+    faults: swarmRows(observation, apps),
+  };
+}
+
+/** How often the members are asked for their keys: Serf sometimes loses an answer when the host is busy. */
+const keyAttempts = 3;
+
+/** Undefined when no agent returns the keys: that is a difference, not an error. */
+async function listGossipKeys(engine: Engine, stack: string, members: number) {
+  return await throughAgent(engine, stack, ({ rpc }) =>
+    poll(() => rpc.listKeys(members), {
+      until: (keys) => keys.answered >= keys.members,
+      attempts: keyAttempts,
+      interval: 0,
+    }),
+  ).catch((error: unknown) => {
+    if (!(error instanceof UserError)) throw error;
+    return undefined;
+  });
+}
+
+/**
+ * Finds the stack's Docker objects that are missing from its state; all of them if the state was lost.
+ *
+ * @returns a row for each object; the other states that created some of the objects; and the data volumes that outlived
+ * their app or the stack, which are not drift.
+ */
+export async function unrecorded(target: Stack): Promise<{
+  readonly rows: DriftRow[];
+  readonly others: FoundState[];
+  readonly kept: FoundVolume[];
+}> {
+  const { labels: ownerLabels, recorded } = ownerOf(target);
+  const isLost = !readRecordedState(target.resources).hasResources;
+  const labels = isLost ? labelsOf(currentProject(), target.stack) : ownerLabels;
+  const objects = await readObjects(labels, target.engines);
+  // A job's last run may be that of an earlier release.
+  const isJobRun = ({ labels }: Labelled) => !isLost && labels[roleLabel] === jobRole;
+  const isOfAgent = ({ id }: Labelled) =>
+    !isLost && target.engines.some(({ name }) => isWorkloadAgentVolume(labels, id, name));
+  const unknown = selectObjects(
+    objects,
+    (found) => !recorded.has(found.id) && !isJobRun(found) && !isOfAgent(found),
+  );
+  const isKept = keptVolumes(target);
+  const inUse = mountedVolumeNames(objects.containers).union(
+    new Set(recordedDataVolumes(target.resources)),
+  );
+  const leftovers = withoutVolumes(unknown, isKept);
+  // The state records an image by its name as well.
+  const lines = describeObjects(isLost ? leftovers : { ...leftovers, images: [] });
+  return {
+    rows: lines.map((what) => stateRow(what, "not in the state", "present")),
+    others: isLost
+      ? statesOfObjects(leftovers).filter(({ identity }) => identity !== ownerLabels[stateLabel])
+      : [],
+    kept: [
+      ...unknown.volumes.filter(({ name }) => isKept(name)),
+      ...(await unlabelledData(target)),
+    ].filter(({ name }) => !inUse.has(name)),
+  };
+}

@@ -1,0 +1,295 @@
+/** The rows of `npm run drift`: compares a stack's state with what is found, and with its configuration. */
+import { basename } from "node:path";
+import { isInOtherProgram } from "../../lib/pulumi/usage.ts";
+import {
+  configFile,
+  groupConfig,
+  hasTemplatesFile,
+  keyringPath,
+  templatesFile,
+  tokenPath,
+} from "../../lib/serf/config.ts";
+import { findEdition } from "../../lib/cluster/editions/volume.ts";
+import { keyringFile, sealedGeneration } from "../../lib/serf/keyring.ts";
+import { jobRole, roleLabel } from "../../lib/naming/labels.ts";
+import type { SwarmObservation } from "../../lib/cluster/swarm/convergence.ts";
+import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
+import { compareMembers, findUnexpectedMembers } from "../../lib/cluster/membership/compare.ts";
+import { peerName, type PeerStatus } from "../../lib/cluster/membership/peers.ts";
+import type { DeclaredState } from "../../lib/cluster/state/declared.ts";
+import type { TemplateProblem } from "../../lib/cluster/templates/report.ts";
+import type { KeyList } from "../../lib/serf/messages.ts";
+import {
+  compareSwarm,
+  type SwarmComparison,
+  type DeclaredService,
+} from "../../lib/cluster/swarm/members.ts";
+import { runningAgentContainers } from "../../lib/docker/found.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { CommandError } from "../../lib/system/run.ts";
+import { offlineVariable } from "../../lib/cluster/preflight/offline.ts";
+import { labelledResources } from "../../lib/cluster/state/ownResources.ts";
+import {
+  actionOf,
+  changedProperties,
+  isResource,
+  parsePreview,
+  partsOf,
+  type Preview,
+  type PreviewStep,
+  reasonOf,
+} from "../../lib/review/preview.ts";
+import { previewJson } from "../preview/preview.ts";
+import type { Stack } from "../stack/state.ts";
+
+export interface DriftRow {
+  readonly what: string;
+  /** What the configuration or the state says. */
+  readonly declared: string;
+  readonly found: string;
+  /** Where the difference was found. */
+  readonly side: "configuration" | "state" | "engine" | "membership";
+}
+
+const rowOf =
+  (side: DriftRow["side"]) =>
+  (what: string, declared: string, found: string): DriftRow => ({ what, declared, found, side });
+const configurationRow = rowOf("configuration");
+export const stateRow = rowOf("state");
+export const engineRow = rowOf("engine");
+const membershipRow = rowOf("membership");
+
+/** @param isHere whether the engine's host is this machine. */
+export function engineRows(
+  declared: DeclaredState,
+  snapshot: ObservedCluster,
+  isHere = true,
+): DriftRow[] {
+  const { inventory, drifted, host: agent, members = [] } = snapshot;
+  const rows: DriftRow[] = [];
+  const add = (...row: Parameters<typeof engineRow>) => rows.push(engineRow(...row));
+  for (const { id, name } of declared.containers) {
+    const what = `container ${name}`;
+    const actual = inventory.containers.find((item) => item.name === name);
+    // A job's container is stopped between scheduled runs.
+    const isRunningOrJob = actual?.isRunning || actual?.labels[roleLabel] === jobRole;
+    // An `up` that fails while members leave has not yet dropped those from the state that are gone.
+    const isLeaving =
+      declared.agents.has(name) && declared.expected?.every((member) => member.name !== name);
+    if (actual === undefined && isLeaving) continue;
+    if (actual === undefined) add(what, "running", "removed");
+    else if (!isRunningOrJob) add(what, "running", actual.state ?? "stopped");
+    else if (actual.id !== id) add(what, "running", "another container with that name");
+    else
+      for (const item of drifted?.get(name) ?? [])
+        add(`${what}: ${item.what}`, item.expected, item.found);
+  }
+  for (const { id, name, subnets } of declared.networks) {
+    const actual = inventory.networks.find((item) => item.id === id)?.subnets.join();
+    // Docker chooses the subnets of a network that only apps use.
+    const isSame = actual !== undefined && [actual, ""].includes(subnets.join());
+    if (!isSame) add(`network ${name}`, subnets.join(), actual ?? "removed");
+  }
+  const volumes = [...inventory.volumes.map(({ name }) => name), ...inventory.foreign.volumes];
+  for (const name of declared.volumes) {
+    if (!volumes.includes(name)) add(`volume ${name}`, "present", "removed");
+  }
+  const images = inventory.images.flatMap(({ names }) => names);
+  for (const name of declared.images) {
+    if (!images.includes(name)) add(`image ${name}`, "present", "removed");
+  }
+  if (declared.host !== undefined) {
+    const { name, generation } = declared.host;
+    const what = `host's agent ${name}`;
+    // Only the other members can tell whether a process on another machine is alive.
+    const isAliveRemotely =
+      !isHere && members.some((item) => item.name === name && item.status === "alive");
+    if (agent === undefined && !isAliveRemotely) add(what, "running", "dead");
+    else if (agent && agent.generation !== generation) add(what, "running", "another process");
+    else
+      for (const item of agent?.drift ?? [])
+        add(`${what}: ${item.what}`, item.expected, item.found);
+  }
+  for (const file of changedFiles(declared, snapshot)) {
+    add(`file ${file} in ${declared.storage!.volumes.config}`, "as written", "changed");
+  }
+  return rows;
+}
+
+/** The agents' files that were changed since they were written. */
+function changedFiles({ storage }: DeclaredState, { files }: ObservedCluster): string[] {
+  if (storage === undefined || files === undefined) return [];
+  const { generation, fleets, rpcToken, gossipKey } = storage;
+  if (sealedGeneration(files) === generation) return [];
+  const expectedFiles = fleets.map(({ group, place: placement, ...reloadableConfig }) => [
+    configFile(group),
+    groupConfig(reloadableConfig, rpcToken, placement),
+  ]);
+  expectedFiles.push(
+    ...fleets.filter(hasTemplatesFile).map(templatesFile),
+    [basename(tokenPath), rpcToken],
+    [basename(keyringPath), keyringFile([gossipKey])],
+  );
+  const changed = expectedFiles.flatMap(([name = "", content]) =>
+    files.get(name) === content ? [] : [name],
+  );
+  const { edition } = fleets[0]!;
+  if (edition && findEdition(files, edition) === undefined) changed.push("of handlerFolder");
+  // With no changed file, the seal is of another generation or covers a file that is not known here.
+  return changed.length > 0 ? changed : ["seal"];
+}
+
+/** Differences between the members now and those after the last `up`. */
+export function membershipRows(
+  declared: DeclaredState,
+  { members, inventory }: ObservedCluster,
+): DriftRow[] {
+  const { expected, host } = declared;
+  if (expected === undefined) return [];
+  if (members === undefined) {
+    return [membershipRow("the cluster", `${expected.length} members`, "no agent answers")];
+  }
+  const differences = compareMembers(expected, members).filter(
+    ({ problem }) => problem !== "unexpected",
+  );
+  // An `up` that failed the convergence check has created members that are not expected yet.
+  const created = [...declared.containers, ...inventory.containers, ...(host ? [host] : [])];
+  const ownNames = new Set(created.map(({ name }) => name));
+  const others = findUnexpectedMembers(members, expected).filter(
+    ({ name, status }) => !(ownNames.has(name) && status === "alive"),
+  );
+  const unjoined = runningAgentContainers(inventory.containers).filter(({ name }) =>
+    [...expected, ...members].every((member) => member.name !== name),
+  );
+  return [
+    ...differences.map(({ name, address, problem }) =>
+      membershipRow(
+        `member ${name}`,
+        problem === "wrong tags" ? "as declared" : `alive at ${address}`,
+        problem,
+      ),
+    ),
+    ...unjoined.map(({ name }) => membershipRow(`member ${name}`, "alive", "missing")),
+    ...others.map(({ name, address, status }) =>
+      ownNames.has(name)
+        ? membershipRow(`member ${name}`, `alive at ${address}`, status)
+        : membershipRow(`member ${name}`, "not of this stack", `${status} at ${address}`),
+    ),
+  ];
+}
+
+/** The peers that the seed cannot join. No `up` repairs that. */
+export function peerRows(peers: readonly PeerStatus[] = []): DriftRow[] {
+  return peers
+    .filter(({ status }) => status !== "joined")
+    .map((peer) => {
+      const { status, reason } = peer;
+      const found = reason === undefined ? status : `${status}: ${reason}`;
+      return membershipRow(`peer ${peerName(peer)}`, "joined", found);
+    });
+}
+
+export function templateRows(problems: readonly TemplateProblem[] = []): DriftRow[] {
+  return problems
+    .filter(({ kind }) => kind !== "overwritten")
+    .map(({ member, target, kind, reason }) =>
+      kind === "incomplete"
+        ? engineRow(`file ${target} in ${member}`, "complete", `leaves out ${reason}`)
+        : engineRow(`file ${target} in ${member}`, "up to date", reason),
+    );
+}
+
+/** Differences between the members' gossip keys and the one that the last `up` gave them. */
+export function keyRows(
+  { expected, storage }: DeclaredState,
+  { members, others = [] }: ObservedCluster,
+  keys?: KeyList,
+) {
+  if (expected === undefined || members === undefined) return [];
+  const { gossipKey = "" } = storage ?? {};
+  const count = keys?.keys.get(gossipKey) ?? 0;
+  const alive = members.filter(({ status }) => status === "alive").length;
+  const all = alive + others.filter(({ status }) => status === "alive").length;
+  const rows = [...(keys?.keys ?? [])]
+    .filter(([key]) => key !== gossipKey)
+    .map(([, memberCount]) =>
+      membershipRow("another gossip key", "on no member", `on ${memberCount} of ${all}`),
+    );
+  if (count >= alive) return rows;
+  const found = keys ? `on ${count}` : "unknown";
+  return [membershipRow("gossip key", `on all ${alive} members`, found), ...rows];
+}
+
+/** Differences between a Swarm's services and their tasks, and between the tasks and the members. */
+export function swarmRows(
+  observation: SwarmObservation,
+  apps: readonly DeclaredService[],
+): DriftRow[] {
+  const { expected, undeclared, swarm, views, error } = observation;
+  if (error !== undefined) return [engineRow("Swarm", "answering", error)];
+  const rows = serviceRows(observation);
+  const add = (...row: Parameters<typeof membershipRow>) => rows.push(membershipRow(...row));
+  for (const { view, error } of views) {
+    if (error !== undefined) add(`agent ${view.name}`, "answering", error);
+  }
+  const seen = views.find(({ error }) => error === undefined);
+  if (seen === undefined) add("members", "alive", "not seen");
+  for (const { name, problem } of seen?.differences ?? []) {
+    if (problem !== "unexpected") add(`member ${name}`, "alive", problem);
+  }
+  for (const { name, status } of findUnexpectedMembers(seen?.members ?? [], expected)) {
+    // An `up` that failed the convergence check has created services that are not declared yet.
+    const isNew = status === "alive" && undeclared.includes(name);
+    if (!isNew) add(`member ${name}`, "not expected", status);
+  }
+  return [...rows, ...serviceRows(compareSwarm(apps, swarm))];
+}
+
+function serviceRows({ refused, pending }: SwarmComparison): DriftRow[] {
+  return [...refused, ...pending].map(({ service, problem }) =>
+    engineRow(`service ${service}`, "as declared", problem),
+  );
+}
+
+/**
+ * @param refreshFlags the options that make Pulumi refresh each resource first. If empty, the state is assumed to be
+ * current.
+ */
+export async function plannedChanges({ stack, env }: Stack, refreshFlags: readonly string[]) {
+  const isRefreshed = refreshFlags.length > 0;
+  const variables = isRefreshed ? env : { ...env, [offlineVariable]: "true" };
+  const output = await previewJson({ stack, env: variables }, ...refreshFlags).catch(
+    (error: unknown) => {
+      if (!(error instanceof CommandError)) throw error;
+      throw new UserError(reasonOf(parsePreview(error.stdout), error.stderr || error.message));
+    },
+  );
+  const { steps = [] } = JSON.parse(output) as Preview;
+  return changesIn(
+    isInOtherProgram() ? ownSteps(steps, stack) : steps,
+    isRefreshed ? "different on the engine, or in the state" : "as the last `up` left it",
+  );
+}
+
+/** The steps of another program's preview that belong to a cluster. */
+export function ownSteps(steps: readonly PreviewStep[], cluster: string): PreviewStep[] {
+  const all = steps.map((step) => ({
+    ...step,
+    outputs: (step.newState ?? step.oldState)?.inputs ?? {},
+  }));
+  return labelledResources(all, cluster);
+}
+
+/** The resources that a preview would change. Components are left out: their resources are listed. */
+export function changesIn(steps: readonly PreviewStep[], found: string): DriftRow[] {
+  return steps.filter(isResource).flatMap((step) => {
+    const action = actionOf(step);
+    if (action === undefined || action === "same") return [];
+    const { type, name } = partsOf(step.urn);
+    const isNew = action === "create";
+    const properties = isNew ? [] : changedProperties(step);
+    const reasons = properties.length === 0 ? "" : `: ${properties.join(", ")}`;
+    const what = `${type.replace(/^.*:/, "")} ${name}`;
+    return configurationRow(what, `to be ${action}d${reasons}`, isNew ? "missing" : found);
+  });
+}

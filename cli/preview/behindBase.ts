@@ -1,0 +1,44 @@
+/** Tells a pull request's review that the stack has not yet received everything that is merged. */
+import { parseJson } from "../../lib/system/json.ts";
+import { run } from "../../lib/system/run.ts";
+import { affectedStacks } from "../../lib/review/affectedStacks.ts";
+import { proposedChange } from "../../lib/review/preview.ts";
+import { runPulumi } from "../stack/stack.ts";
+import type { Stack } from "../stack/state.ts";
+
+/** The fields used here of an entry of `pulumi stack history --json`. */
+interface Update {
+  readonly kind: string;
+  readonly result: string;
+  readonly environment?: Readonly<Record<string, string>> | null;
+}
+
+/** The caution for a stack that is behind the pull request's base. Empty if it is not, or if that is unknown. */
+export async function behindBaseCautions(target: Stack): Promise<string[]> {
+  if (proposedChange(process.env) === undefined || !target.exists) return [];
+  const deployed = await deployedCommit(target);
+  if (deployed === undefined || !(await isBehindBase(target.stack, deployed))) return [];
+  return [
+    `The stack is behind the base branch: its last successful deployment was of commit ${deployed.slice(0, 7)}. So ` +
+      "this review also shows changes that are already merged. If they are deployed before this pull request is merged, " +
+      "the review has to be repeated: choose Re-run all jobs.",
+  ];
+}
+
+/** Pulumi records the commit of every update, also of a plain `pulumi up`. */
+async function deployedCommit({ stack, env }: Stack): Promise<string | undefined> {
+  const args = ["stack", "history", "--json", "--page-size=50", "--stack", stack];
+  // A backend's read-only role may lack the history, which must not fail the review.
+  const updates = parseJson(await runPulumi(args, env).catch(() => "")) as Update[] | undefined;
+  const last = updates?.find(({ kind, result }) => kind === "update" && result === "succeeded");
+  const commit = last?.environment?.["git.head"] ?? "";
+  return /^[0-9a-f]{40,}$/.test(commit) ? commit : undefined;
+}
+
+/** False also if the checkout lacks the commit: it is shallow, or the stack was deployed from another branch. */
+export async function isBehindBase(stack: string, deployed: string): Promise<boolean> {
+  // GitHub checks out the commit that merges the pull request, whose first parent is the base.
+  const args = ["diff", "-z", "--name-only", "--no-renames", `${deployed}...HEAD^1`];
+  const changed = (await run("git", args).catch(() => "")).split("\0").filter(Boolean);
+  return affectedStacks([`Pulumi.${stack}.yaml`], changed).stacks.includes(stack);
+}

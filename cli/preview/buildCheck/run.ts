@@ -1,0 +1,95 @@
+/** `preview --build`: checks a stack's images on the docker client's engine, without its state or its secrets. */
+import { randomBytes } from "node:crypto";
+import { clientEngine } from "../../../lib/docker/engine.ts";
+import { removeImage } from "../../../lib/docker/images/build.ts";
+import { print } from "../../../lib/output/printable.ts";
+import { stackFileOf } from "../../../lib/pulumi/projectFiles.ts";
+import { labelsOf } from "../../../lib/naming/labels.ts";
+import { imageName, namesOf, project } from "../../../lib/naming/names.ts";
+import { unknownString } from "../../../lib/naming/resourceTypes.ts";
+import { markdownReport } from "../../../lib/review/markdown.ts";
+import { balancerGroup } from "../../../lib/settings/apps/groups.ts";
+import type { Settings } from "../../../lib/settings/types.ts";
+import {
+  imageConfig,
+  neededSecrets,
+  readProjectConfig,
+  readWrittenConfig,
+} from "../../../lib/settings/writtenConfig.ts";
+import { dockerTools } from "../../setup/toolchain.ts";
+import { parseStack } from "../../import/importedStack.ts";
+import { interruptible } from "../../stack/interruptible.ts";
+import { reviewWriter } from "../preview.ts";
+import { replacedImages } from "../../stack/engineOfStack.ts";
+import { type CheckContext, checkGroup, NotChecked } from "./images.ts";
+
+/** @returns the exit code. */
+export async function runBuildCheck(stack: string, markdown: string | undefined): Promise<number> {
+  const write = reviewWriter(markdown);
+  const context = await contextOf(readWithoutSecrets(stack));
+  const { engine, names, labels } = context;
+  const problems = await interruptible((signal) => findProblems(context, signal)).finally(() =>
+    // Without containers, this removes all images with the labels.
+    removeImage(engine, { image: imageName(names.prefix, "all"), labels }),
+  );
+  const unchecked = [...problems.keys()].filter((name) => problems.get(name) instanceof NotChecked);
+  const failed = [...problems.keys()].filter((name) => !unchecked.includes(name));
+  const sentences = [
+    failed.length > 0 &&
+      `This change cannot be deployed: the build check fails for ${failed.join(", ")}.`,
+    unchecked.length > 0 && `Images not checked: ${unchecked.join(", ")}.`,
+  ];
+  const verdict = sentences.filter(Boolean).join(" ") || "The build check passes.";
+  const messages = [...new Set([...problems.values()].map(({ message }) => message))];
+  print([...messages, verdict].join("\n\n"));
+  await write(markdownReport("Images of stack", stack, verdict, [], messages));
+  return failed.length > 0 ? 1 : 0;
+}
+
+function readWithoutSecrets(stack: string): Settings {
+  const settings = imageConfig({
+    ...readProjectConfig(),
+    ...readWrittenConfig(stackFileOf(stack)),
+  });
+  const secrets = new Map(neededSecrets(settings).map((name) => [name, unknownString]));
+  return parseStack(stack, { settings, secrets });
+}
+
+async function contextOf(settings: Settings): Promise<CheckContext> {
+  const engine = clientEngine();
+  const { env } = await dockerTools(engine, {
+    replaced: replacedImages((key) => settings[key] !== undefined),
+  });
+  process.env["PATH"] = env["PATH"];
+  const fallbacks = {
+    builderImage: env["SERF_BUILDER_IMAGE"] || undefined,
+    runtimeImage: env["SERF_RUNTIME_IMAGE"] || undefined,
+  };
+  // The stack itself may run on this engine, and so may another check.
+  const stack = `check-${randomBytes(6).toString("hex")}`;
+  return {
+    engine,
+    settings,
+    fallbacks,
+    names: namesOf(project, stack),
+    labels: labelsOf(project, stack),
+  };
+}
+
+/** By group. */
+async function findProblems(
+  context: CheckContext,
+  signal: AbortSignal,
+): Promise<Map<string, Error>> {
+  const problems = new Map<string, Error>();
+  const seed = { name: "seed", count: 1, tags: {}, image: {}, on: {} };
+  for (const group of [seed, ...context.settings.groups]) {
+    if (group.count === 0 || group.name === balancerGroup) continue;
+    print(`Checking ${group.name}`);
+    await checkGroup(context, group).catch((error: unknown) =>
+      problems.set(group.name, error as Error),
+    );
+    signal.throwIfAborted();
+  }
+  return problems;
+}

@@ -1,0 +1,38 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { interruptionVariable, requestInterruption } from "../../lib/system/interruption.ts";
+import { printNote } from "../../lib/output/printable.ts";
+import { summarizeNames } from "../../lib/serf/members.ts";
+import { defaultOutput, type ProgramOutput, pulumi } from "./stack.ts";
+
+/**
+ * Runs an `up` in which the first signal finishes the members that are under way. Pulumi must not read from the terminal
+ * then, where it would take Ctrl-C itself. So it prints a line for each change instead of its tree.
+ */
+export async function interruptibleUp(
+  args: readonly string[],
+  env: NodeJS.ProcessEnv,
+  { stdio, ...output }: ProgramOutput = defaultOutput(),
+): Promise<number> {
+  const folder = await mkdtemp(join(tmpdir(), "serf-up-"));
+  let isFirst = true;
+  const signalled = () => {
+    const underWay = isFirst ? requestInterruption(folder) : [];
+    isFirst = false;
+    if (underWay.length === 0) return false;
+    printNote(`\nFinishing ${summarizeNames(underWay)} first. Press Ctrl-C again to stop at once.`);
+    return true;
+  };
+  const [, stdout = "inherit", stderr = "inherit"] = Array.isArray(stdio) ? stdio : [];
+  const hasColors = stdout === "inherit" && process.stdout.isTTY && process.stdout.hasColors();
+  try {
+    return await pulumi(
+      [...args, ...(hasColors ? ["--color", "always"] : [])],
+      { ...env, [interruptionVariable]: folder },
+      { ...output, stdio: ["ignore", stdout, stderr], signalled },
+    );
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}

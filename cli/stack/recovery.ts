@@ -1,0 +1,86 @@
+/** Cleans up after an interrupted run, so that the next one can work. */
+import { existsSync, readFileSync } from "node:fs";
+import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { project } from "../../lib/naming/names.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { print } from "../../lib/output/printable.ts";
+import { withOrganization } from "../../lib/pulumi/organization.ts";
+import { ownFolder } from "../../lib/pulumi/ownFolder.ts";
+import { pause } from "../../lib/system/run.ts";
+import { startTimeOf } from "../../lib/system/startTime.mjs";
+import { runPulumi } from "./stack.ts";
+import { editDeployment, type Stack } from "./state.ts";
+import { hasEmbeddedBackend, removeCopies } from "./stateFiles.ts";
+import { keepingSelection } from "./workspace.ts";
+
+/** A file that exists while an `up` is running. If the `up` fails or is killed, the file stays. */
+export function unfinishedMark(stack: string): string {
+  return join(ownFolder, "unfinished", withOrganization(stack).replace("/", "."));
+}
+
+export async function begin(stack: string): Promise<void> {
+  await mkdir(join(ownFolder, "unfinished"), { recursive: true });
+  await writeFile(unfinishedMark(stack), "");
+}
+
+export async function finish(stack: string): Promise<void> {
+  await rm(unfinishedMark(stack), { force: true });
+}
+
+/**
+ * Releases the lock of a run that died, and clears its pending operations: the program detects leftovers itself, and
+ * Pulumi would warn in every later run. Only the embedded backend reveals which process holds a lock.
+ */
+export async function recover(target: Stack): Promise<void> {
+  const { stack, env, exists, isInterrupted } = target;
+  if (!exists || !hasEmbeddedBackend(env)) return;
+  if ((await staleLocks(stack)).length > 0) {
+    print(`Releasing the lock of an earlier run on stack ${stack} that was interrupted.`);
+    await runPulumi(["cancel", "--yes", "--stack", stack], env);
+  }
+  if (isInterrupted) await editDeployment(target, () => ({ pending_operations: [] }));
+}
+
+/**
+ * Removes an empty stack from the embedded backend, whose users did not create the stack explicitly either. Returns
+ * whether the stack was removed.
+ */
+export async function forget({ stack, env }: Stack): Promise<boolean> {
+  if (!hasEmbeddedBackend(env)) return false;
+  // --force is needed because a rejected `up` leaves Pulumi's own resources, such as the provider.
+  const flags = ["--yes", "--preserve-config", "--force"];
+  const remove = () => runPulumi(["stack", "rm", ...flags, "--stack", stack], env);
+  await keepingSelection(stack, env, remove);
+  await removeCopies(stack);
+  return true;
+}
+
+/** Returns the stack's lock files in Pulumi's file backend. Throws if a process that holds a lock is still running. */
+export async function staleLocks(stack: string): Promise<string[]> {
+  const folder = join(ownFolder, "state", ".pulumi", "locks", "organization", project, stack);
+  const files = (await readdir(folder).catch(() => [])).map((name) => join(folder, name));
+  for (const file of files) {
+    const { pid } = await readLockFile(file);
+    if (pid !== undefined && isPulumi(pid)) {
+      throw new UserError(
+        `Another run (process ${pid}) is working on stack ${stack}. Wait until it ends and try again.`,
+      );
+    }
+  }
+  return files;
+}
+
+/** Reads a Pulumi lock file. The file is briefly empty, and stays empty if the host loses power at that moment. */
+async function readLockFile(lock: string): Promise<{ readonly pid?: number }> {
+  const read = () => readFile(lock, "utf8").catch(() => "{}");
+  const text = (await read()) || (await pause(100).then(read)) || "{}";
+  return JSON.parse(text) as { readonly pid?: number };
+}
+
+/** Whether a process that may hold a lock is running. The pid of a dead run may belong to another program. */
+function isPulumi(pid: number): boolean {
+  if (startTimeOf(pid) === undefined) return false;
+  const file = `/proc/${pid}/cmdline`;
+  return !existsSync(file) || readFileSync(file, "utf8").includes("pulumi");
+}

@@ -1,0 +1,159 @@
+/** A stack's configuration, as Pulumi reads it: the stack's file, with the defaults of Pulumi.yaml. */
+import { statSync } from "node:fs";
+import { mkdir, rm } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import type { EngineHost, NamedEngine } from "../../lib/docker/host.ts";
+import { project } from "../../lib/naming/names.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { ownFolder } from "../../lib/pulumi/ownFolder.ts";
+import { stackFileOf } from "../../lib/pulumi/projectFiles.ts";
+import type { AppGroup } from "../../lib/settings/apps/groups.ts";
+import { configSizeError } from "../../lib/settings/configSize.ts";
+import { maxExecBytes } from "../../lib/settings/program/program.ts";
+import { providerEngine, providerEngineKeys } from "../../lib/settings/providerEngine.ts";
+import { readGroups } from "../../lib/settings/readGroups.ts";
+import { configuredEngines, SettingsError } from "../../lib/settings/settings.ts";
+import { stackFileErrors } from "../../lib/settings/stackFile.ts";
+import { SettingsReader } from "../../lib/settings/values/reader.ts";
+import { cachedConfig } from "./configCache.ts";
+import { needsSalt, replaceFile } from "./salt.ts";
+import { failedWith, isNoStack, reasonIn, runPulumi } from "./stack.ts";
+
+export class StackSettings {
+  readonly #values: ConfigValues;
+
+  constructor(values: ConfigValues) {
+    this.#values = values;
+  }
+
+  /** A setting's value; undefined when it is not set or empty, which Pulumi does not distinguish. */
+  value(key: string): string | undefined {
+    return this.#values[`${project}:${key}`]?.value || undefined;
+  }
+
+  /** The settings with the engine in `docker:context` or `docker:host`, where the Pulumi program uses those. */
+  async withProviderEngine(
+    readDeployed: () => Promise<EngineHost | undefined>,
+  ): Promise<StackSettings> {
+    const { values } = await providerEngine((key) => this.#values[key]?.value, readDeployed);
+    const added = Object.entries(values).map(
+      ([key, value]) => [`${project}:${key}`, { value }] as const,
+    );
+    return new StackSettings({ ...this.#values, ...Object.fromEntries(added) });
+  }
+
+  /** Whether a setting is set, as plain text or as a secret. */
+  isSet(key: string): boolean {
+    return this.#values[`${project}:${key}`]?.secret === true || this.value(key) !== undefined;
+  }
+
+  /** Whether the cluster has a balancer; without one, Pulumi's value is the default, an empty map. */
+  get hasBalancer(): boolean {
+    return ![undefined, "{}"].includes(this.value("balancer"));
+  }
+
+  /** Whether the balancer answers every request with its maintenance page. The Pulumi program reports invalid values. */
+  get isUnderMaintenance(): boolean {
+    return /"maintenance": ?"?true\b/.test(this.value("balancer") ?? "");
+  }
+
+  /** The valid entries of the setting `engines`. */
+  get engines(): readonly NamedEngine[] {
+    return configuredEngines({ engines: this.value("engines") ?? "" });
+  }
+
+  /** The configured groups. An invalid setting has its default; the Pulumi program reports it. */
+  get groups(): readonly AppGroup[] {
+    return readGroups(new SettingsReader({ groups: this.value("groups") }), "groups");
+  }
+
+  /** Whether a switch is on. An invalid value counts as on, the safe side; the Pulumi program reports it. */
+  wants(key: "protect" | "retainData"): boolean {
+    return (this.value(key) ?? "false") !== "false";
+  }
+}
+
+/** The output of `pulumi config --json`. A secret has a value only with `--show-secrets`. */
+type ConfigValues = Readonly<
+  Record<string, { readonly value?: string; readonly secret?: boolean }>
+>;
+
+/** The settings whose values the commands need, even when they are secrets. */
+const requiredKeys = ["dockerHost", "dockerCertPath", "protect", "retainData", "keyRotation"]
+  .map((key) => `${project}:${key}`)
+  .concat(providerEngineKeys, "docker:certPath");
+
+/** Asks Pulumi for the configuration of a stack, which need not exist. */
+export async function readSettings(stack: string, env: NodeJS.ProcessEnv): Promise<StackSettings> {
+  const errors = stackFileErrors(stackFileOf(stack));
+  if (errors.length > 0) throw new SettingsError(errors);
+  const values = await cachedConfig(stack, env, () => readConfig(stack, env));
+  const hasRequiredSecret = requiredKeys.some((key) => values[key]?.secret);
+  return new StackSettings(
+    hasRequiredSecret ? await readConfig(stack, env, "--show-secrets") : values,
+  );
+}
+
+/** Refuses a configuration with which Pulumi cannot start the program. */
+export async function refuseLargeConfig(stack: string, env: NodeJS.ProcessEnv): Promise<void> {
+  if (!mayBeTooLarge(stackFileOf(stack))) return;
+  const values = Object.entries(await readConfig(stack, env, "--show-secrets"));
+  const error = configSizeError(
+    Object.fromEntries(values.map(([key, { value = "" }]) => [key, value])),
+  );
+  if (error !== undefined) throw new UserError(error);
+}
+
+/** Spares most stacks a run of Pulumi. Escapes make a value at most seven times as long as it is in the file. */
+export function mayBeTooLarge(file: string): boolean {
+  return (statSync(file, { throwIfNoEntry: false })?.size ?? 0) > maxExecBytes / 8;
+}
+
+async function readConfig(
+  stack: string,
+  env: NodeJS.ProcessEnv,
+  ...flags: readonly string[]
+): Promise<ConfigValues> {
+  const args = ["config", "--json", ...flags, "--stack", stack];
+  try {
+    const text = await runPulumi(args, env).catch(async (error: unknown) => {
+      if (!isNoStack(error)) throw error;
+      return await runPulumi(args, await scratchBackend(stack, env));
+    });
+    return JSON.parse(text) as ConfigValues;
+  } catch (error) {
+    const reason = reasonIn(error);
+    // Pulumi does not name the file.
+    const [, yamlError] = /invalid YAML file: yaml: (.*)/.exec(reason) ?? [];
+    throw new UserError(
+      yamlError === undefined
+        ? `Pulumi cannot read the configuration of stack ${stack}: ${reason}`
+        : `${stackFileOf(stack)} is not YAML: ${yamlError}`,
+    );
+  }
+}
+
+/**
+ * A backend with an empty stack of that name. Pulumi reads the configuration of a stack only if its backend has
+ * the stack; this one serves for stacks that do not exist yet.
+ */
+export async function scratchBackend(
+  stack: string,
+  env: NodeJS.ProcessEnv,
+): Promise<NodeJS.ProcessEnv> {
+  const folder = resolve(ownFolder, "scratch");
+  await mkdir(join(folder, "state"), { recursive: true });
+  await replaceFile(join(folder, "Pulumi.yaml"), `name: ${project}\nruntime: nodejs\n`);
+  // A run that was killed leaves its lock. Nothing here needs one: nothing is ever deployed.
+  await rm(join(folder, "state", ".pulumi", "locks"), { recursive: true, force: true });
+  const backend = { ...env, PULUMI_BACKEND_URL: pathToFileURL(join(folder, "state")).href };
+  const ownPassphrase = { ...backend, PULUMI_CONFIG_PASSPHRASE: "" };
+  // Created in that folder, since Pulumi writes the passphrase's salt next to its Pulumi.yaml.
+  const init = ["stack", "init", stack, "--no-select", "--cwd", folder];
+  await runPulumi(init, ownPassphrase).catch((error: unknown) => {
+    if (!failedWith(error, /already exists/)) throw error;
+  });
+  // Encrypted values need the user's passphrase. Without them, Pulumi uses the scratch state's salt.
+  return needsSalt(stackFileOf(stack)) ? backend : ownPassphrase;
+}

@@ -1,0 +1,37 @@
+import { expect, test } from "vitest";
+import { withImages } from "../../../../cli/rollback/pins.ts";
+
+test("an image replaces the build, which stays as a comment, and the rest of the file is kept", () => {
+  const text = `# The shop
+config:
+  serf:groups:
+    web:
+      count: 2
+      app:
+        build: ./web
+        port: 80 # nginx
+    db: { count: 1, app: { image: "db:18" } }
+`;
+  expect(withImages(text, { web: "serf-dev:web-0123" }, "FILE")).toBe(
+    text.replace("build: ./web", 'image: serf-dev:web-0123 # rolled back from build: "./web"'),
+  );
+});
+
+test.each([
+  ["is an alias", "web: { app: &app { build: . } }\n    worker: { app: *app }", "worker"],
+  [
+    "has an anchor that another app uses",
+    "web: { app: &app { build: . } }\n    worker: { app: *app }",
+    "web",
+  ],
+  [
+    "merges its build",
+    "web: { app: &app { build: . } }\n    worker: { app: { <<: *app } }",
+    "worker",
+  ],
+  ["is missing", "web: { app: { build: . } }", "worker"],
+])("a file is not changed if the app %s", (_, groups, group) => {
+  expect(() =>
+    withImages(`config:\n  groups:\n    ${groups}\n`, { [group]: "old" }, "FILE"),
+  ).toThrow("--write cannot change FILE");
+});

@@ -1,0 +1,67 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { forget, recover } from "../../../../cli/stack/recovery.ts";
+import { runPulumi } from "../../../../cli/stack/stack.ts";
+import { stackWith } from "../../../support/invoke.ts";
+import { FakeEngine } from "../../support/fakeEngine.ts";
+import { temporaryFolder } from "../../support/temporaryFolder.ts";
+
+const own = vi.hoisted(() => ({ ownFolder: "/nonexistent" }));
+
+vi.mock("../../../../lib/pulumi/ownFolder.ts", () => own);
+vi.mock(import("../../../../cli/stack/stack.ts"));
+
+beforeEach(() => {
+  own.ownFolder = temporaryFolder();
+  vi.mocked(runPulumi).mockClear();
+  vi.spyOn(console, "log").mockReturnValue();
+});
+
+afterEach(() => vi.restoreAllMocks());
+
+function stackIn(backend = pathToFileURL(join(own.ownFolder, "state")).href) {
+  return { ...stackWith({ engines: [new FakeEngine()] }), env: { PULUMI_BACKEND_URL: backend } };
+}
+
+/** Starts a process that looks like Pulumi, and holds the stack's lock. */
+async function startHolder() {
+  const script = "console.log(); setTimeout(() => {}, 60_000)";
+  const holder = spawn(process.execPath, ["-e", script, "pulumi"]);
+  onTestFinished(() => void holder.kill());
+  // At the event "spawn", the kernel may not have given the process its command line yet.
+  await once(holder.stdout, "data");
+  const folder = join(own.ownFolder, "state/.pulumi/locks/organization/serf/test");
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, "lock.json"), JSON.stringify({ pid: holder.pid }));
+  return holder;
+}
+
+test("a lock is released only when its run has died, since two runs would overwrite each other's state", async () => {
+  const holder = await startHolder();
+  await expect(recover(stackIn())).rejects.toThrow(
+    `Another run (process ${holder.pid!}) is working on stack test.`,
+  );
+  expect(runPulumi).not.toHaveBeenCalled();
+  holder.kill();
+  await once(holder, "exit");
+  await recover(stackIn());
+  expect(vi.mocked(runPulumi).mock.calls).toMatchObject([
+    [["cancel", "--yes", "--stack", "test"], {}],
+  ]);
+});
+
+test("in a backend of the user's, no run is cancelled and no stack is removed", async () => {
+  const stack = { ...stackIn("s3://team"), isInterrupted: true };
+  await recover(stack);
+  expect(await forget(stack)).toBe(false);
+  expect(runPulumi).not.toHaveBeenCalled();
+});
+
+test("a stack that is removed from the embedded backend keeps its configuration file", async () => {
+  expect(await forget(stackIn())).toBe(true);
+  expect(vi.mocked(runPulumi).mock.calls[0]![0]).toContain("--preserve-config");
+});

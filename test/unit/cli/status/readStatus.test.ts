@@ -1,0 +1,58 @@
+import { expect, test, vi } from "vitest";
+import { StackSettings } from "../../../../cli/stack/settings.ts";
+import type { Stack } from "../../../../cli/stack/state.ts";
+import { readStatus } from "../../../../cli/status/readStatus.ts";
+import { onlyEngine } from "../../support/engines.ts";
+
+const balancer = (name: string) => ({ name, engine: onlyEngine });
+
+vi.mock("../../../../cli/drift/topology.ts", () => ({
+  topologyOf: () => ({
+    isComplete: true,
+    inspect: () =>
+      Promise.resolve({
+        expected: [],
+        members: [],
+        containers: [],
+        views: [],
+        balancers: ["one", "two", "three", "hung", "new", "outdated"].map(balancer),
+        faults: [],
+      }),
+    readReleases: () => Promise.resolve({}),
+    listVolumes: () => Promise.resolve([]),
+  }),
+}));
+
+vi.mock("../../../../lib/apps/balancer/control.ts", () => {
+  const server = { backend: "web", member: "web-1", address: "10.0.0.9", port: 80, check: "" };
+  const servers = [{ ...server, status: "down", sessions: 0, rate: 2, failed: 0 }];
+  const serving = { isConfigured: true, servers, connections: { open: 1, most: 10 } };
+  const statuses: Record<string, object> = {
+    one: serving,
+    three: serving,
+    hung: { isConfigured: true, failure: "HAProxy does not answer" },
+    new: { isConfigured: false },
+    outdated: { isConfigured: true },
+  };
+  return {
+    balancerStatus: (_: unknown, name: string) =>
+      name in statuses ? Promise.resolve(statuses[name]) : Promise.reject(new Error("no answer")),
+  };
+});
+
+test("the balancers' reports are merged, and a balancer that serves nothing is named", async () => {
+  expect(
+    await readStatus({
+      resources: [],
+      settings: new StackSettings({}),
+      engine: onlyEngine,
+      engines: [onlyEngine],
+    } as unknown as Stack),
+  ).toMatchObject({
+    silent: ["two", "hung", "new"],
+    unconfigured: ["new"],
+    waiting: [{ member: "web-1", rate: 4 }],
+    connections: { open: 2, most: 20 },
+    certificates: undefined,
+  });
+});
