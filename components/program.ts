@@ -11,22 +11,22 @@ import {
   type DeclaredMembers,
   type DeclareOnContainers,
 } from "./cluster/topology.ts";
-import { allOrNothing } from "./stack/allOrNothing.ts";
-import { type Cluster, stackCluster } from "./stack/cluster.ts";
-import { explicitAddress, linkEngine } from "./stack/engineLink.ts";
-import { resolveOwner, readClusterState } from "./stack/identity.ts";
-import { runError } from "./stack/inputError.ts";
-import { keepOutputs } from "./stack/keptOutputs.ts";
-import type { LayerFactory } from "./stack/layer.ts";
-import { loadSettings } from "./stack/loadSettings.ts";
-import type { DeclaredCluster, StackOutputs } from "./stack/outputs.ts";
-import { planStack } from "./stack/plan.ts";
-import { withProviderEngine } from "./stack/providerEngine.ts";
-import { removeUnrecordedObjects } from "./stack/reconcile.ts";
-import type { StackPlan } from "./stack/stackPlan.ts";
-import type { Topology } from "./stack/topology.ts";
-import { UpLock } from "./stack/upLock.ts";
-import { withUserTasks } from "./stack/userResources.ts";
+import { allOrNothing } from "./rollout/allOrNothing.ts";
+import { type Cluster, stackCluster } from "./runtime/cluster.ts";
+import { explicitAddress, linkEngine } from "./planning/engine/engineLink.ts";
+import { resolveOwner, readClusterState } from "./runtime/identity.ts";
+import { runError } from "./runtime/inputError.ts";
+import { keepOutputs } from "./runtime/keptOutputs.ts";
+import type { LayerFactory } from "./planning/model/layer.ts";
+import { loadSettings } from "./planning/loadSettings.ts";
+import type { DeclaredCluster, StackOutputs } from "./runtime/outputs.ts";
+import { planStack } from "./planning/plan.ts";
+import { withProviderEngine } from "./planning/engine/providerEngine.ts";
+import { removeUnrecordedObjects } from "./planning/reconcile.ts";
+import type { StackPlan } from "./planning/model/stackPlan.ts";
+import type { Topology } from "./planning/model/topology.ts";
+import { UpLock } from "./rollout/upLock.ts";
+import { withUserTasks } from "./rollout/userResources.ts";
 import { type DeclareOnServices, serviceTopology } from "./swarm/topology.ts";
 
 /** What is built on top of the cluster. */

@@ -17,10 +17,10 @@ import { appServiceType } from "../../lib/naming/resourceTypes.ts";
 import { secretsOf } from "../../lib/settings/program/usedSecrets.ts";
 import type { ImageEngine } from "../cluster/pulledImage.ts";
 import { encryptedOutputs, secretIf } from "../cluster/userContainer.ts";
-import { knownValue } from "../stack/outputValues.ts";
-import { readImageFolders, refuseLosses } from "../stack/dataChecks.ts";
-import { isUnitTest } from "../stack/runMode.ts";
-import { runScript } from "../stack/runScript.ts";
+import { knownValue } from "../runtime/outputValues.ts";
+import { readImageFolders, refuseLosses } from "../planning/checks/dataChecks.ts";
+import { isUnitTest } from "../runtime/runMode.ts";
+import { runScript } from "../runtime/runScript.ts";
 import { declareConfig, type SwarmSecret } from "../swarm/files.ts";
 import { declareServiceImage } from "./appImages.ts";
 

@@ -3,7 +3,7 @@ import { checkedApp } from "../../lib/apps/startCheck.ts";
 import type { AppPlan } from "../../lib/apps/plan/app.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { checkStart } from "../cluster/userContainer.ts";
-import { knownValue } from "../stack/outputValues.ts";
+import { knownValue } from "../runtime/outputValues.ts";
 import { warnOfUnheededCheck } from "./healthCheckArgs.ts";
 
 /** The ID of an app's image on an engine, once the app's new containers are known to be able to start in it. */

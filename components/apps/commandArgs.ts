@@ -16,8 +16,8 @@ import type { Engine } from "../../lib/docker/engine.ts";
 import { specLabel } from "../../lib/naming/labels.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
 import { secretIf } from "../cluster/userContainer.ts";
-import { runError } from "../stack/inputError.ts";
-import { isUnitTest } from "../stack/runMode.ts";
+import { runError } from "../runtime/inputError.ts";
+import { isUnitTest } from "../runtime/runMode.ts";
 
 export interface ShellCheck {
   /** Whether the image of new containers has a shell. A preview assumes so; see `lib/apps/shellCheck.ts`. */

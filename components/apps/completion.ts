@@ -9,8 +9,8 @@ import { findUnhealthy } from "../../lib/apps/siteHealth.ts";
 import { findServiceFailure, type ServiceTraffic } from "../../lib/apps/serviceTraffic.ts";
 import type { Engine, Engines } from "../../lib/docker/engine.ts";
 import type { Stored } from "../../lib/docker/storedEngines.ts";
-import { knownValue } from "../stack/outputValues.ts";
-import { isReadOnlyRun, isUnitTest } from "../stack/runMode.ts";
+import { knownValue } from "../runtime/outputValues.ts";
+import { isReadOnlyRun, isUnitTest } from "../runtime/runMode.ts";
 
 /**
  * Fails unless the declared containers are released. Pulumi deletes nothing if the program fails, so the previous

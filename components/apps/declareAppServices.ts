@@ -9,7 +9,7 @@ import { appServiceName } from "../../lib/naming/names.ts";
 import { secretsOf } from "../../lib/settings/program/usedSecrets.ts";
 import type { App } from "../../lib/settings/apps/app.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
-import { optionsAfter } from "../stack/stackPlan.ts";
+import { optionsAfter } from "../planning/model/stackPlan.ts";
 import type { SwarmBase, SwarmLayer } from "../swarm/declareServices.ts";
 import type { SwarmSecret } from "../swarm/files.ts";
 import { serviceAuth } from "../swarm/registryLogin.ts";

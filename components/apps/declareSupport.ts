@@ -11,7 +11,7 @@ import { perEngineName, proxyId, proxyImage, serviceName } from "../../lib/namin
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import type { StackEngine, StackEngines } from "../cluster/engines.ts";
 import type { Images } from "../cluster/images.ts";
-import { optionsAfter } from "../stack/stackPlan.ts";
+import { optionsAfter } from "../planning/model/stackPlan.ts";
 import { GroupProxies, type GroupProxiesArgs } from "./groupProxies.ts";
 import type { AppsPlan } from "./layer.ts";
 import { PortProxies } from "./portProxies.ts";

@@ -9,7 +9,7 @@ import { storedEngine, storedVariables } from "../../lib/docker/storedEngines.ts
 import { proxyRole } from "../../lib/naming/labels.ts";
 import { perEngineName } from "../../lib/naming/names.ts";
 import type { PublishedPort } from "../../lib/settings/program/publishedPorts.ts";
-import { runScript, type ScriptInput } from "../stack/runScript.ts";
+import { runScript, type ScriptInput } from "../runtime/runScript.ts";
 import { declareAppImage } from "./appImages.ts";
 import { supportArgs, type SupportContainer } from "./supportContainer.ts";
 

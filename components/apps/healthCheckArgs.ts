@@ -15,9 +15,9 @@ import type { Engine } from "../../lib/docker/engine.ts";
 import { unknownString } from "../../lib/naming/resourceTypes.ts";
 import type { App } from "../../lib/settings/apps/app.ts";
 import { noCheck } from "../../lib/settings/program/commands.ts";
-import { knownValue } from "../stack/outputValues.ts";
-import { warn } from "../stack/preflight.ts";
-import { isUnitTest } from "../stack/runMode.ts";
+import { knownValue } from "../runtime/outputValues.ts";
+import { warn } from "../planning/checks/preflight.ts";
+import { isUnitTest } from "../runtime/runMode.ts";
 
 interface CheckContext {
   readonly plan: Pick<AppPlan, "app">;

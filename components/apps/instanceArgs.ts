@@ -29,8 +29,8 @@ import {
 } from "../../lib/naming/labels.ts";
 import { hostFoldersOf } from "../../lib/settings/apps/mounts.ts";
 import { envArgs, uploadArgs } from "../cluster/userContainer.ts";
-import { checkedMounts, readImageFolders } from "../stack/dataChecks.ts";
-import { isUnitTest } from "../stack/runMode.ts";
+import { checkedMounts, readImageFolders } from "../planning/checks/dataChecks.ts";
+import { isUnitTest } from "../runtime/runMode.ts";
 import type { MountedVolume } from "./appVolumes.ts";
 import { commandArgs, type ShellCheck } from "./commandArgs.ts";
 import { containerOptionArgs } from "./containerOptions.ts";

@@ -32,14 +32,14 @@ import type { Inventory } from "../../lib/docker/found.ts";
 import { wantedPorts } from "../../lib/settings/apps/ports.ts";
 import { appNotes, appWarnings, lostRouteErrors } from "../../lib/settings/apps/rules.ts";
 import type { Settings } from "../../lib/settings/types.ts";
-import { chooseBaseImage } from "../stack/baseImages.ts";
-import { checkData, refuseLosses } from "../stack/dataChecks.ts";
-import type { Layer, LayerInput } from "../stack/layer.ts";
-import { claimPorts } from "../stack/portClaims.ts";
-import { refuse, warn } from "../stack/preflight.ts";
-import { isRefreshOrDestroy } from "../stack/runMode.ts";
-import { isReadOnlyRun, savedPlan } from "../stack/runMode.ts";
-import type { StackPlan } from "../stack/stackPlan.ts";
+import { chooseBaseImage } from "../planning/images/baseImages.ts";
+import { checkData, refuseLosses } from "../planning/checks/dataChecks.ts";
+import type { Layer, LayerInput } from "../planning/model/layer.ts";
+import { claimPorts } from "../planning/checks/portClaims.ts";
+import { refuse, warn } from "../planning/checks/preflight.ts";
+import { isRefreshOrDestroy } from "../runtime/runMode.ts";
+import { isReadOnlyRun, savedPlan } from "../runtime/runMode.ts";
+import type { StackPlan } from "../planning/model/stackPlan.ts";
 import { checkPinnedTags, refreshTags } from "./refreshTags.ts";
 import {
   findCapabilityErrors,

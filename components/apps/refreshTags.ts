@@ -6,7 +6,7 @@ import { engineNamed } from "../../lib/docker/engine.ts";
 import { findImage } from "../../lib/docker/images/pull.ts";
 import type { ResolvedTag } from "../../lib/docker/images/tags.ts";
 import type { Agents } from "../../lib/cluster/plan/agents.ts";
-import { checkPin, refreshTag } from "../stack/refreshTag.ts";
+import { checkPin, refreshTag } from "../planning/images/refreshTag.ts";
 
 /**
  * The apps' part of `reconcile`.

@@ -2,7 +2,7 @@ import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import type { ReleaseInput } from "../../lib/apps/release/input.ts";
 import type { Stored } from "../../lib/docker/storedEngines.ts";
-import { runScript } from "../stack/runScript.ts";
+import { runScript } from "../runtime/runScript.ts";
 
 export interface ReleaseArgs {
   /** The apps, the balancers and the engines. */

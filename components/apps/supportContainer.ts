@@ -9,7 +9,7 @@ import {
   roleLabel,
 } from "../../lib/naming/labels.ts";
 import { logging } from "../../lib/serf/config.ts";
-import type { StackPlan } from "../stack/stackPlan.ts";
+import type { StackPlan } from "../planning/model/stackPlan.ts";
 import type { ImageEngine } from "../cluster/pulledImage.ts";
 
 export interface SupportContainer {

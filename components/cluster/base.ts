@@ -4,7 +4,7 @@ import { replacedMembers } from "../../lib/cluster/rollout/plan.ts";
 import { checkExtraJoiners, extraGroupSettings } from "../../lib/cluster/plan/extraJoiners.ts";
 import { leaveQueueOf } from "../../lib/cluster/rollout/plan.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
-import { unlessRolling, type StackPlan } from "../stack/stackPlan.ts";
+import { unlessRolling, type StackPlan } from "../planning/model/stackPlan.ts";
 import { ClusterNetwork } from "./clusterNetwork.ts";
 import { declareWorkloadVolumes, imageMountsOf } from "./dataVolumes.ts";
 import { declareEngines, type StackEngines } from "./engines.ts";

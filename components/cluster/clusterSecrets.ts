@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { clusterSecretsType } from "../../lib/naming/resourceTypes.ts";
 import { noKey } from "../../lib/serf/keyring.ts";
-import { runScript, type ScriptOutput } from "../stack/runScript.ts";
+import { runScript, type ScriptOutput } from "../runtime/runScript.ts";
 
 export interface ClusterSecretsArgs {
   /** A new number generates a new gossip key. */

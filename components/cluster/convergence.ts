@@ -3,7 +3,7 @@ import type { StoredConvergenceInput } from "../../lib/cluster/membership/conver
 import { asListed } from "../../lib/cluster/membership/own.ts";
 import { convergenceType } from "../../lib/naming/resourceTypes.ts";
 import type { ExpectedMember, Member } from "../../lib/serf/members.ts";
-import { type ScriptOutput, type ScriptInput, ScriptComponent } from "../stack/runScript.ts";
+import { type ScriptOutput, type ScriptInput, ScriptComponent } from "../runtime/runScript.ts";
 
 export interface ConvergenceArgs {
   /** The members that must be alive. */

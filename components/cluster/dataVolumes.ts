@@ -10,9 +10,9 @@ import { keepsContainer } from "../../lib/cluster/rollout/plan.ts";
 import type { Mount } from "../../lib/docker/mounts.ts";
 import { labelList } from "../../lib/naming/labels.ts";
 import { appType } from "../../lib/naming/resourceTypes.ts";
-import { knownValue } from "../stack/outputValues.ts";
-import { isUnitTest } from "../stack/runMode.ts";
-import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
+import { knownValue } from "../runtime/outputValues.ts";
+import { isUnitTest } from "../runtime/runMode.ts";
+import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
 import type { StackEngines } from "./engines.ts";
 import type { Images } from "./images.ts";
 

@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { EngineRosterInput, EngineRosterResult } from "../../lib/cluster/containers/guests.ts";
 import type { NamedEngine } from "../../lib/docker/host.ts";
 import type { Labels } from "../../lib/naming/labels.ts";
-import { ScriptComponent } from "../stack/runScript.ts";
+import { ScriptComponent } from "../runtime/runScript.ts";
 
 export interface EngineRosterArgs {
   /** The engines that are currently configured. */

@@ -2,9 +2,9 @@ import * as pulumi from "@pulumi/pulumi";
 import { hostAgentType } from "../../lib/naming/resourceTypes.ts";
 import type { HostAgentIdentity, HostAgentInput } from "../../lib/cluster/hostAgent/hostAgent.ts";
 import { readRunningAgent } from "../../lib/serf/process.ts";
-import type { Slot } from "../stack/change.ts";
-import { knownValue } from "../stack/outputValues.ts";
-import { runScript } from "../stack/runScript.ts";
+import type { Slot } from "../rollout/change.ts";
+import { knownValue } from "../runtime/outputValues.ts";
+import { runScript } from "../runtime/runScript.ts";
 import type { Members } from "./member.ts";
 
 export interface HostAgentArgs {

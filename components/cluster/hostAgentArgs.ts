@@ -2,7 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { hasStartOrder } from "../../lib/cluster/rollout/plan.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { agentOptionsOf } from "../../lib/settings/groups.ts";
-import { unlessRolling, type StackPlan } from "../stack/stackPlan.ts";
+import { unlessRolling, type StackPlan } from "../planning/model/stackPlan.ts";
 import type { ClusterSecrets } from "./clusterSecrets.ts";
 import { EngineHosts } from "./engineHosts.ts";
 import { HostAgent } from "./hostAgent.ts";

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { GroupSettings } from "../../lib/serf/config.ts";
 import { hostContainerType } from "../../lib/naming/resourceTypes.ts";
-import { runScript } from "../stack/runScript.ts";
+import { runScript } from "../runtime/runScript.ts";
 import { writeJoinConfig } from "./engines.ts";
 import { declareMember, type MemberArgs, type MemberContainer, type Members } from "./member.ts";
 

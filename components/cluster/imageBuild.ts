@@ -9,7 +9,7 @@ import {
 } from "../../lib/docker/images/build.ts";
 import { generationLabel, type Labels } from "../../lib/naming/labels.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
-import { type ProgramArgs, runScript } from "../stack/runScript.ts";
+import { type ProgramArgs, runScript } from "../runtime/runScript.ts";
 
 /** Declares an image that is built on the engine, and removed with the stack. */
 export function declareImageBuild(

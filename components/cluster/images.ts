@@ -15,8 +15,8 @@ import {
   serfBuild,
   upgradeNote,
 } from "../../lib/serf/image.ts";
-import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
-import { baseImageResource } from "../stack/workloadImages.ts";
+import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
+import { baseImageResource } from "../planning/images/workloadImages.ts";
 import { type BuiltImage, MemberImage } from "./memberImage.ts";
 import { PushedImage } from "./pushedImage.ts";
 import { declareTemplateCheck } from "./templateCheck.ts";

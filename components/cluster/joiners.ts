@@ -12,8 +12,8 @@ import {
   preparationName,
 } from "../../lib/naming/names.ts";
 import { defaultGroup } from "../../lib/settings/groups.ts";
-import { sourcesOf } from "../stack/pulumiInternals.ts";
-import { runScript } from "../stack/runScript.ts";
+import { sourcesOf } from "../runtime/pulumiInternals.ts";
+import { runScript } from "../runtime/runScript.ts";
 import { writeJoinConfig } from "./engines.ts";
 import { declareMember, type MemberArgs, type MemberContainer, type Members } from "./member.ts";
 import {

@@ -10,8 +10,8 @@ import {
 import { type PortArgs, settledPorts } from "../../lib/cluster/containers/ports.ts";
 import { firstGeneration } from "../../lib/cluster/observe/generations.ts";
 import type { Handover } from "../../lib/cluster/rollout/graph.ts";
-import type { Slot } from "../stack/change.ts";
-import { knownValue } from "../stack/outputValues.ts";
+import type { Slot } from "../rollout/change.ts";
+import { knownValue } from "../runtime/outputValues.ts";
 import { fromImageMounts, type ImageMounts } from "./dataVolumes.ts";
 import type { StackEngine } from "./engines.ts";
 import { encryptedOutputs, envArgs, uploadArgs } from "./userContainer.ts";

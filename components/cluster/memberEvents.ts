@@ -11,10 +11,10 @@ import type { MemberEventsInput } from "../../lib/cluster/events/send.ts";
 import { memberEventsType } from "../../lib/naming/resourceTypes.ts";
 import { isReviewed, recordFact } from "../../lib/review/facts.ts";
 import { eventNote } from "../../lib/review/effects.ts";
-import { knownValue } from "../stack/outputValues.ts";
-import { isRefreshOrDestroy } from "../stack/runMode.ts";
-import { type ScriptInput, ScriptComponent } from "../stack/runScript.ts";
-import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
+import { knownValue } from "../runtime/outputValues.ts";
+import { isRefreshOrDestroy } from "../runtime/runMode.ts";
+import { type ScriptInput, ScriptComponent } from "../runtime/runScript.ts";
+import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
 
 /** Sends the events that are due, and fails unless their handlers succeed. */
 class MemberEvents extends ScriptComponent {

@@ -3,7 +3,7 @@ import type { HandlerCheckInput } from "../../lib/cluster/imageChecks/handlerChe
 import type { ImageCheckInput } from "../../lib/cluster/imageChecks/imageCheck.ts";
 import type { PlannedBuild } from "../../lib/cluster/builds/builds.ts";
 import { serfImageType } from "../../lib/naming/resourceTypes.ts";
-import { type ScriptInput, runScript } from "../stack/runScript.ts";
+import { type ScriptInput, runScript } from "../runtime/runScript.ts";
 import { declareImageBuild } from "./imageBuild.ts";
 
 export interface BuiltImage {

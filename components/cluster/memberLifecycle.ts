@@ -16,7 +16,7 @@ import { isSeedLast } from "../../lib/cluster/rollout/plan.ts";
 import type { Mount } from "../../lib/docker/mounts.ts";
 import { generationLabel, groupLabel, originLabels, pathLabel } from "../../lib/naming/labels.ts";
 import { preparationName } from "../../lib/naming/names.ts";
-import type { StackPlan } from "../stack/stackPlan.ts";
+import type { StackPlan } from "../planning/model/stackPlan.ts";
 import { fromImageMounts, type ImageMounts, volumesOf } from "./dataVolumes.ts";
 import type { MemberLifecycle } from "./member.ts";
 

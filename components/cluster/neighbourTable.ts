@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { NeighbourTableInput } from "../../lib/cluster/neighbourTable/limits.ts";
 import type { Labels } from "../../lib/naming/labels.ts";
 import { neighbourTableType } from "../../lib/naming/resourceTypes.ts";
-import { ScriptComponent } from "../stack/runScript.ts";
+import { ScriptComponent } from "../runtime/runScript.ts";
 
 export interface NeighbourTableArgs {
   /** The stack's labels. */

@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { processLimit } from "../../lib/cluster/containers/description.ts";
 import type { ProcessLimitsInput } from "../../lib/cluster/containers/lifecycle.ts";
 import { processLimitsType } from "../../lib/naming/resourceTypes.ts";
-import { type ScriptInput, ScriptComponent } from "../stack/runScript.ts";
+import { type ScriptInput, ScriptComponent } from "../runtime/runScript.ts";
 
 export interface ProcessLimitsArgs {
   /** The IDs of the containers, all on one engine. */

@@ -4,7 +4,7 @@ import type { StoredTeardownInput } from "../../lib/cluster/teardown/teardown.ts
 import { packagesCommand } from "../../lib/pulumi/packageFolder.ts";
 import { noticeType, protectionType } from "../../lib/naming/resourceTypes.ts";
 import type { SettingsRecord } from "../../lib/review/settings.ts";
-import { toJson } from "../stack/runScript.ts";
+import { toJson } from "../runtime/runScript.ts";
 
 export interface ProtectionArgs {
   /** The input of the first step of a destroy. */

@@ -7,8 +7,8 @@ import { loginVariable, type RegistryLogin } from "../../lib/docker/images/login
 import { storedVariables } from "../../lib/docker/storedEngines.ts";
 import { perEngineName } from "../../lib/naming/names.ts";
 import { unknownString } from "../../lib/naming/resourceTypes.ts";
-import type { EngineLink } from "../stack/engineLink.ts";
-import { runScript } from "../stack/runScript.ts";
+import type { EngineLink } from "../planning/engine/engineLink.ts";
+import { runScript } from "../runtime/runScript.ts";
 
 export interface ImageEngine extends Engine {
   readonly link: EngineLink;

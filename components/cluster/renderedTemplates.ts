@@ -2,8 +2,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { TemplatesInput } from "../../lib/cluster/templates/apply.ts";
 import { storedEngines } from "../../lib/docker/storedEngines.ts";
-import { ScriptComponent, type ScriptInput } from "../stack/runScript.ts";
-import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
+import { ScriptComponent, type ScriptInput } from "../runtime/runScript.ts";
+import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
 import type { Members } from "./member.ts";
 
 /** Waits until the members of a group have rendered its templates, and have reloaded their workloads. */

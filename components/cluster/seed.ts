@@ -4,7 +4,7 @@ import { endpointOf } from "../../lib/cluster/plan/agents.ts";
 import { gossipPort } from "../../lib/serf/config.ts";
 import { seedType } from "../../lib/naming/resourceTypes.ts";
 import type { AgentContainer } from "../../lib/cluster/containers/description.ts";
-import { knownValue } from "../stack/outputValues.ts";
+import { knownValue } from "../runtime/outputValues.ts";
 import { declareMember, type MemberContainer, type Members } from "./member.ts";
 import {
   componentName,

@@ -10,7 +10,7 @@ import { generationLabel, labelList, type Labels } from "../../lib/naming/labels
 import type { VolumeNames } from "../../lib/naming/names.ts";
 import { storageType } from "../../lib/naming/resourceTypes.ts";
 import type { GroupConfig } from "../../lib/serf/config.ts";
-import { type ProgramArgs, runScript, toJson } from "../stack/runScript.ts";
+import { type ProgramArgs, runScript, toJson } from "../runtime/runScript.ts";
 import type { ClusterSecrets } from "./clusterSecrets.ts";
 
 export interface StorageArgs {

@@ -8,11 +8,11 @@ import {
 } from "../../lib/cluster/templates/check.ts";
 import { untriedEditWarnings } from "../../lib/cluster/templates/config.ts";
 import { ignoreEngineError } from "../../lib/docker/api.ts";
-import { runError } from "../stack/inputError.ts";
-import { warn } from "../stack/preflight.ts";
-import { isRefreshOrDestroy, isUnitTest } from "../stack/runMode.ts";
-import { runScript, type ScriptInput } from "../stack/runScript.ts";
-import type { StackPlan } from "../stack/stackPlan.ts";
+import { runError } from "../runtime/inputError.ts";
+import { warn } from "../planning/checks/preflight.ts";
+import { isRefreshOrDestroy, isUnitTest } from "../runtime/runMode.ts";
+import { runScript, type ScriptInput } from "../runtime/runScript.ts";
+import type { StackPlan } from "../planning/model/stackPlan.ts";
 import type { WorkloadImage } from "./workloadImage.ts";
 
 /**

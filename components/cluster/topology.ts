@@ -12,7 +12,7 @@ import { listOnEach } from "../../lib/docker/engine.ts";
 import { listVolumes, readInventories } from "../../lib/docker/inventory.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import type { ClusterSettings } from "../../lib/settings/types.ts";
-import { observeContainers } from "../stack/observe.ts";
+import { observeContainers } from "../planning/observe.ts";
 import {
   type DeclaredCluster,
   type DeclaredLayer,
@@ -21,13 +21,13 @@ import {
   seedOutput,
   type StackOutputs,
   withOwnOutputs,
-} from "../stack/outputs.ts";
-import { knownValue } from "../stack/outputValues.ts";
-import { warnOfPeers } from "../stack/peerWarnings.ts";
-import { refuse, warn } from "../stack/preflight.ts";
-import { restartAfterPowerLoss } from "../stack/reconcile.ts";
-import type { StackPlan } from "../stack/stackPlan.ts";
-import type { DeclaringTopology, Topology } from "../stack/topology.ts";
+} from "../runtime/outputs.ts";
+import { knownValue } from "../runtime/outputValues.ts";
+import { warnOfPeers } from "../planning/checks/peerWarnings.ts";
+import { refuse, warn } from "../planning/checks/preflight.ts";
+import { restartAfterPowerLoss } from "../planning/reconcile.ts";
+import type { StackPlan } from "../planning/model/stackPlan.ts";
+import type { DeclaringTopology, Topology } from "../planning/model/topology.ts";
 import type { ClusterBase } from "./base.ts";
 import { declareKeptVolumes } from "./dataVolumes.ts";
 import { declareConvergence, type FormedCluster } from "./declareConvergence.ts";

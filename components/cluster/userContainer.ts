@@ -11,8 +11,8 @@ import {
   type Variables,
   withSecretValues,
 } from "../../lib/cluster/containers/userContainer.ts";
-import { runError } from "../stack/inputError.ts";
-import { isRefreshOrDestroy, isUnitTest } from "../stack/runMode.ts";
+import { runError } from "../runtime/inputError.ts";
+import { isRefreshOrDestroy, isUnitTest } from "../runtime/runMode.ts";
 
 /** The provider takes an empty string for missing content. Its decoder skips line breaks, so this is an empty file. */
 const emptyInBase64 = "\n";

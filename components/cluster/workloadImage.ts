@@ -6,8 +6,8 @@ import type { HandlerCheckInput } from "../../lib/cluster/imageChecks/handlerChe
 import type { PulledBase } from "../../lib/cluster/workloads/image.ts";
 import type { Mount } from "../../lib/docker/mounts.ts";
 import { workloadImageType } from "../../lib/naming/resourceTypes.ts";
-import { checkedMounts, readImageFolders } from "../stack/dataChecks.ts";
-import { knownValue } from "../stack/outputValues.ts";
+import { checkedMounts, readImageFolders } from "../planning/checks/dataChecks.ts";
+import { knownValue } from "../runtime/outputValues.ts";
 import { declareImageBuild } from "./imageBuild.ts";
 import { type BuiltImage, declareHandlerCheck } from "./memberImage.ts";
 import { declarePulledImage, type ImageEngine } from "./pulledImage.ts";

@@ -3,7 +3,7 @@
  * and named ones, but `export const` is how its users add an output.
  */
 import * as index from "../../index.ts";
-import { withOwnOutputs } from "../stack/outputs.ts";
+import { withOwnOutputs } from "../runtime/outputs.ts";
 
 const { default: program, ...exported } = index as Readonly<Record<string, unknown>>;
 

@@ -9,15 +9,15 @@ import { configurationOf, secretArguments, inputAt } from "../../lib/settings/ar
 import type { App } from "../../lib/settings/apps/app.ts";
 import { configuredEngines, selectEngines } from "../../lib/settings/settings.ts";
 import type { Workload } from "../../lib/settings/program/workload.ts";
-import { claim, type Cluster } from "../stack/cluster.ts";
-import { readResources } from "../stack/identity.ts";
-import { valueOf } from "../stack/outputValues.ts";
+import { claim, type Cluster } from "../runtime/cluster.ts";
+import { readResources } from "../runtime/identity.ts";
+import { valueOf } from "../runtime/outputValues.ts";
 import {
   isProtected,
   partlyKnownValue,
   providerSettings,
   resourcesOf,
-} from "../stack/pulumiInternals.ts";
+} from "../runtime/pulumiInternals.ts";
 import { programEngine } from "./programEngine.ts";
 import { refuseMoved, refuseOptions } from "./programOptions.ts";
 

@@ -6,8 +6,8 @@ import { namedContext } from "../../lib/docker/context.ts";
 import type { EngineHost } from "../../lib/docker/host.ts";
 import type { Outputs } from "../../lib/naming/resourceTypes.ts";
 import { providerEngine } from "../../lib/settings/providerEngine.ts";
-import { readResources } from "../stack/identity.ts";
-import { unknown, valueOf } from "../stack/outputValues.ts";
+import { readResources } from "../runtime/identity.ts";
+import { unknown, valueOf } from "../runtime/outputValues.ts";
 
 /** Returns the settings `dockerHost` and `dockerCertPath`; none for the docker client's engine. */
 export async function programEngine(

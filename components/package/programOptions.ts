@@ -3,8 +3,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { namePart } from "../../lib/naming/names.ts";
 import { nameFromUrn, type RecordedResource } from "../../lib/naming/resourceTypes.ts";
 import { clustersIn } from "../../lib/cluster/state/ownResources.ts";
-import { valueOf } from "../stack/outputValues.ts";
-import { aliasesOf } from "../stack/pulumiInternals.ts";
+import { valueOf } from "../runtime/outputValues.ts";
+import { aliasesOf } from "../runtime/pulumiInternals.ts";
 
 /** @param options the result of `withInheritedOptions`, after the cluster has been registered. */
 export function refuseOptions(options: pulumi.ComponentResourceOptions): void {

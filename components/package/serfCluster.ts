@@ -8,10 +8,10 @@ import type { EngineHost } from "../../lib/docker/host.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { printable } from "../../lib/output/printable.ts";
 import { containerType } from "../../lib/naming/resourceTypes.ts";
-import { providerArgs } from "../stack/engineLink.ts";
+import { providerArgs } from "../planning/engine/engineLink.ts";
 import { appAddresses, byGroup } from "./addresses.ts";
 import { programCluster, refuseOldNode } from "./programCluster.ts";
-import { withInheritedOptions } from "../stack/pulumiInternals.ts";
+import { withInheritedOptions } from "../runtime/pulumiInternals.ts";
 import type { SerfClusterArgs } from "./serfClusterArgs.ts";
 
 export * from "./serfClusterArgs.ts";

@@ -14,9 +14,9 @@ import {
   memberOutput,
   seedOutput,
   type StackOutputs,
-} from "../stack/outputs.ts";
-import type { ScriptInput } from "../stack/runScript.ts";
-import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
+} from "../runtime/outputs.ts";
+import type { ScriptInput } from "../runtime/runScript.ts";
+import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
 import { AgentSecrets } from "./agentSecrets.ts";
 import { AgentService } from "./agentService.ts";
 import type { SecretFile } from "./files.ts";

@@ -6,7 +6,7 @@ import type {
 import type { PlannedService } from "../../lib/cluster/swarm/plan.ts";
 import { formationType } from "../../lib/naming/resourceTypes.ts";
 import type { Member } from "../../lib/serf/members.ts";
-import { type ScriptOutput, type ScriptInput, ScriptComponent } from "../stack/runScript.ts";
+import { type ScriptOutput, type ScriptInput, ScriptComponent } from "../runtime/runScript.ts";
 
 export interface FormationArgs {
   /** The services, and how they are checked. */

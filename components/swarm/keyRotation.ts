@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Labels } from "../../lib/naming/labels.ts";
-import { ScriptComponent, toJson } from "../stack/runScript.ts";
+import { ScriptComponent, toJson } from "../runtime/runScript.ts";
 
 export interface KeyRotationArgs {
   /** The key that the members are to use. */

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { SwarmLoginInput } from "../../lib/cluster/swarm/inventory.ts";
 import type { Labels } from "../../lib/naming/labels.ts";
-import { ScriptComponent } from "../stack/runScript.ts";
+import { ScriptComponent } from "../runtime/runScript.ts";
 
 export interface LoginUpdateArgs {
   /** The stack's labels. */

@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { SubnetPlan } from "../../lib/docker/subnet.ts";
 import type { SwarmPart } from "../../lib/docker/swarm.ts";
 import { labelList, type Labels } from "../../lib/naming/labels.ts";
-import { runScript } from "../stack/runScript.ts";
+import { runScript } from "../runtime/runScript.ts";
 
 export interface OverlayNetworkArgs {
   /** The network's name in the Swarm. */

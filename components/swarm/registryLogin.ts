@@ -7,7 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { isDeepStrictEqual } from "node:util";
 import { loginFor } from "../../lib/docker/images/logins.ts";
 import { registryOf } from "../../lib/docker/images/registry.ts";
-import type { StackPlan } from "../stack/stackPlan.ts";
+import type { StackPlan } from "../planning/model/stackPlan.ts";
 import { LoginUpdate } from "./loginUpdate.ts";
 
 /**

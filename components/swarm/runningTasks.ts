@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { SwarmTasksInput } from "../../lib/cluster/swarm/convergence.ts";
-import { type ScriptInput, ScriptComponent } from "../stack/runScript.ts";
+import { type ScriptInput, ScriptComponent } from "../runtime/runScript.ts";
 
 export interface RunningTasksArgs {
   /** The services, and how long to wait for them. */

@@ -8,10 +8,10 @@ import { registryOf } from "../../lib/docker/images/registry.ts";
 import { readInventories } from "../../lib/docker/inventory.ts";
 import { formationType } from "../../lib/naming/resourceTypes.ts";
 import type { Member } from "../../lib/serf/members.ts";
-import { refuse } from "../stack/preflight.ts";
-import type { StackPlan } from "../stack/stackPlan.ts";
-import { checkSwarmNames } from "../stack/swarmNames.ts";
-import type { DeclaringTopology } from "../stack/topology.ts";
+import { refuse } from "../planning/checks/preflight.ts";
+import type { StackPlan } from "../planning/model/stackPlan.ts";
+import { checkSwarmNames } from "../planning/checks/swarmNames.ts";
+import type { DeclaringTopology } from "../planning/model/topology.ts";
 import { declareServices, type SwarmBase, type SwarmLayer } from "./declareServices.ts";
 
 export type DeclareOnServices<Plan> = (plan: Plan, base: SwarmBase) => SwarmLayer;

@@ -1,4 +1,4 @@
-// The patches to Pulumi's SDK, except `interceptRegistrations` in components/stack/pulumiInternals.ts. They apply only in this
+// The patches to Pulumi's SDK, except `interceptRegistrations` in components/runtime/pulumiInternals.ts. They apply only in this
 // project's own program and policy pack, never in a program that uses `SerfCluster`.
 // A patch does nothing if its target no longer exists. test/bench/README.md has the savings.
 // A default import, because an old Node.js would fail on a named import before nodeVersion.mjs can explain why.

@@ -1,8 +1,8 @@
 // The whole program never starts an app or a workload without its data, unless the user asks for that.
 import * as pulumi from "@pulumi/pulumi";
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { checkedMounts } from "../../components/stack/dataChecks.ts";
-import { isRefreshOrDestroy } from "../../components/stack/runMode.ts";
+import { checkedMounts } from "../../components/planning/checks/dataChecks.ts";
+import { isRefreshOrDestroy } from "../../components/runtime/runMode.ts";
 import { appType } from "../../lib/naming/resourceTypes.ts";
 import { labels } from "./support/cluster.ts";
 import { FakeEngine, startable } from "./support/fakeEngine.ts";
@@ -20,7 +20,7 @@ import {
   stopped,
 } from "./support/dataSite.ts";
 
-vi.mock(import("../../components/stack/runMode.ts"), async (original) => ({
+vi.mock(import("../../components/runtime/runMode.ts"), async (original) => ({
   ...(await original()),
   isRefreshOrDestroy: vi.fn(() => false),
 }));

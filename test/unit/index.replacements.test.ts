@@ -4,9 +4,9 @@
 import * as docker from "@pulumi/docker";
 import type * as pulumi from "@pulumi/pulumi";
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { stackCluster } from "../../components/stack/cluster.ts";
-import { knownValue } from "../../components/stack/outputValues.ts";
-import { checkReplacements } from "../../components/stack/preflight.ts";
+import { stackCluster } from "../../components/runtime/cluster.ts";
+import { knownValue } from "../../components/runtime/outputValues.ts";
+import { checkReplacements } from "../../components/planning/checks/preflight.ts";
 import { replacementError } from "../../lib/cluster/preflight/replacements.ts";
 import { clusterType, ownResources } from "../../lib/cluster/state/ownResources.ts";
 import { labelList } from "../../lib/naming/labels.ts";
@@ -20,7 +20,7 @@ import { deploy, type Deployment, deployWatched, downEngine } from "./support/pr
 
 const commandLine = vi.hoisted(() => ({ replaced: [] as string[] }));
 
-vi.mock(import("../../components/stack/pulumiInternals.ts"), async (original) => ({
+vi.mock(import("../../components/runtime/pulumiInternals.ts"), async (original) => ({
   ...(await original()),
   pulumiCommand: () => ({ operation: undefined, planFile: undefined, ...commandLine }),
 }));

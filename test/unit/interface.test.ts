@@ -49,7 +49,7 @@ const renames = [
     "shmSize",
     "shm",
   ],
-  ["output .seed.endpoint: string", "components/stack/outputs.ts", "endpoint", "address"],
+  ["output .seed.endpoint: string", "components/runtime/outputs.ts", "endpoint", "address"],
   ["label serf.owner", "lib/naming/labels.ts", '"serf.owner"', '"serf.user"'],
   ["policy not-privileged", "policy/rules/hardening.ts", "not-privileged", "unprivileged"],
   ["export ./run", "package.json", '"./run":', '"./program":'],

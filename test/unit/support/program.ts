@@ -3,7 +3,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { hostname } from "node:os";
 import { afterEach, expect, vi } from "vitest";
 import type { Program } from "../../../components/program.ts";
-import type { Cluster } from "../../../components/stack/cluster.ts";
+import type { Cluster } from "../../../components/runtime/cluster.ts";
 import type { Engine, Engines } from "../../../lib/docker/engine.ts";
 import type * as engineInfo from "../../../lib/docker/engineInfo.ts";
 import { labelList } from "../../../lib/naming/labels.ts";
@@ -84,8 +84,8 @@ function run(
   const program = async () => {
     // Import the stack's components only after Pulumi's mocks are set.
     const { default: stack, ...others } = await import("../../../index.ts");
-    const { stackCluster } = await import("../../../components/stack/cluster.ts");
-    const { withProviderEngine } = await import("../../../components/stack/providerEngine.ts");
+    const { stackCluster } = await import("../../../components/runtime/cluster.ts");
+    const { withProviderEngine } = await import("../../../components/planning/engine/providerEngine.ts");
     // Pulumi refuses a program that exports both.
     expect(others).toEqual({});
     const cluster = await withProviderEngine(stackCluster());

@@ -1,4 +1,4 @@
-/** What `components/stack/pulumiInternals.ts` must answer in each kind of run of the real Pulumi CLI. */
+/** What `components/runtime/pulumiInternals.ts` must answer in each kind of run of the real Pulumi CLI. */
 import { once } from "node:events";
 import {
   cpSync,
@@ -80,7 +80,7 @@ export function testPulumiContract(
   beforeAll(async () => {
     folder = realpathSync(mkdtempSync(join(tmpdir(), "serf-contract-")));
     // Copies, so that they import the SDK in this folder.
-    for (const path of ["lib", "components/stack/pulumiInternals.ts", program]) {
+    for (const path of ["lib", "components/runtime/pulumiInternals.ts", program]) {
       cpSync(path, join(folder, path), { recursive: true });
     }
     const runtime = { name: "nodejs", options: { typescript: false, nodeargs } };

@@ -3,7 +3,7 @@ import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { writeFileSync } from "node:fs";
 import { resolve } from "node:path";
-import * as internals from "../../../../components/stack/pulumiInternals.ts";
+import * as internals from "../../../../components/runtime/pulumiInternals.ts";
 import { unknownString } from "../../../../lib/naming/resourceTypes.ts";
 
 const type = "contract:index:Part";

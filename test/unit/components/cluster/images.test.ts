@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { expect, test, vi } from "vitest";
 import { declareSerfImage } from "../../../../components/cluster/images.ts";
 import { MemberImage } from "../../../../components/cluster/memberImage.ts";
-import type { StackPlan } from "../../../../components/stack/stackPlan.ts";
+import type { StackPlan } from "../../../../components/planning/model/stackPlan.ts";
 import { labels } from "../../support/cluster.ts";
 import { declare, ofType, types } from "../../support/mocks.ts";
 

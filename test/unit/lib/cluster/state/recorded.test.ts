@@ -2,8 +2,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { expect, test } from "vitest";
 // First, so that the program's modules get its mocks.
 import { declare, stateOf, types } from "../../../support/mocks.ts";
-import { stackCluster } from "../../../../../components/stack/cluster.ts";
-import { readClusterState } from "../../../../../components/stack/identity.ts";
+import { stackCluster } from "../../../../../components/runtime/cluster.ts";
+import { readClusterState } from "../../../../../components/runtime/identity.ts";
 import { recordedHaproxyFallback } from "../../../../../lib/apps/balancer/image.ts";
 import { recordedApps } from "../../../../../lib/apps/recorded.ts";
 import {

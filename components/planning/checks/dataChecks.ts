@@ -1,0 +1,77 @@
+/** Applies `lib/cluster/data/dataGuard.ts` to a run. A refresh and a destroy start nothing, and so are not checked. */
+import * as pulumi from "@pulumi/pulumi";
+import { dataLosses, type InstanceData } from "../../../lib/cluster/data/dataGuard.ts";
+import {
+  dataFolders,
+  imageVolumePaths,
+  type InstanceFolders,
+  previewedLosses,
+} from "../../../lib/cluster/data/imageFolders.ts";
+import { workloadData } from "../../../lib/cluster/data/instanceData.ts";
+import { unnamedDataLosses } from "../../../lib/cluster/data/unnamedData.ts";
+import { ignoreEngineError } from "../../../lib/docker/api.ts";
+import type { Engine } from "../../../lib/docker/engine.ts";
+import type { FoundContainer } from "../../../lib/docker/found.ts";
+import type { Mount } from "../../../lib/docker/mounts.ts";
+import { runError } from "../../runtime/inputError.ts";
+import { warn } from "./preflight.ts";
+import { isRefreshOrDestroy, isUnitTest } from "../../runtime/runMode.ts";
+import type { StackPlan } from "../model/stackPlan.ts";
+
+/**
+ * Refuses what follows from the settings alone, before any resource is declared.
+ *
+ * @param warnings the caller's own, which are printed if nothing is refused.
+ */
+export function checkData(
+  instances: readonly InstanceData[],
+  warnings: readonly string[] = [],
+): void {
+  if (isRefreshOrDestroy()) return;
+  const losses = new Set(instances.flatMap((instance) => dataLosses(instance)));
+  if (losses.size > 0) throw new pulumi.RunError([...losses].join("\n"));
+  warn(warnings);
+}
+
+/** {@link checkData} for the members with a workload. */
+export async function checkWorkloadData(
+  plan: StackPlan,
+  containers: readonly FoundContainer[] = [],
+): Promise<void> {
+  refuseLosses(unnamedDataLosses(plan, containers));
+  const members = [...workloadData(plan, plan.agents.joiners).values()];
+  checkData(members);
+  for (const member of pulumi.runtime.isDryRun() ? members : []) {
+    const image = plan.workloadImages.get(member.group)!.source.workloadImage!;
+    refuseLosses(await previewedLosses(plan.engines[0], image, member));
+  }
+}
+
+/** Undefined if the engine does not have the image. Only a preview may go on without an answer. */
+export async function readImageFolders(
+  engine: Engine,
+  image: string,
+): Promise<string[] | undefined> {
+  if (isUnitTest()) return [];
+  const folders = imageVolumePaths(engine, image);
+  return await (pulumi.runtime.isDryRun() ? folders.catch(ignoreEngineError) : folders);
+}
+
+/**
+ * An instance's volumes for the folders of its image. Whatever replaces its container must wait for this.
+ *
+ * @param folders as {@link readImageFolders} returns them.
+ */
+export function checkedMounts(
+  instance: InstanceFolders,
+  folders: readonly string[] | undefined,
+): readonly Mount[] {
+  const { mounts, losses, warnings } = dataFolders(instance, folders);
+  refuseLosses(losses);
+  warn(warnings);
+  return mounts;
+}
+
+export function refuseLosses(losses: readonly string[]): void {
+  if (losses.length > 0 && !isRefreshOrDestroy()) throw runError([...new Set(losses)].join("\n"));
+}

@@ -1,0 +1,136 @@
+/** Refuses what would fail halfway, before any resource is declared. */
+import * as pulumi from "@pulumi/pulumi";
+import { retiredKeyErrors } from "../../../lib/cluster/preflight/retiredKeys.ts";
+import type { ObservedCluster } from "../../../lib/cluster/observe/observedCluster.ts";
+import { sharedClusterErrors } from "../../../lib/cluster/preflight/advertised.ts";
+import { checkAdvertisingHost } from "../../../lib/cluster/preflight/advertisingHost.ts";
+import { firstContactWarnings } from "../../../lib/cluster/preflight/firstContact.ts";
+import { replacementError } from "../../../lib/cluster/preflight/replacements.ts";
+import { describePreflightErrors } from "../../../lib/cluster/preflight/singleEngine.ts";
+import type { DesiredStack } from "../../../lib/cluster/desiredStack.ts";
+import { clusterType } from "../../../lib/cluster/state/ownResources.ts";
+import { engineProvider } from "../../../lib/cluster/state/recorded.ts";
+import { clientError } from "../../../lib/docker/client.ts";
+import { answerTime, type Engine, pingEngine } from "../../../lib/docker/engine.ts";
+import { removedEngines, storedEngine } from "../../../lib/docker/storedEngines.ts";
+import { byUsage, scriptLine } from "../../../lib/output/advice.ts";
+import { emptyPassphraseError } from "../../../lib/pulumi/emptyPassphrase.ts";
+import { withoutProject } from "../../../lib/pulumi/organization.ts";
+import { printable } from "../../../lib/output/printable.ts";
+import { matchesUrn } from "../../../lib/pulumi/pulumiCommand.ts";
+import { dockerProviderType } from "../../../lib/naming/resourceTypes.ts";
+import type { ImageBuilder } from "../../../lib/serf/image.ts";
+import { newKey } from "../../../lib/serf/keyring.ts";
+import type { Cluster } from "../../runtime/cluster.ts";
+import { readResources } from "../../runtime/identity.ts";
+import type { Layer } from "../model/layer.ts";
+import { knownValue } from "../../runtime/outputValues.ts";
+import { pulumiCommand } from "../../runtime/pulumiInternals.ts";
+import { isRefreshOrDestroy, isUnitTest, qualifiedStackName } from "../../runtime/runMode.ts";
+
+/** Refuses an empty passphrase on a CI runner, before any secret reaches the state or a plan. */
+export function checkPassphrase(): void {
+  if (isUnitTest() || isRefreshOrDestroy()) return;
+  const error = emptyPassphraseError(pulumi.getStack(), process.env);
+  if (error !== undefined) throw new pulumi.RunError(error);
+}
+
+/** Refuses a `--replace` that would damage the cluster. No resource option forbids a replacement but allows a destroy. */
+export async function checkReplacements({ ownResources, provider }: Cluster): Promise<void> {
+  const { replaced } = pulumiCommand();
+  if (replaced.length === 0 || isRefreshOrDestroy()) return;
+  const isReplaced = (urn: string) => replaced.some((pattern) => matchesUrn(pattern, urn));
+  const resources = await readResources();
+  // `ownResources` shortens the URNs, and needs the other clusters to tell their resources from this one's.
+  const own = ownResources(
+    resources.filter(({ urn, type }) => isReplaced(urn) || type === clusterType),
+  );
+  const providerUrn = provider && (await knownValue(provider.urn));
+  const isDeployed = ownResources(resources).length > 0;
+  const error = replacementError(
+    own,
+    isDeployed && providerUrn !== undefined && isReplaced(providerUrn) ? providerUrn : undefined,
+  );
+  if (error !== undefined) throw new pulumi.RunError(error);
+}
+
+/** Refuses what the docker client or the engines cannot do at all. It runs before `reconcile`, which needs both. */
+export async function checkEngines(
+  cluster: Cluster,
+  wanted: DesiredStack,
+  builder: ImageBuilder,
+  layer: Layer<unknown>,
+): Promise<void> {
+  const { settings, engines, agents, recorded } = wanted;
+  if (!isRefreshOrDestroy()) {
+    const usesClient =
+      builder === "client" ||
+      (settings.handlerFolder !== undefined && settings.swarm === "services") ||
+      wanted.workloadImages.size > 0 ||
+      (settings.hostAgent && settings.hostAgentIn === "process") ||
+      layer.needsDockerClient;
+    const clientErrors = usesClient ? await Promise.all(engines.map(clientError)) : [];
+    refuse([...new Set(clientErrors)].filter((error) => error !== undefined));
+    refuse([...new Set(await layer.findCapabilityErrors(agents))]);
+    const { errors, warnings } = await checkAdvertisingHost(engines[0], settings, recorded);
+    refuse(errors);
+    warn(warnings);
+  }
+  const removals = removedEngines(recorded.engineHosts, engines).map((engine) =>
+    engineRemovalErrors(engine, cluster),
+  );
+  refuse((await Promise.all(removals)).flat());
+}
+
+/**
+ * Refuses a retired key, and what would split a cluster that the stack shares with others. Warns of a first contact.
+ *
+ * @param observed undefined in an offline preview.
+ */
+export async function checkKeysAndPeers(
+  cluster: Cluster,
+  wanted: DesiredStack,
+  observed: ObservedCluster | undefined,
+): Promise<void> {
+  if (isRefreshOrDestroy()) return;
+  const { settings, recorded } = wanted;
+  const generator = recorded.resources.find(({ name }) => name === "secrets-gossip-key");
+  const { triggers = [], stdout } = (generator?.outputs ?? {}) as {
+    triggers?: unknown[];
+    stdout?: string;
+  };
+  const [rotation = settings.keyRotation] = triggers;
+  // Any new key gets the same answer as the one that this `up` would generate.
+  const key = settings.gossipKey ?? (rotation === settings.keyRotation ? undefined : newKey());
+  // The generated key stays in the state if the `up` that brings a configured key fails at a later step.
+  const generated = settings.encryptGossip && cluster.gossipKey === undefined ? stdout : undefined;
+  refuse(await retiredKeyErrors(key ?? generated, wanted, observed));
+  if (observed === undefined) return;
+  refuse(await sharedClusterErrors(settings, observed, key));
+  warn(firstContactWarnings(settings, observed));
+}
+
+export function refuse(errors: readonly string[]): void {
+  if (errors.length > 0) throw new pulumi.RunError(describePreflightErrors(errors));
+}
+
+export function warn(warnings: readonly string[]): void {
+  for (const warning of warnings) void pulumi.log.warn(printable(warning));
+}
+
+async function engineRemovalErrors(engine: Engine, { resourcePrefix }: Cluster): Promise<string[]> {
+  try {
+    await pingEngine(engine, answerTime);
+    return [];
+  } catch (error) {
+    const { name, host } = storedEngine(engine)!;
+    const resource = `${dockerProviderType}::${resourcePrefix}${engineProvider}${name}`;
+    const { urn: provider } = (await readResources()).find(({ urn }) => urn.endsWith(resource))!;
+    return [
+      `engines has no ${name} any more, but ${host} does not answer, so what the stack has there cannot be removed ` +
+        `(${(error as Error).message}); start that engine, or, if it is lost permanently, drop it from the state with ` +
+        `\`${byUsage(scriptLine("pulumi", "state"), "pulumi state")} delete --stack ${withoutProject(qualifiedStackName())} --yes --target-dependents ${provider}\`, and its node from ` +
+        "the Swarm with `docker node rm --force`",
+    ];
+  }
+}

@@ -1,0 +1,206 @@
+/** Connects the declared resources to `lib/cluster/rollout`. Pulumi decides what changes, and the rollout decides when. */
+import * as pulumi from "@pulumi/pulumi";
+import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
+import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
+import { drive } from "../../lib/cluster/rollout/driver.ts";
+import type { Graph, GraphMember, GraphTask } from "../../lib/cluster/rollout/graph.ts";
+import { leaveInOrder } from "../../lib/cluster/rollout/leave.ts";
+import type { Outcome } from "../../lib/cluster/rollout/member.ts";
+import { observerOf } from "../../lib/cluster/rollout/observe.ts";
+import { type ChangeInput, planGraph } from "../../lib/cluster/rollout/plan.ts";
+import {
+  describeFailures,
+  describeInterruption,
+  describeLeftDown,
+  describeProgress,
+  waitExplainer,
+} from "../../lib/cluster/rollout/report.ts";
+import { Schedule } from "../../lib/cluster/rollout/schedule.ts";
+import { UserTasks } from "../../lib/cluster/rollout/userTasks.ts";
+import { watchedCluster } from "../../lib/cluster/rollout/watch.ts";
+import { applyTemplates } from "../../lib/cluster/templates/apply.ts";
+import { engineNamed } from "../../lib/docker/engine.ts";
+import { isInterruptionRequested, recordUnderWay } from "../../lib/system/interruption.ts";
+import { mayBeTargeted } from "../../lib/pulumi/pulumiCommand.ts";
+import { isReviewed, recordFact } from "../../lib/review/facts.ts";
+import { rolloutCautions } from "../../lib/review/rollout.ts";
+import { messageOfRunError } from "../runtime/inputError.ts";
+import { afterAllResources, warnIfEndedEarly } from "../runtime/programEnd.ts";
+import { pulumiCommand } from "../runtime/pulumiInternals.ts";
+import { isReadOnlyRun, isRefreshOrDestroy } from "../runtime/runMode.ts";
+import type { UpLock } from "./upLock.ts";
+
+/** The place of a member or a task in the change. */
+export interface Slot {
+  /** Resolves when Pulumi may work on it. A promise, unlike an output, records no dependency in the state. */
+  readonly ready: Promise<void>;
+  /** Takes a promise that resolves when Pulumi is done: for a member, to whether it has a new container or process. */
+  readonly report: (result: Promise<unknown>) => void;
+}
+
+class PendingSlot implements Slot {
+  readonly #ready: PromiseWithResolvers<void> = Promise.withResolvers();
+  readonly ready = this.#ready.promise;
+  #result: Promise<unknown> | undefined;
+
+  report(result: Promise<unknown>): void {
+    this.#result = result;
+    // An unhandled rejection would end the program at once. `open` passes it on.
+    result.catch(() => undefined);
+  }
+
+  async open(): Promise<unknown> {
+    this.#ready.resolve();
+    return await this.#result;
+  }
+}
+
+/** Collects members and tasks while they are declared, and then lets each go in its turn. */
+export class Change {
+  readonly #input: ChangeInput & DesiredStack;
+  readonly #members = new Map<string, PlannedMember>();
+  readonly #tasks: GraphTask[] = [];
+  readonly #slots = new Map<string, PendingSlot>();
+  readonly #errors = new Set<string>();
+  readonly #lock: UpLock;
+  readonly #userTasks: UserTasks;
+
+  constructor(input: ChangeInput & DesiredStack, lock: UpLock, userTasks = new UserTasks()) {
+    this.#input = input;
+    this.#lock = lock;
+    this.#userTasks = userTasks;
+  }
+
+  addMember(member: PlannedMember): Slot {
+    this.#members.set(member.name, member);
+    return this.slotOf(member.name);
+  }
+
+  /** For a layer. The task follows the members without a workload, and fails if its report rejects with a `RunError`. */
+  addTask(task: GraphTask): Slot {
+    this.#tasks.push(task);
+    return this.slotOf(task.name);
+  }
+
+  slotOf(name: string): PendingSlot {
+    if (!this.#slots.has(name)) this.#slots.set(name, new PendingSlot());
+    return this.#slots.get(name)!;
+  }
+
+  /**
+   * Call it when everything is declared.
+   *
+   * @param prepared resolves when members need nothing but their permits.
+   * @throws pulumi.RunError with all failures, once nothing is under way.
+   */
+  run(prepared: Promise<unknown>): Promise<void> {
+    // Not in the promise, so that a refusal keeps all resources from Pulumi.
+    const graph = this.#plan();
+    return isReadOnlyRun() ? this.#preview(graph) : this.#apply(graph, prepared);
+  }
+
+  #plan(): Graph {
+    const command = pulumiCommand();
+    const isSkipped = ({ id }: PlannedMember) => !mayBeTargeted(command, id);
+    const graph = planGraph(this.#input, [...this.#members.values()], this.#tasks, isSkipped);
+    if (!command.isTargeted || isRefreshOrDestroy()) return graph;
+    // Only Pulumi knows which members such a run deletes.
+    const leaving = graph.leaving?.flat().find(({ handover }) => handover);
+    if (leaving === undefined) return { ...graph, leaving: [] };
+    throw new pulumi.RunError(
+      `With --target or --exclude, Pulumi could remove ${leaving.name} without its leaveCommand. Run \`up\` without those ` +
+        `options, or restore the count of ${leaving.group}.`,
+    );
+  }
+
+  async #preview(graph: Graph): Promise<void> {
+    if (isReviewed()) recordFact({ kind: "rollout", graph });
+    else if (pulumi.runtime.isDryRun() && !isRefreshOrDestroy())
+      for (const caution of rolloutCautions(graph)) void pulumi.log.warn(caution);
+    await Promise.all([...this.#slots.values()].map((slot) => slot.open()));
+  }
+
+  async #apply(graph: Graph, prepared: Promise<unknown>): Promise<void> {
+    try {
+      await this.#deploy(graph, prepared);
+    } catch (error) {
+      await this.#lock.release();
+      throw error;
+    }
+    await afterAllResources(async (hasSucceeded) => {
+      try {
+        if (graph.leaving?.length && (await hasSucceeded())) await this.#removeLeaving(graph);
+      } finally {
+        await this.#lock.release();
+      }
+    });
+  }
+
+  async #deploy(graph: Graph, prepared: Promise<unknown>): Promise<void> {
+    const schedule = new Schedule(graph);
+    const checks = new Map([...this.#members].map(([name, member]) => [name, member.whyNotReady]));
+    const explainWait = waitExplainer(schedule, this.#userTasks);
+    // If `drive` throws, the warning stays for the program's exit.
+    const cancelWarning = warnIfEndedEarly(() => describeLeftDown(schedule));
+    const observed = await drive(schedule, {
+      prepared,
+      userTasks: this.#userTasks,
+      observe: observerOf(watchedCluster(this.#input), checks),
+      change: ({ planned }) => this.#changeMember(planned),
+      run: ({ name }) => this.#runTask(name),
+      announce: (members) => inform(describeProgress(schedule, members)),
+      track: () => {
+        recordUnderWay(schedule.underWay.map(({ name }) => name));
+        inform(explainWait(Date.now() / 1000));
+      },
+      isInterrupted: isInterruptionRequested,
+    });
+    cancelWarning();
+    if (schedule.hasSucceeded) return;
+    const interruption = isInterruptionRequested() ? [describeInterruption(schedule)] : [];
+    const failures = await describeFailures(schedule, observed, Date.now() / 1000);
+    const lines = [...interruption, ...this.#errors, ...failures];
+    throw new pulumi.RunError(lines.filter(Boolean).join("\n"));
+  }
+
+  #removeLeaving(graph: Graph): Promise<void> {
+    return leaveInOrder(graph, {
+      ...watchedCluster(this.#input),
+      containerOf: (name) => this.#input.generations.container(name),
+      track: recordUnderWay,
+      announce: inform,
+      isInterrupted: isInterruptionRequested,
+    });
+  }
+
+  /** A member that keeps its container gets its group's edited templates, under the same permit. */
+  async #changeMember({ name, isSkipped }: GraphMember): Promise<Outcome> {
+    if (await this.slotOf(name).open()) return "replaced";
+    const { agents, engines } = this.#input;
+    const { group, engine } = this.#members.get(name)!;
+    const templates = agents.joinerGroups.find((config) => config.group === group)?.templates;
+    if (templates === undefined || isSkipped) return "unchanged";
+    try {
+      const container = { name, engine: engineNamed(engines, engine) };
+      const input = { setting: `groups.${group}.workload`, startTimeout: templates.startTimeout };
+      return (await applyTemplates(container, input)) ? "reloaded" : "unchanged";
+    } catch (error) {
+      this.#errors.add((error as Error).message);
+      return "rejected";
+    }
+  }
+
+  async #runTask(name: string): Promise<boolean> {
+    try {
+      await this.slotOf(name).open();
+      return true;
+    } catch (error) {
+      this.#errors.add(messageOfRunError(error));
+      return false;
+    }
+  }
+}
+
+function inform(message: string | undefined): void {
+  if (message !== undefined) void pulumi.log.info(message);
+}

@@ -1,0 +1,30 @@
+import { expect, test } from "vitest";
+import { addMember, deploy } from "../../../support/program.ts";
+import { memberNameLabel } from "../../../../../lib/naming/labels.ts";
+import { keyringPath } from "../../../../../lib/serf/config.ts";
+import { FakeEngine } from "../../../support/fakeEngine.ts";
+import { memberIn, runAgent } from "../../../support/fakeMembers.ts";
+import { type Declared, ofType, stateOf, types } from "../../../support/mocks.ts";
+
+test("a generated key is not replaced in the state while its rotation would lock a member out", async () => {
+  const engine = new FakeEngine();
+  const state = stateOf([
+    [types.provider, "default-engine", {}],
+    [types.command, "secrets-gossip-key", { triggers: [0] }],
+    addMember(engine, "seed", "seed", "172.30.0.2"),
+  ]);
+  const seed = engine.containers[0]!;
+  const name = `${seed.name}.s123456`;
+  seed.labels = { ...seed.labels, [memberNameLabel]: name };
+  const laptop = { name: "laptop", address: "192.0.2.4", status: "failed", tags: {} } as const;
+  runAgent(seed, () => [{ ...memberIn(seed), name }, laptop], { [keyringPath]: '["key"]' });
+  const declared: Declared[] = [];
+  const preview = (keyRotation: string) => {
+    const config = { advertise: "192.0.2.10", keyRotation };
+    return deploy({ engines: [engine], state, config, preview: true }, declared);
+  };
+
+  await expect(preview("1")).rejects.toThrow("cannot reach laptop");
+  expect(ofType(declared, types.command)).toEqual({});
+  await preview("0");
+});
