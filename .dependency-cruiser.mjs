@@ -4,6 +4,9 @@
  */
 const folders = "^(components|programs|lib|cli|test/bench|github|policy)/";
 
+/** What knows nothing about clusters. */
+const plumbing = ["lib/host", "lib/output", "lib/pulumi", "lib/system"];
+
 /** The apps, the balancer and the jobs, with their settings. */
 const layer = "^(components|lib|lib/settings)/apps/";
 
@@ -54,11 +57,11 @@ export default {
     only("programs", ["lib"]),
     only("lib", ["lib"]),
     only("cli", ["cli", "lib"]),
-    only("cli/setup", ["cli/setup", "lib/docker", "lib/host"]),
+    only("cli/setup", ["cli/setup", "lib/docker", ...plumbing]),
     only("test/bench", ["test/bench", "test/support", "lib", "cli/setup"]),
     only("github", ["github", "lib"]),
     // Policies state what must hold by themselves, so they do not know how the program describes it.
-    only("policy", ["policy", "lib/naming", "lib/host", "lib/cluster/neighbourTable"]),
+    only("policy", ["policy", "lib/naming", "lib/cluster/neighbourTable", ...plumbing]),
     {
       name: "index.ts imports components, lib only",
       severity: "error",

@@ -22,13 +22,7 @@ import { recover, unfinishedMark } from "./stack/recovery.ts";
 import { replaceFile, withoutSalts } from "./stack/salt.ts";
 import { refuseLargeConfig } from "./stack/settings.ts";
 import { runPulumi } from "./stack/stack.ts";
-import {
-  notUpError,
-  ownerOf,
-  readState,
-  refuseUnusable,
-  type Stack,
-} from "./stack/state.ts";
+import { notUpError, ownerOf, readState, refuseUnusable, type Stack } from "./stack/state.ts";
 import { bringUp } from "./start/up.ts";
 
 await command(serfCommands.rotateKey, async (initial) => {

@@ -13,10 +13,7 @@ import {
 import { appRole, groupLabel, memberLabel, roleLabel } from "../../lib/naming/labels.ts";
 import { missingAddressOf } from "../../lib/cluster/containers/lateAddress.ts";
 import { hasWorkload } from "../../lib/cluster/containers/readiness.ts";
-import {
-  readWorkload,
-  type WorkloadState,
-} from "../../lib/cluster/containers/workloadStates.ts";
+import { readWorkload, type WorkloadState } from "../../lib/cluster/containers/workloadStates.ts";
 import { findStaleKey } from "../../lib/cluster/keys/keyChange.ts";
 import {
   agentsAmong,

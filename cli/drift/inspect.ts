@@ -18,10 +18,7 @@ import type { DeclaredState } from "../../lib/cluster/state/declared.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { observeSwarm, type SwarmFormationInput } from "../../lib/cluster/swarm/convergence.ts";
 import type { DeclaredService } from "../../lib/cluster/swarm/members.ts";
-import {
-  findTemplateProblems,
-  type TemplateProblem,
-} from "../../lib/cluster/templates/report.ts";
+import { findTemplateProblems, type TemplateProblem } from "../../lib/cluster/templates/report.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { isEngineOnThisHost } from "../../lib/docker/engineInfo.ts";
 import {

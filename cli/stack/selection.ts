@@ -1,11 +1,7 @@
 /** Chooses the stack of a command that names none, and helps with a name that is unknown. */
 import { existsSync } from "node:fs";
 import { UserError } from "../../lib/system/errors.ts";
-import {
-  parseStackName,
-  withOrganization,
-  withoutProject,
-} from "../../lib/pulumi/organization.ts";
+import { parseStackName, withOrganization, withoutProject } from "../../lib/pulumi/organization.ts";
 import { printNote } from "../../lib/output/printable.ts";
 import { configFiles, stackFileOf, stackOfFile } from "../../lib/pulumi/projectFiles.ts";
 import { isStackName } from "../../lib/naming/names.ts";

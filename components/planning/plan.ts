@@ -29,7 +29,12 @@ import type { Cluster } from "../runtime/cluster.ts";
 import { checkWorkloadData } from "./checks/dataChecks.ts";
 import { chooseEngine, type EngineChoice } from "./engine/engineLink.ts";
 import { GroupContainers } from "./model/groupContainers.ts";
-import { backendToRecord, resolveOwner, readClusterState, userToRecord } from "../runtime/identity.ts";
+import {
+  backendToRecord,
+  resolveOwner,
+  readClusterState,
+  userToRecord,
+} from "../runtime/identity.ts";
 import type { Layer, LayerFactory, LayerInput } from "./model/layer.ts";
 import { loadSettings } from "./loadSettings.ts";
 import { claimGossipPort, claimPorts } from "./checks/portClaims.ts";

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 
 // The compiled package has no TypeScript, and checks the version itself.
-export const isTypeScript = existsSync(new URL("packageFolder.ts", import.meta.url));
+export const isTypeScript = existsSync(new URL("../pulumi/packageFolder.ts", import.meta.url));
 
 if (isTypeScript && !process.features.typescript) {
   console.error(

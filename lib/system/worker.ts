@@ -12,7 +12,7 @@ const parentInterval = 200;
 export async function runWorker(script: string): Promise<number> {
   const worker = fork(script, [], {
     detached: true,
-    execArgv: ["--import", new URL("compileCache.mjs", import.meta.url).href],
+    execArgv: ["--import", new URL("../host/compileCache.mjs", import.meta.url).href],
     stdio: ["inherit", "inherit", "inherit", "ipc"],
   });
   // The official command plugin kills only the shell that has started this process.

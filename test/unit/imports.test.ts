@@ -91,7 +91,7 @@ test("an import in the direction of the folders is allowed", () => {
 test("only the places that wire both together import the apps", () => {
   const forbidden = [
     ["components/cluster/a.ts", "components/apps/a.ts"],
-    ["components/stack/a.ts", "lib/apps/a.ts"],
+    ["components/planning/a.ts", "lib/apps/a.ts"],
     ["lib/cluster/plan/a.ts", "lib/settings/apps/a.ts"],
     ["lib/settings/groups.ts", "lib/settings/apps/a.ts"],
   ] as const;

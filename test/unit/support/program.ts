@@ -85,7 +85,8 @@ function run(
     // Import the stack's components only after Pulumi's mocks are set.
     const { default: stack, ...others } = await import("../../../index.ts");
     const { stackCluster } = await import("../../../components/runtime/cluster.ts");
-    const { withProviderEngine } = await import("../../../components/planning/engine/providerEngine.ts");
+    const { withProviderEngine } =
+      await import("../../../components/planning/engine/providerEngine.ts");
     // Pulumi refuses a program that exports both.
     expect(others).toEqual({});
     const cluster = await withProviderEngine(stackCluster());

@@ -1,10 +1,5 @@
 import { expect, test } from "vitest";
-import {
-  engineRows,
-  keyRows,
-  membershipRows,
-  swarmRows,
-} from "../../../../cli/drift/rows.ts";
+import { engineRows, keyRows, membershipRows, swarmRows } from "../../../../cli/drift/rows.ts";
 import { groupConfig } from "../../../../lib/serf/config.ts";
 import { sealFile, createSeal } from "../../../../lib/serf/keyring.ts";
 import type { AgentContainer } from "../../../../lib/cluster/containers/description.ts";

@@ -1,8 +1,5 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
-import {
-  confirmAtTerminal,
-  confirmDefaultStack,
-} from "../../../../cli/stack/question.ts";
+import { confirmAtTerminal, confirmDefaultStack } from "../../../../cli/stack/question.ts";
 import { runPulumi } from "../../../../cli/stack/stack.ts";
 import { stackWith } from "../../../support/invoke.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";

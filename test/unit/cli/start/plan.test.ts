@@ -1,12 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import {
-  addOrigin,
-  checkPlan,
-  clearPlan,
-  refuseRunnerEngine,
-} from "../../../../cli/start/plan.ts";
+import { addOrigin, checkPlan, clearPlan, refuseRunnerEngine } from "../../../../cli/start/plan.ts";
 import { engineAt } from "../../../../lib/docker/engine.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 

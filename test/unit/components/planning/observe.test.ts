@@ -1,7 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { stackCluster } from "../../../../components/runtime/cluster.ts";
-import { canNameEngineOffline, linkEngine } from "../../../../components/planning/engine/engineLink.ts";
+import {
+  canNameEngineOffline,
+  linkEngine,
+} from "../../../../components/planning/engine/engineLink.ts";
 import { isEngineReachable } from "../../../../components/planning/observe.ts";
 import { selectEngines } from "../../../../lib/settings/settings.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";

@@ -7,7 +7,9 @@ import { withUserTasks } from "../../../../components/rollout/userResources.ts";
 vi.mock(import("../../../../components/runtime/pulumiInternals.ts"), () => ({
   interceptRegistrations: vi.fn(),
 }));
-vi.mock(import("../../../../components/runtime/runMode.ts"), () => ({ isReadOnlyRun: () => false }));
+vi.mock(import("../../../../components/runtime/runMode.ts"), () => ({
+  isReadOnlyRun: () => false,
+}));
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] }));
 afterEach(() => void vi.useRealTimers());
