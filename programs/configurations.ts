@@ -7,13 +7,14 @@
  */
 import { text } from "node:stream/consumers";
 import type { ConfigurationsInput, Secrets } from "../lib/cluster/configuration/configurations.ts";
+import { configurationsIn } from "../lib/cluster/configuration/configurationVariables.ts";
 import type { DissolveInput } from "../lib/cluster/teardown/teardown.ts";
 import { clientEngine } from "../lib/docker/engine.ts";
 import { inputFrom, printResult } from "../lib/cluster/helperScript.ts";
 
 // Each branch loads only its own modules, because every joiner waits for this script.
 await printResult(async () => {
-  const input = inputFrom("SERF_CONFIGURATIONS") as Omit<ConfigurationsInput, "fleets">;
+  const input = inputFrom("SERF_CONFIGURATIONS") as Omit<ConfigurationsInput, "groupConfigs">;
   const stdin = await text(process.stdin);
   if (process.argv[2] === "dissolve") {
     const { prepareDestroy } = await import("../lib/apps/teardown.ts");
@@ -25,7 +26,9 @@ await printResult(async () => {
     return;
   }
   const { updateConfigurations } = await import("../lib/cluster/configuration/configurations.ts");
-  const groups = inputFrom("SERF_GROUPS") as Pick<ConfigurationsInput, "fleets">;
+  const { groupConfigs } = configurationsIn(process.env) as ConfigurationsInput;
   const secrets = JSON.parse(stdin) as Secrets;
-  return { written: await updateConfigurations(clientEngine(), { ...input, ...groups }, secrets) };
+  return {
+    written: await updateConfigurations(clientEngine(), { ...input, groupConfigs }, secrets),
+  };
 });

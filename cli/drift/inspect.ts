@@ -96,14 +96,14 @@ export async function inspectContainers(
     ...runningAgentContainers(containers).map(containerView),
     ...(snapshot.host ? [host] : []),
   ];
-  const listed = declared.storage?.fleets.flatMap(({ peers = [] }) => peers) ?? [];
+  const listed = declared.storage?.groupConfigs.flatMap(({ peers = [] }) => peers) ?? [];
   const peers = await checkReachability(engine, { expected, views, peers: listed });
   return {
     expected,
     members,
     others,
     peers,
-    templateProblems: await findTemplateProblems(containers, declared.storage?.fleets),
+    templateProblems: await findTemplateProblems(containers, declared.storage?.groupConfigs),
     containers,
     views,
     balancers: runningAgentContainers(containers).filter(

@@ -119,21 +119,21 @@ export function engineRows(
 /** The agents' files that were changed since they were written. */
 function changedFiles({ storage }: DeclaredState, { files }: ObservedCluster): string[] {
   if (storage === undefined || files === undefined) return [];
-  const { generation, fleets, rpcToken, gossipKey } = storage;
+  const { generation, groupConfigs, rpcToken, gossipKey } = storage;
   if (sealedGeneration(files) === generation) return [];
-  const expectedFiles = fleets.map(({ group, place: placement, ...reloadableConfig }) => [
+  const expectedFiles = groupConfigs.map(({ group, place: placement, ...reloadableConfig }) => [
     configFile(group),
     groupConfig(reloadableConfig, rpcToken, placement),
   ]);
   expectedFiles.push(
-    ...fleets.filter(hasTemplatesFile).map(templatesFile),
+    ...groupConfigs.filter(hasTemplatesFile).map(templatesFile),
     [basename(tokenPath), rpcToken],
     [basename(keyringPath), keyringFile([gossipKey])],
   );
   const changed = expectedFiles.flatMap(([name = "", content]) =>
     files.get(name) === content ? [] : [name],
   );
-  const { edition } = fleets[0]!;
+  const { edition } = groupConfigs[0]!;
   if (edition && findEdition(files, edition) === undefined) changed.push("of handlerFolder");
   // With no changed file, the seal is of another generation or covers a file that is not known here.
   return changed.length > 0 ? changed : ["seal"];

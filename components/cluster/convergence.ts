@@ -23,13 +23,13 @@ export class Convergence extends ScriptComponent {
 
   constructor(name: string, args: ConvergenceArgs, opts?: pulumi.ComponentResourceOptions) {
     const { expected, timeout } = args;
-    const { incarnations, leaving, ...check } = args.check;
+    const { revisions, leaving, ...check } = args.check;
     // Existing states have the keys in this order; another order would run the command again.
     const input: ScriptInput<StoredConvergenceInput> = {
       expected,
       ...check,
       timeout,
-      incarnations,
+      revisions,
       leaving,
     };
     const outputs = (printed: ScriptOutput) => ({ members: membersIn(printed, expected) });

@@ -14,7 +14,7 @@ import { hasEngineList } from "../../lib/settings/engines.ts";
 import { knownValue } from "../runtime/outputValues.ts";
 import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
 import { Convergence, type ConvergenceArgs } from "./convergence.ts";
-import { EngineRoster } from "./engineRoster.ts";
+import { RemovedEngines } from "./removedEngines.ts";
 import type { StackEngines } from "./engines.ts";
 import type { MemberContainer, Members } from "./member.ts";
 import { declareEvents } from "./memberEvents.ts";
@@ -64,18 +64,18 @@ export function declareConvergence(
     const args = { containers: ids, generation: generations.ofProcessLimits };
     return new ProcessLimits(perEngineName(engine, nameOf("process-limits")), args, engine.link);
   });
-  const roster = hasSeveralEngines
-    ? new EngineRoster(
+  const removed = hasSeveralEngines
+    ? new RemovedEngines(
         nameOf("roster"),
         { engines: storedEngines(engines), labels },
         optionsAfter(plan, ...first.resources),
       )
     : undefined;
 
-  const incarnationsOf = ({ containers }: Checked) =>
+  const revisionsOf = ({ containers }: Checked) =>
     pulumi.all([
       ...containers.map(({ resource }) => resource.id),
-      ...(host?.incarnation === undefined ? [] : [host.incarnation]),
+      ...(host?.revision === undefined ? [] : [host.revision]),
       ...engines.map(({ storage }) => storage.files.generation),
     ]);
   // A host agent process from a previous configuration may still be a member.
@@ -95,10 +95,10 @@ export function declareConvergence(
       network: names.network,
       labels,
       profile: settings.profile,
-      incarnations: incarnationsOf(checked),
-      leaving: roster?.leaving,
+      revisions: revisionsOf(checked),
+      leaving: removed?.leaving,
     },
-    members: turn.then(() => [...checked.resources, ...(roster ? [roster] : [])]),
+    members: turn.then(() => [...checked.resources, ...(removed ? [removed] : [])]),
   });
   const declareCheck = (name: string, checked: Checked, task: string) => {
     const slot = change.slotOf(task);
@@ -111,7 +111,7 @@ export function declareConvergence(
   const membership = [
     agents.expected,
     containers.map(({ resource }) => resource.id),
-    host?.incarnation,
+    host?.revision,
   ];
   const events = declareEvents(plan, { ...eventRoute(plan), membership }, whole);
   return { whole, agents: early ?? whole, resources: [...limits, early, whole, events] };

@@ -45,10 +45,10 @@ export function writeJoinConfig(
   { part, groups, joinAddress }: JoinConfig,
   parent: pulumi.Resource,
 ): pulumi.Resource {
-  const fleets = pulumi
+  const groupConfigs = pulumi
     .output(joinAddress)
     .apply((address) => groups.map((group) => withJoinAddress(group, address)));
-  const files = { part, fleets, environment: storedVariables(engine) };
+  const files = { part, groupConfigs, environment: storedVariables(engine) };
   return engine.storage.write(perEngineName(engine, name), files, parent);
 }
 

@@ -24,7 +24,7 @@ export interface HostAgentArgs {
 
 /** The host-side join: a command starts an agent as a process on the host, and waits until it has joined. */
 export class HostAgent extends pulumi.ComponentResource implements Members {
-  readonly incarnation: string;
+  readonly revision: string;
   readonly containers = [];
 
   constructor(name: string, args: HostAgentArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -58,7 +58,7 @@ export class HostAgent extends pulumi.ComponentResource implements Members {
     // The command may only make the agent reload.
     const pid = readRunningAgent(agent.dir)?.pid;
     slot?.report(knownValue(command.id).then(() => readRunningAgent(agent.dir)?.pid !== pid));
-    this.incarnation = generation;
+    this.revision = generation;
     this.registerOutputs({ memberName: agent.name, address: agent.address, rpcPort, generation });
   }
 }

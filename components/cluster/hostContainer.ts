@@ -20,7 +20,7 @@ export interface HostContainerArgs {
  * The host agent in a container, for a Docker engine on another machine, where this program cannot start a process.
  */
 export class HostContainer extends pulumi.ComponentResource implements Members {
-  readonly incarnation: pulumi.Output<string>;
+  readonly revision: pulumi.Output<string>;
   readonly containers: readonly MemberContainer[];
 
   constructor(name: string, args: HostContainerArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -36,7 +36,7 @@ export class HostContainer extends pulumi.ComponentResource implements Members {
       dependsOn.push(runScript(`${name}-former`, run, { parent: this }));
     }
     const agent = declareMember(member, { parent: this, dependsOn });
-    this.incarnation = agent.resource.id;
+    this.revision = agent.resource.id;
     this.containers = [agent];
     this.registerOutputs({ memberName: container.name, address: container.address });
   }

@@ -65,7 +65,7 @@ export interface MemberContainer {
 export interface Members extends pulumi.ComponentResource {
   readonly containers: readonly MemberContainer[];
   /** Changes whenever the host agent restarts. Only the host agent of a single-engine stack sets this. */
-  readonly incarnation?: pulumi.Input<string>;
+  readonly revision?: pulumi.Input<string>;
 }
 
 export function declareMember(

@@ -5,6 +5,7 @@ import type {
   ConfigurationsInput,
   Secrets,
 } from "../../lib/cluster/configuration/configurations.ts";
+import { groupConfigsKey } from "../../lib/cluster/configuration/configurationVariables.ts";
 import { privateVolumeOf } from "../../lib/cluster/containers/privateVolume.ts";
 import { generationLabel, labelList, type Labels } from "../../lib/naming/labels.ts";
 import type { VolumeNames } from "../../lib/naming/names.ts";
@@ -90,21 +91,21 @@ export class Storage extends pulumi.ComponentResource {
     this.files = { image, volumes, generation };
     // The other parts wait for the first, which writes and removes the editions of the handlers.
     const dependsOn = [...needed, ...this.privateVolumes];
-    this.write = (name, { part, fleets, environment: engine }, parent) => {
+    this.write = (name, { part, groupConfigs, environment: engine }, parent) => {
       // Separate from the secrets, so that a preview shows what changes. It prints the whole of a variable that does.
       const environment = {
         ...engine,
         SERF_CONFIGURATIONS: toJson({ part, image, labels, volumes, generation }),
-        SERF_GROUPS: toJson({ fleets }),
+        SERF_GROUPS: toJson({ [groupConfigsKey]: groupConfigs }),
       };
       const run = { create: "configurations", environment, input };
       return runScript(name, run, { parent, dependsOn: [...dependsOn] });
     };
-    dependsOn.push(this.write(name, { part: "members", fleets: [seedConfig] }, this));
+    dependsOn.push(this.write(name, { part: "members", groupConfigs: [seedConfig] }, this));
     this.registerOutputs({ generation });
   }
 }
 
 interface WrittenFiles extends Pick<ConfigurationsInput, "part">, Pick<ProgramArgs, "environment"> {
-  readonly fleets: pulumi.Input<ConfigurationsInput["fleets"]>;
+  readonly groupConfigs: pulumi.Input<ConfigurationsInput["groupConfigs"]>;
 }

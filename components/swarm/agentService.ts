@@ -33,7 +33,7 @@ export interface AgentServiceArgs {
 export class AgentService extends pulumi.ComponentResource {
   readonly declared: pulumi.Output<DeclaredService>;
   /** Changes whenever Swarm has to start or replace tasks. */
-  readonly incarnation: pulumi.Output<string>;
+  readonly revision: pulumi.Output<string>;
 
   constructor(resource: string, args: AgentServiceArgs, opts?: pulumi.ComponentResourceOptions) {
     const { tasks, image, network, secrets, auth } = args;
@@ -114,6 +114,6 @@ export class AgentService extends pulumi.ComponentResource {
       },
     );
     this.declared = spec.apply((spec) => ({ name, group, replicas, tags: conduct.tags, spec }));
-    this.incarnation = pulumi.jsonStringify([id, spec, replicas ?? "global"]);
+    this.revision = pulumi.jsonStringify([id, spec, replicas ?? "global"]);
   }
 }

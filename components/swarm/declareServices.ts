@@ -100,11 +100,11 @@ export function declareServices(
     });
 
   const all = [...first, ...joiners];
-  const incarnations = pulumi.all(all.map(({ incarnation }) => incarnation));
+  const revisions = pulumi.all(all.map(({ revision }) => revision));
   const check = {
     ...tasksOf(plan, all),
     profile: settings.profile,
-    incarnations,
+    revisions,
     generation: generations.ofFormation,
   };
   const formation = new Formation(

@@ -234,7 +234,7 @@ function reloadedGroups(steps: readonly PreviewStep[]): ReloadedGroups {
 export function changedScripts(steps: readonly PreviewStep[]): string[] {
   const names = steps.flatMap((step) => {
     const [before, after] = [step.oldState, step.newState].map((state) =>
-      configurationsIn(state?.inputs?.["environment"])?.fleets?.find(
+      configurationsIn(state?.inputs?.["environment"])?.groupConfigs?.find(
         ({ group }) => group === "seed",
       ),
     );
@@ -258,7 +258,7 @@ function withScripts(reasons: readonly string[], scripts: readonly string[]): st
 
 /** The configurations that a command writes, by group; empty for any other resource. */
 function groupConfigsIn(inputs: Values = {}): ReadonlyMap<string, Values> {
-  const groupConfigs = configurationsIn(inputs["environment"])?.fleets ?? [];
+  const groupConfigs = configurationsIn(inputs["environment"])?.groupConfigs ?? [];
   // These take no reload.
   const unread = {
     count: undefined,

@@ -85,8 +85,8 @@ test.each([
 ])("the joiners join by %s", async (join, address) => {
   const config = { join, joiners: "2", groups: '{"web":{"count":1}}' };
   const { declared } = await deploy({ config });
-  const { fleets } = configurationsIn(declared, "joiners");
-  expect(fleets).toMatchObject([
+  const { groupConfigs } = configurationsIn(declared, "joiners");
+  expect(groupConfigs).toMatchObject([
     { group: "joiner", tags: { role: "joiner" }, join: [address] },
     { group: "web", tags: { role: "web" }, join: [address] },
   ]);
@@ -104,8 +104,8 @@ test.each([
 test("a changed number of joiners rewrites only the roster, which takes no reload", async () => {
   const filesOf = async (joiners: string) => {
     const { declared } = await deploy({ config: { joiners } });
-    const { fleets, ...storage } = configurationsIn(declared, "storage");
-    const { roster, ...seed } = fleets[0]!;
+    const { groupConfigs, ...storage } = configurationsIn(declared, "storage");
+    const { roster, ...seed } = groupConfigs[0]!;
     expect(roster!.members["serf-test-data"]).toMatch(
       new RegExp(`^seed joiner-1 .*joiner-${joiners}$`),
     );
@@ -145,7 +145,7 @@ test("the convergence check expects every member in the views of the seed, the l
   const input = told(declared, "convergence") as unknown as {
     expected: { name: string }[];
     views: { name: string }[];
-    incarnations: string[];
+    revisions: string[];
   };
   expect(input.expected.map(({ name }) => name)).toEqual([
     "serf-test-seed",
@@ -159,7 +159,7 @@ test("the convergence check expects every member in the views of the seed, the l
     "serf-test-host",
   ]);
   // Besides the containers: the generations of the host's process and of what all members share.
-  expect(input.incarnations).toEqual(["seed-id", "joiner-1-id", "joiner-2-id", "1", "1"]);
+  expect(input.revisions).toEqual(["seed-id", "joiner-1-id", "joiner-2-id", "1", "1"]);
 });
 
 test("deleting one command makes all agents leave, and deleting the convergence check does not", async () => {
@@ -234,7 +234,7 @@ test.each([
   [{ hostAgentPort: "7950", join: "gateway" }, ["172.30.0.1:7950"]],
 ])("with %j the host's container joins %j", async (config, join) => {
   const { declared } = await deploy({ config: { ...config, hostAgentIn: "container" } });
-  expect(configurationsIn(declared, "host-config").fleets).toMatchObject([{ join }]);
+  expect(configurationsIn(declared, "host-config").groupConfigs).toMatchObject([{ join }]);
 });
 
 test("the host agent has the configured port, and with join gateway it is the first, which joins itself", async () => {

@@ -48,7 +48,7 @@ export interface ConfigurationsInput extends WriterArgs {
   /** Which set of configurations to write. `members` is written first, and includes the keys. */
   readonly part: SealedPart;
   readonly labels: Labels;
-  readonly fleets: readonly GroupConfig[];
+  readonly groupConfigs: readonly GroupConfig[];
   /** A new generation triggers a check of all files and keys; see `lib/cluster/observe/generations.ts`. */
   readonly generation: string;
 }
@@ -73,7 +73,7 @@ export async function updateConfigurations(
   input: ConfigurationsInput,
   { gossipKey, rpcToken }: Secrets,
 ): Promise<number> {
-  const { part, fleets: groupConfigs, labels, generation } = input;
+  const { part, groupConfigs, labels, generation } = input;
   const hasKeys = part === "members";
   const [tokenName, keyringName] = [basename(tokenPath), basename(keyringPath)];
   const configs = new Map(

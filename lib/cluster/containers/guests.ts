@@ -74,12 +74,12 @@ export async function blockingContainerErrors(
   return (await findBlockingContainers(...removal)).map(({ advice }) => advice);
 }
 
-export interface EngineRosterInput {
+export interface RemovedEnginesInput {
   readonly engines: readonly NamedEngine[];
   readonly labels: Labels;
 }
 
-export interface EngineRosterResult {
+export interface RemovedEnginesResult {
   readonly engines: readonly NamedEngine[];
   /** The members on engines that were removed from the setting `engines`. */
   readonly leaving: readonly string[];
@@ -88,9 +88,9 @@ export interface EngineRosterResult {
 /** @param previous the previous result; states of the first version hold only the engines. */
 export async function findLeavingMembers(
   engine: Engine,
-  { engines, labels }: EngineRosterInput,
-  previous: EngineRosterResult | readonly NamedEngine[],
-): Promise<EngineRosterResult> {
+  { engines, labels }: RemovedEnginesInput,
+  previous: RemovedEnginesResult | readonly NamedEngine[],
+): Promise<RemovedEnginesResult> {
   const recorded = "engines" in previous ? previous.engines : previous;
   const removed = removedEngines(recorded, enginesFrom(engines, engine));
   const agents = await agentContainersOn(removed, labels);

@@ -60,7 +60,7 @@ export interface ConvergenceInput {
   /** Default: there are no workloads. */
   readonly readyTimeouts?: ReadyTimeouts;
   /** Not used: a change makes Pulumi wait again. */
-  readonly incarnations: readonly string[];
+  readonly revisions: readonly string[];
 }
 
 /** The state has `engines` only for a stack with that setting. */

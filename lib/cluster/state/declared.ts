@@ -66,10 +66,10 @@ export function declaredIn(resources: readonly RecordedResource[]): DeclaredStat
   // All Docker engines have the same files, so only those of the first are compared.
   const [firstEngine] = convergence?.engines ?? [];
   const storageConfig = configurations(perEngineName({ name: firstEngine?.name }, "storage"));
-  const fleets = ["storage", "joiners", "host-config", "hosts-config"].flatMap(
-    (name) => configurations(perEngineName({ name: firstEngine?.name }, name))?.fleets ?? [],
+  const groupConfigs = ["storage", "joiners", "host-config", "hosts-config"].flatMap(
+    (name) => configurations(perEngineName({ name: firstEngine?.name }, name))?.groupConfigs ?? [],
   );
-  const tags = new Map(fleets.map(({ group, tags }) => [group, tags]));
+  const tags = new Map(groupConfigs.map(({ group, tags }) => [group, tags]));
   const hostProcess = stdinOf("host") as HostAgentInput | undefined;
   if (hostProcess !== undefined) tags.set("host", hostProcess.tags);
   return {
@@ -96,7 +96,7 @@ export function declaredIn(resources: readonly RecordedResource[]): DeclaredStat
     guests: convergence?.guests,
     storage: storageConfig && {
       ...storageConfig,
-      fleets,
+      groupConfigs,
       ...(stdinOf(perEngineName({ name: firstEngine?.name }, "storage")) as Secrets),
     },
   };

@@ -113,7 +113,7 @@ function isRefused({ pending, refused }: SwarmObservation): boolean {
 export interface SwarmFormationInput extends SwarmTasksInput {
   readonly profile: Profile;
   /** Not read; a change makes Pulumi run the check again. */
-  readonly incarnations: readonly string[];
+  readonly revisions: readonly string[];
   /** Likewise; changes when members do not see each other although the configuration is unchanged. */
   readonly generation: string;
 }

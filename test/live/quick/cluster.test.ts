@@ -84,7 +84,7 @@ test("the convergence check reports on timeout which members are missing from wh
     views: [{ kind: "container", name: seed, engine: undefined }],
     profile: "lan",
     timeout: 1,
-    incarnations: [],
+    revisions: [],
     network: `serf-${stack}`,
     labels: { "serf.project": "serf", "serf.stack": stack },
   };

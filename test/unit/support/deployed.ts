@@ -6,12 +6,11 @@ import {
   type AgentContainer,
   describeContainer,
 } from "../../../lib/cluster/containers/description.ts";
-import type { ConfigurationsInput } from "../../../lib/cluster/configuration/configurations.ts";
 
 export const volumes = { config: "serf-test-config", data: "serf-test-data" };
 const limits = { memory: 128, cpus: 1 };
 const generation = { label: "serf.generation", value: "2" };
-export const fleet = (group: string) => ({ group, tags: {}, join: ["10.9.0.2"] });
+export const configOf = (group: string) => ({ group, tags: {}, join: ["10.9.0.2"] });
 const labels = { "serf.project": "serf", "serf.stack": "test" };
 const place = { image: "serf-test:1", network: "serf-test", volumes, limits };
 export const seed: AgentContainer = {
@@ -44,12 +43,12 @@ function container(role: "seed" | "joiner", of: AgentContainer): RecordedResourc
 }
 
 function configurations(part: SealedPart, group: string): Record<string, string> {
-  const input: ConfigurationsInput = {
+  const input = {
     part,
     image: "serf-test:1",
     volumes,
     labels,
-    fleets: [fleet(group)],
+    fleets: [configOf(group)],
     generation: "6",
   };
   return { SERF_CONFIGURATIONS: JSON.stringify(input) };

@@ -107,7 +107,7 @@ export class ClusterBed {
     const { profile, convergenceTimeout: timeout } = settings;
     const place = { network: names.network, engines: [engine], labels } as const;
     // An open view is a process in its container.
-    const input = { ...place, expected, views, profile, timeout, incarnations: [] };
+    const input = { ...place, expected, views, profile, timeout, revisions: [] };
     await waitForCluster({ ...input, readyTimeouts: readyTimeouts(settings) }).finally(closeViews);
   }
 
@@ -121,10 +121,13 @@ export class ClusterBed {
     const { seed, gateway, endpoint, joinerGroups, hostGroup, seedConfig } = agents;
     const address = { ip: seed.address, dns: seed.name, gateway }[settings.join];
     const parts = [
-      { part: "members", fleets: [seedConfig] },
-      { part: "joiners", fleets: joinerGroups.map((group) => withJoinAddress(group, address)) },
+      { part: "members", groupConfigs: [seedConfig] },
+      {
+        part: "joiners",
+        groupConfigs: joinerGroups.map((group) => withJoinAddress(group, address)),
+      },
       ...(hostGroup
-        ? [{ part: "hosts", fleets: [withJoinAddress(hostGroup, endpoint)] } as const]
+        ? [{ part: "hosts", groupConfigs: [withJoinAddress(hostGroup, endpoint)] } as const]
         : []),
     ] as const;
     const place = { image: seed.container.image, volumes: names.volumes, labels, generation: "1" };

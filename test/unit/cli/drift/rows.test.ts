@@ -7,14 +7,14 @@ import type { ObservedCluster } from "../../../../lib/cluster/observe/observedCl
 import type { Inventory } from "../../../../lib/docker/found.ts";
 import { containerView } from "../../../../lib/cluster/membership/views.ts";
 import { readRecordedState } from "../../../../lib/cluster/state/recorded.ts";
-import { fleet, joiner, resources, seed, volumes } from "../../support/deployed.ts";
+import { configOf, joiner, resources, seed, volumes } from "../../support/deployed.ts";
 import { onlyEngine } from "../../support/engines.ts";
 import { emptyInventory } from "../../support/inventory.ts";
 
 const declared = readRecordedState(resources).declared;
 const files = new Map([
-  ["seed.json", groupConfig(fleet("seed"), "token")],
-  ["joiner.json", groupConfig(fleet("joiner"), "token")],
+  ["seed.json", groupConfig(configOf("seed"), "token")],
+  ["joiner.json", groupConfig(configOf("joiner"), "token")],
   ["rpc-token", "token"],
   ["keyring", '["key"]\n'],
 ]);

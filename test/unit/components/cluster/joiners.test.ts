@@ -61,7 +61,7 @@ async function declareCluster(args: Pick<JoinersArgs, "count" | "groups">) {
     const [{ ipv4Address }] = networksAdvanced as [{ ipv4Address: string }];
     return [name, image, ipv4Address, labelsIn(container)["serf.role"]].join(" ");
   });
-  const joins = configurationsIn(declared, "joiners").fleets.map(({ group, join }) => [
+  const joins = configurationsIn(declared, "joiners").groupConfigs.map(({ group, join }) => [
     group,
     ...join,
   ]);

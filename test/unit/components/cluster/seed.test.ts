@@ -27,7 +27,7 @@ const reporting = (ipAddress: string, external = 7946): Mode["reports"] => ({
 });
 
 const joinAddressesIn = (declared: readonly Declared[], command: string) =>
-  configurationsIn(declared, command).fleets.map(({ group, join }) => [group, ...join]);
+  configurationsIn(declared, command).groupConfigs.map(({ group, join }) => [group, ...join]);
 
 test("the joiners' join address comes from the seed's output", async () => {
   const { declared, outputs } = await deploy({ config, reports: reporting("10.9.0.77") });

@@ -40,7 +40,7 @@ test.each([false, true])("volumes and the seed's files, in a preview: %s", async
   const written = configurationsIn(declared, "storage");
   expect(written).toMatchObject({ part: "members", volumes, labels, generation: "1" });
   expect(written.image).toMatch(/^serf-test:/);
-  expect(written.fleets).toMatchObject([
+  expect(written.groupConfigs).toMatchObject([
     { group: "seed", tags: { role: "seed" }, join: ["172.30.0.2"] },
   ]);
 });

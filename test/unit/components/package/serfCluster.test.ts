@@ -269,9 +269,9 @@ test.each([
 test("the scripts of a folder in the program reach the members, and run for their events", async () => {
   const handlerFolder = "./examples/web";
   const { declared } = await one({ handlerFolder, handlers: { serve: "user:serve" } });
-  const [fleet] = configurationsIn(declared, "app-storage").fleets;
-  expect(fleet).toMatchObject({ edition: { folder: handlerFolder } });
-  expect(fleet!.eventHandlers).toContain("user:serve=/usr/local/bin/handle serve 5");
+  const [seedConfig] = configurationsIn(declared, "app-storage").groupConfigs;
+  expect(seedConfig).toMatchObject({ edition: { folder: handlerFolder } });
+  expect(seedConfig!.eventHandlers).toContain("user:serve=/usr/local/bin/handle serve 5");
 });
 
 test("only the seed publishes metrics, on loopback", async () => {

@@ -95,7 +95,7 @@ describe.each([
       labels,
       profile: "lan",
       timeout: 9,
-      incarnations: [],
+      revisions: [],
     } as const;
     const input = convergenceInputFrom({ ...rest, views, ...list }, onlyEngine);
     expect(input).toEqual({

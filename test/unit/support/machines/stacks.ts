@@ -140,16 +140,16 @@ export class Stack {
     this.#usedKeys = usedKeys(recorded);
     this.afterPreflight();
     const volumes = { config: "config", data: "data" };
-    const fleets = [{ group: "seed", tags: {}, join: [], peers: settings.peers }];
+    const groupConfigs = [{ group: "seed", tags: {}, join: [], peers: settings.peers }];
     const input = { image: "image", volumes, labels, generation: "1" };
     const secrets = { gossipKey: this.key, rpcToken: "token" };
     try {
-      await updateConfigurations(engine, { ...input, part: "members", fleets }, secrets);
+      await updateConfigurations(engine, { ...input, part: "members", groupConfigs }, secrets);
     } catch (error) {
       return { result: "failed", message: (error as Error).message };
     }
     this.recordedKey = this.key;
-    await updateConfigurations(engine, { ...input, part: "joiners", fleets: [] }, secrets);
+    await updateConfigurations(engine, { ...input, part: "joiners", groupConfigs: [] }, secrets);
     for (const agent of agents) {
       // The `up` also fixes a workload that does not start.
       const isIntact = agent.isRunning && !agent.isIsolated;

@@ -10,10 +10,10 @@ const place = {
   generation: "1",
 };
 const secrets = { gossipKey: "key", rpcToken: "token" };
-const fleet = (group: string, join = "10.9.0.2") => ({ group, tags: {}, join: [join] });
+const configOf = (group: string, join = "10.9.0.2") => ({ group, tags: {}, join: [join] });
 const update = (part: "members" | "joiners", join?: string) => {
-  const fleets = [fleet(part === "members" ? "seed" : "joiner", join)];
-  return updateConfigurations(engine, { ...place, part, fleets }, secrets);
+  const groupConfigs = [configOf(part === "members" ? "seed" : "joiner", join)];
+  return updateConfigurations(engine, { ...place, part, groupConfigs }, secrets);
 };
 
 let engine: FakeEngine;
@@ -83,8 +83,8 @@ test("templates stay out of the file that members of 0.3.0 give to Serf, and the
   runs("joiner");
   const plain = files().get("joiner.json");
   const added = { files: [], revision: "a", startTimeout: 1 };
-  const fleets = [{ ...fleet("joiner"), templates: added, workloadPorts: { web: 80 } }];
-  await updateConfigurations(engine, { ...place, part: "joiners", fleets }, secrets);
+  const groupConfigs = [{ ...configOf("joiner"), templates: added, workloadPorts: { web: 80 } }];
+  await updateConfigurations(engine, { ...place, part: "joiners", groupConfigs }, secrets);
   expect(files().get("joiner.json")).toBe(plain);
   expect(JSON.parse(files().get("joiner.templates")!)).toEqual({
     ...added,
@@ -100,8 +100,8 @@ test("a group's count is written without a reload", async () => {
   await update("members");
   await update("joiners");
   runs("joiner");
-  const fleets = [{ ...fleet("joiner"), count: 5 }];
-  await updateConfigurations(engine, { ...place, part: "joiners", fleets }, secrets);
+  const groupConfigs = [{ ...configOf("joiner"), count: 5 }];
+  await updateConfigurations(engine, { ...place, part: "joiners", groupConfigs }, secrets);
   expect([files().get("joiner.count"), reloaded()]).toEqual(["5\n", []]);
 });
 
@@ -109,8 +109,8 @@ test("the declared members are written without a reload, and emptied without met
   await update("members");
   expect(files().has("declared")).toBe(false);
   runs("seed");
-  const fleets = [{ ...fleet("seed"), declared: { web: ["a"] } }];
-  await updateConfigurations(engine, { ...place, part: "members", fleets }, secrets);
+  const groupConfigs = [{ ...configOf("seed"), declared: { web: ["a"] } }];
+  await updateConfigurations(engine, { ...place, part: "members", groupConfigs }, secrets);
   await update("joiners");
   expect([files().get("declared"), reloaded()]).toEqual(['{"web":["a"]}', []]);
   await update("members");
@@ -118,8 +118,10 @@ test("the declared members are written without a reload, and emptied without met
 });
 
 async function declare(members: Record<string, string>): Promise<Record<string, string>> {
-  const fleets = [{ ...fleet("seed"), roster: { prefix: "s", members, events: ["deploy"] } }];
-  await updateConfigurations(engine, { ...place, part: "members", fleets }, secrets);
+  const groupConfigs = [
+    { ...configOf("seed"), roster: { prefix: "s", members, events: ["deploy"] } },
+  ];
+  await updateConfigurations(engine, { ...place, part: "members", groupConfigs }, secrets);
   return JSON.parse(files().get("roster")!) as Record<string, string>;
 }
 
@@ -135,7 +137,7 @@ test("the volume does not keep a retired key", async () => {
   for (const gossipKey of ["first", "second", "third", "first", "first"]) {
     await updateConfigurations(
       engine,
-      { ...place, part: "members", fleets: [] },
+      { ...place, part: "members", groupConfigs: [] },
       { ...secrets, gossipKey },
     );
   }

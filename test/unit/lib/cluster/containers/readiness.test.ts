@@ -166,7 +166,7 @@ function clusterWith(checks: number) {
     profile: "lan",
     timeout: 20,
     readyTimeouts: { web: 20 },
-    incarnations: [],
+    revisions: [],
   });
   return { agent, formed };
 }

@@ -213,7 +213,7 @@ describe("in a cluster that several stacks share", () => {
 
 describe("an update of the configurations", () => {
   const volumes = { config: "config", data: "data" };
-  const input = { part: "members", image: "image", volumes, labels, fleets: [] } as const;
+  const input = { part: "members", image: "image", volumes, labels, groupConfigs: [] } as const;
   const update = (gossipKey: string) =>
     updateConfigurations(engine, { ...input, generation: "1" }, { gossipKey, rpcToken: "token" });
   const written = () =>

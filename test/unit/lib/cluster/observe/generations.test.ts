@@ -137,7 +137,7 @@ describe("a generation", () => {
       timeout: 60,
       profile: "lan",
       labels: { "serf.project": "serf", "serf.stack": "test" },
-      incarnations: [],
+      revisions: [],
       generation: "2",
     };
     const of = (look: Partial<ObservedCluster>) =>

@@ -13,7 +13,7 @@ test("the last `up` is read from the state's containers, files and members", () 
       volumes,
       gossipKey: "key",
       rpcToken: "token",
-      fleets: [{ group: "seed" }, { group: "joiner" }],
+      groupConfigs: [{ group: "seed" }, { group: "joiner" }],
     },
   });
   const { agents, containers, images } = declared;
@@ -57,10 +57,12 @@ test("after a failed convergence check, members are expected to have the tags th
     tags: { role: "web", a: "1", endpoint: "e" },
   };
   const others = ["host", "removed"].map((role) => ({ name: role, tags: { role } }));
-  const fleets = [{ group: "web", tags: { role: "web", b: "2" } }];
+  const groupConfigs = [{ group: "web", tags: { role: "web", b: "2" } }];
   const { expected } = readRecordedState([
     command("convergence", { stdin: JSON.stringify({ expected: [web, ...others] }) }),
-    command("joiners", { environment: { SERF_CONFIGURATIONS: JSON.stringify({ fleets }) } }),
+    command("joiners", {
+      environment: { SERF_CONFIGURATIONS: JSON.stringify({ fleets: groupConfigs }) },
+    }),
     command("host", { stdin: JSON.stringify({ tags: { role: "host", b: "2" } }) }),
   ]).declared;
   expect(expected?.map(({ tags }) => tags)).toEqual([

@@ -47,7 +47,7 @@ const wait = () =>
     labels,
     profile: "lan",
     timeout: 20,
-    incarnations: [],
+    revisions: [],
   });
 
 test("a cluster has formed when all members see each other", async () => {
