@@ -2,7 +2,6 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { privateVolumeOf } from "../../lib/cluster/containers/privateVolume.ts";
 import { isDataVolume } from "../../lib/cluster/observe/leftovers.ts";
 import { labelledResources } from "../../lib/cluster/state/ownResources.ts";
 import {
@@ -21,6 +20,7 @@ import { isInOtherProgram } from "../../lib/pulumi/usage.ts";
 import type { Owner } from "../../lib/naming/labels.ts";
 import { namePart, namesFromLabels, project, volumesOn } from "../../lib/naming/names.ts";
 import { type RecordedResource, volumeType } from "../../lib/naming/resourceTypes.ts";
+import { privateVolumeOf } from "../../lib/naming/volumes.ts";
 import { exposedStateError, passphraseError, passphraseSource } from "./passphrase.ts";
 import { readSettings, type StackSettings } from "./settings.ts";
 import { isNoStack, reasonIn, runPulumi } from "./stack.ts";

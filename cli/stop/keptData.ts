@@ -1,6 +1,6 @@
 /** The data that stays when a stack is removed. */
 import type { GroupVolume } from "../../lib/cluster/data/groupVolumes.ts";
-import { migrateAnonymousVolumes } from "../../lib/cluster/data/unnamedData.ts";
+import { migrateAnonymousVolumes } from "../../lib/migrations/anonymousData.ts";
 import { type DockerObjects, keptVolumeNotes } from "../../lib/cluster/observe/leftovers.ts";
 import type { Engines } from "../../lib/docker/engine.ts";
 import { findPinnedImages } from "../../lib/docker/images/pinned.ts";

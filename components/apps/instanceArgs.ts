@@ -7,9 +7,8 @@ import { isUnchangedLegacy } from "../../lib/apps/recorded.ts";
 import { isInFolder, stagedPath } from "../../lib/apps/volumeFiles.ts";
 import { commonArgs } from "../../lib/cluster/containers/args.ts";
 import { describeUserContainer } from "../../lib/cluster/containers/userContainer.ts";
-import { scratchLabels } from "../../lib/cluster/containers/volumes.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
-import type { Mount } from "../../lib/docker/mounts.ts";
+import { type Mount, scratchLabels } from "../../lib/docker/mounts.ts";
 import {
   appLabel,
   appRole,

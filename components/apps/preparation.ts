@@ -1,5 +1,4 @@
 import * as pulumi from "@pulumi/pulumi";
-import { imageVolume } from "../../lib/cluster/data/imageFolders.ts";
 import { readUploads } from "../../lib/cluster/files/uploads.ts";
 import { digestsOf, type VolumeFiles } from "../../lib/cluster/files/volumeFiles.ts";
 import type { AppPlan, PlannedInstance } from "../../lib/apps/plan/app.ts";
@@ -9,6 +8,7 @@ import { perEngineName, preparationName } from "../../lib/naming/names.ts";
 import { knownValue } from "../runtime/outputValues.ts";
 import { isReadOnlyRun } from "../runtime/runMode.ts";
 import { runScript } from "../runtime/runScript.ts";
+import { imageVolume } from "../../lib/naming/volumes.ts";
 import type { AppVolume, MountedVolume } from "./appVolumes.ts";
 import type { ContainerContext, ImageFacts } from "./instanceArgs.ts";
 import type { ShellCheck } from "./commandArgs.ts";

@@ -7,7 +7,6 @@ import type {
   MemberPreparationInput,
 } from "../../lib/cluster/containers/preparation.ts";
 import { secretFilesOf } from "../../lib/cluster/containers/userContainer.ts";
-import { imageVolume } from "../../lib/cluster/data/imageFolders.ts";
 import type { PlannedVolume } from "../../lib/cluster/data/volumes.ts";
 import { digestsOf } from "../../lib/cluster/files/volumeFiles.ts";
 import { type PlannedMember, specOf } from "../../lib/cluster/plan/agents.ts";
@@ -17,6 +16,7 @@ import type { Mount } from "../../lib/docker/mounts.ts";
 import { generationLabel, groupLabel, originLabels, pathLabel } from "../../lib/naming/labels.ts";
 import { preparationName } from "../../lib/naming/names.ts";
 import type { StackPlan } from "../planning/model/stackPlan.ts";
+import { imageVolume } from "../../lib/naming/volumes.ts";
 import { fromImageMounts, type ImageMounts, volumesOf } from "./dataVolumes.ts";
 import type { MemberLifecycle } from "./member.ts";
 

@@ -6,12 +6,12 @@ import type {
   Secrets,
 } from "../../lib/cluster/configuration/configurations.ts";
 import { groupConfigsKey } from "../../lib/cluster/configuration/configurationVariables.ts";
-import { privateVolumeOf } from "../../lib/cluster/containers/privateVolume.ts";
 import { generationLabel, labelList, type Labels } from "../../lib/naming/labels.ts";
 import type { VolumeNames } from "../../lib/naming/names.ts";
 import { storageType } from "../../lib/naming/resourceTypes.ts";
 import type { GroupConfig } from "../../lib/serf/config.ts";
 import { type ProgramArgs, runScript, toJson } from "../runtime/runScript.ts";
+import { privateVolumeOf } from "../../lib/naming/volumes.ts";
 import type { ClusterSecrets } from "./clusterSecrets.ts";
 
 export interface StorageArgs {

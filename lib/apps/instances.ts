@@ -1,8 +1,7 @@
-import { isScratch } from "../cluster/containers/volumes.ts";
 import type { EngineError } from "../docker/api.ts";
 import type { Engine } from "../docker/engine.ts";
 import { inspect } from "../docker/inventory.ts";
-import { reportedData } from "../docker/mounts.ts";
+import { reportedData, isScratch } from "../docker/mounts.ts";
 import { startContainer } from "../docker/requests.ts";
 import type { Restarts } from "../docker/restarts.ts";
 import { requestThroughTunnel, connectFrom, ConnectionError } from "../docker/tunnel.ts";

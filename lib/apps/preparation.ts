@@ -1,8 +1,8 @@
 /** What must happen on an engine between the build or pull of an app's image and the creation of its containers. */
-import type { LabelledVolume } from "../cluster/containers/preparation.ts";
 import type { Engine } from "../docker/engine.ts";
 import { createVolume } from "../docker/requests.ts";
 import type { Labels } from "../naming/labels.ts";
+import type { LabelledVolume } from "../naming/volumes.ts";
 import { shell } from "./entrypoint.ts";
 import { filesIn } from "./files.ts";
 import { prepareVolumeFiles, type VolumeFiles } from "../cluster/files/volumeFiles.ts";

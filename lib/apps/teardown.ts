@@ -1,5 +1,5 @@
 import { withDataLock } from "../cluster/data/dataLock.ts";
-import { migrateAnonymousVolumes } from "../cluster/data/unnamedData.ts";
+import { migrateAnonymousVolumes } from "../migrations/anonymousData.ts";
 import { refuseBlockingContainers, type TeardownInput } from "../cluster/teardown/teardown.ts";
 import { printNote } from "../output/printable.ts";
 import { awaitRunningRelease } from "./release/lock.ts";

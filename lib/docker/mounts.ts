@@ -1,4 +1,6 @@
 import { normalize } from "node:path/posix";
+import { parseJson } from "../system/json.ts";
+import { scratchLabel } from "../naming/labels.ts";
 
 /** A folder of a container, and the name of its volume on the engine. The name of a host folder is its path on the host. */
 export interface Mount {
@@ -60,4 +62,23 @@ export function isAnonymous(volume: string): boolean {
 /** The engine reports a folder without the slash that a setting or an image may have at its end. */
 export function isSameFolder(path: string, other: string): boolean {
   return normalize(`${path}/`) === normalize(`${other}/`);
+}
+
+/** A destroy and a backup see only the container, and must know which of its anonymous volumes need not last. */
+export function scratchLabels(folders: readonly string[]): Record<string, string> {
+  return folders.length > 0 ? { [scratchLabel]: JSON.stringify(folders) } : {};
+}
+
+/** @param value that of the label in {@link scratchLabels}. */
+export function scratchIn(value: string | undefined): string[] {
+  const folders = parseJson(value ?? "");
+  return Array.isArray(folders) ? folders.map(String) : [];
+}
+
+/** Whether a mount of a container with these labels may be deleted with it. */
+export function isScratch(
+  { path, name }: Mount,
+  labels: Readonly<Record<string, string>>,
+): boolean {
+  return isAnonymous(name) && (isTemporary(path) || scratchIn(labels[scratchLabel]).includes(path));
 }

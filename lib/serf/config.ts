@@ -11,6 +11,9 @@ export const rpcPort = 7373;
 /** The configurations of all groups in a container; an agent reads its own group's file. */
 export const configFolder = "/etc/serf/config";
 
+/** For the balancers alone. Every member mounts the configuration volume, and a workload may be root. */
+export const privateFolder = "/etc/serf/private";
+
 /** The agents' data in a container, with a folder for each agent. */
 export const dataFolder = "/var/lib/serf";
 

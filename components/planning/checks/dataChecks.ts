@@ -8,7 +8,7 @@ import {
   previewedLosses,
 } from "../../../lib/cluster/data/imageFolders.ts";
 import { workloadData } from "../../../lib/cluster/data/instanceData.ts";
-import { unnamedDataLosses } from "../../../lib/cluster/data/unnamedData.ts";
+import { unnamedDataLosses } from "../../../lib/migrations/anonymousData.ts";
 import { ignoreEngineError } from "../../../lib/docker/api.ts";
 import type { Engine } from "../../../lib/docker/engine.ts";
 import type { FoundContainer } from "../../../lib/docker/found.ts";

@@ -1,7 +1,6 @@
 /**
  * HAProxy's configuration for a cluster's apps. The Go program in `components/apps/images/balancer` adds the servers.
  */
-import { privateFolder } from "../../cluster/containers/privateVolume.ts";
 import type { SubnetPlan } from "../../docker/subnet.ts";
 import type { BalancedApp } from "../../settings/apps/balancedApps.ts";
 import { type Balancer, type BalancerTls, dockerHostProxy } from "../../settings/apps/balancer.ts";
@@ -18,6 +17,7 @@ import {
   isWildcard,
   withoutSlash,
 } from "../../settings/apps/routes.ts";
+import { privateFolder } from "../../serf/config.ts";
 import {
   backend,
   ownLines,

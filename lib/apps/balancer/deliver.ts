@@ -5,10 +5,10 @@ import {
   writeConfigFiles,
   type WriterArgs,
 } from "../../cluster/containers/configVolume.ts";
-import { exposedFiles, privateFolder } from "../../cluster/containers/privateVolume.ts";
+import { exposedFiles } from "../../migrations/balancerFiles.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { inspectIfExists } from "../../docker/requests.ts";
-import { configFolder } from "../../serf/config.ts";
+import { configFolder, privateFolder } from "../../serf/config.ts";
 import { balancerConfigFile, certificateFile } from "./config.ts";
 import { queryBalancer, isStopped, OutdatedBalancerError } from "./control.ts";
 

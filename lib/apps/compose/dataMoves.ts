@@ -1,9 +1,9 @@
 /** Decides which data of a Compose project is copied into the volumes of a stack, and by which commands. */
 import { isAbsolute, posix } from "node:path";
-import { imageVolumeName } from "../../cluster/data/groupVolumes.ts";
 import { isTemporary } from "../../docker/mounts.ts";
 import { isWithin, sizeOf } from "../../system/localFiles.ts";
 import { joinerName, namesOf, project as pulumiProject } from "../../naming/names.ts";
+import { imageVolumeName } from "../../naming/volumes.ts";
 import { contentOf, hasOwner, overlap } from "./binds.ts";
 import { type Conversion, projectPath, type Service } from "./conversion.ts";
 import { databasePort, pullAdvice } from "./images.ts";

@@ -1,11 +1,11 @@
 /** Finds the volumes of an imported stack that lack data which Compose has. */
-import { imageVolumeName } from "../../cluster/data/groupVolumes.ts";
 import { listOnEach } from "../../docker/engine.ts";
 import { listVolumes } from "../../docker/inventory.ts";
 import { isAnonymous, isHostFolder, isSameFolder } from "../../docker/mounts.ts";
 import { ownCommand, unsetAdvice } from "../../output/advice.ts";
 import type { AppContext } from "../plan/context.ts";
 import { appInstanceData } from "../plan/instanceData.ts";
+import { imageVolumeName } from "../../naming/volumes.ts";
 import type { ComposeContainer } from "./containers.ts";
 import { isScratch } from "./mounts.ts";
 import { groupNames } from "./names.ts";

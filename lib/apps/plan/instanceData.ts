@@ -1,21 +1,18 @@
 /** The volumes of an app's instances, and what the data guard needs to know about them. */
-import { type DeclaredMount, ownMounts, scratchIn } from "../../cluster/containers/volumes.ts";
+import { type DeclaredMount, ownMounts } from "../../cluster/containers/volumes.ts";
 import { type InstanceFolders, previewedLosses } from "../../cluster/data/imageFolders.ts";
 import { instanceData } from "../../cluster/data/instanceData.ts";
 import type { PlacedMember } from "../../cluster/plan/members.ts";
 import { engineNamed } from "../../docker/engine.ts";
-import { dataAmong, isHostFolder, type Mount } from "../../docker/mounts.ts";
+import { dataAmong, isHostFolder, type Mount, scratchIn } from "../../docker/mounts.ts";
 import { appLabel, groupLabel, scratchLabel } from "../../naming/labels.ts";
 import { joinerId } from "../../naming/names.ts";
 import { hostFoldersOf, sharedVolumesOf } from "../../settings/apps/mounts.ts";
 import { scratchFolders } from "../../settings/program/volumes.ts";
 import type { InstanceData } from "../../cluster/data/dataGuard.ts";
 import { entryOf } from "../../cluster/data/detachedVolumes.ts";
-import {
-  type GroupVolume,
-  imageVolumeName,
-  type KnownVolume,
-} from "../../cluster/data/groupVolumes.ts";
+import type { GroupVolume, KnownVolume } from "../../cluster/data/groupVolumes.ts";
+import { imageVolumeName } from "../../naming/volumes.ts";
 import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
 import { imageRefOf } from "./images.ts";

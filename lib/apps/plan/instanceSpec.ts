@@ -9,7 +9,6 @@ import {
   withoutSecretValues,
 } from "../../cluster/containers/userContainer.ts";
 import { dependenciesOf, type Dependency } from "../../cluster/containers/dependencies.ts";
-import { scratchIn } from "../../cluster/containers/volumes.ts";
 import type { PlacedMember } from "../../cluster/plan/members.ts";
 import { hasUnknownLabel } from "../../docker/images/savedPlan.ts";
 import { maskedVariables } from "../../docker/secrets.ts";
@@ -24,6 +23,7 @@ import { containsUnknown, orUnknown, unknownString } from "../../naming/resource
 import type { App } from "../../settings/apps/app.ts";
 import { scratchFolders } from "../../settings/program/volumes.ts";
 import type { RecordedInstance } from "../recorded.ts";
+import { scratchIn } from "../../docker/mounts.ts";
 import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
 import { imageRefOf } from "./images.ts";

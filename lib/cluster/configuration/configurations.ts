@@ -33,7 +33,7 @@ import {
   type WriterArgs,
   writeConfigVolume,
 } from "../containers/configVolume.ts";
-import { abandonedFiles } from "../containers/privateVolume.ts";
+import { abandonedFiles } from "../../migrations/balancerFiles.ts";
 import { reloadAgent } from "../containers/lifecycle.ts";
 import { runningAgentContainers, type FoundContainer } from "../../docker/found.ts";
 import { listContainers } from "../../docker/inventory.ts";

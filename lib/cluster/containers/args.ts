@@ -1,6 +1,6 @@
 import type * as docker from "@pulumi/docker";
 import type * as pulumi from "@pulumi/pulumi";
-import type { Mount } from "../../docker/mounts.ts";
+import { type Mount, scratchLabels } from "../../docker/mounts.ts";
 import {
   type AgentRole,
   engineLabel,
@@ -22,7 +22,6 @@ import { agentUser } from "../../serf/config.ts";
 import { type ContainerDescription, hashOf, hostNetwork } from "./description.ts";
 import { type PortArgs, portArgs } from "./ports.ts";
 import { type CommonDescription, isResetEntrypoint } from "./userContainer.ts";
-import { scratchLabels } from "./volumes.ts";
 
 interface ContainerLabelValues {
   readonly role: AgentRole;

@@ -11,6 +11,7 @@ import {
   fixedConfig,
   gossipPort,
   logging,
+  privateFolder,
 } from "../../serf/config.ts";
 import { type AgentStart, startArguments } from "../../serf/start.ts";
 import { stopGrace } from "../../serf/stop.ts";
@@ -18,7 +19,7 @@ import { type Metrics, metricsPort } from "../../settings/metrics.ts";
 import { handlersPath } from "../../settings/program/memberPaths.ts";
 import type { PublishedPort } from "../../settings/program/publishedPorts.ts";
 import { scratchFolders } from "../../settings/program/volumes.ts";
-import { privateFolder, privateVolumeOf } from "./privateVolume.ts";
+import { privateVolumeOf } from "../../naming/volumes.ts";
 import type { CommonDescription } from "./userContainer.ts";
 import { type MemberWorkload, workloadOverrides } from "./workload.ts";
 

@@ -6,13 +6,9 @@ import { isSameFolder } from "../../docker/mounts.ts";
 import { createVolume, stopContainer } from "../../docker/requests.ts";
 import { isAppRole, type Labels, roleLabel, specLabel } from "../../naming/labels.ts";
 import { prepareVolumeFiles, type VolumeFiles } from "../files/volumeFiles.ts";
+import type { LabelledVolume } from "../../naming/volumes.ts";
 import { removeContainers } from "./lifecycle.ts";
-import { copyUnnamedVolumes, unnamedVolumesOf } from "./unnamedVolumes.ts";
-
-export interface LabelledVolume {
-  readonly name: string;
-  readonly labels: Readonly<Record<string, string>>;
-}
+import { copyUnnamedVolumes, unnamedVolumesOf } from "../../migrations/anonymousVolumes.ts";
 
 export interface MemberPreparationInput {
   readonly labels: Labels;

@@ -1,6 +1,4 @@
-import { dataAmong, isAnonymous, isTemporary, type Mount } from "../../docker/mounts.ts";
-import { parseJson } from "../../system/json.ts";
-import { scratchLabel } from "../../naming/labels.ts";
+import { dataAmong, type Mount } from "../../docker/mounts.ts";
 import type { Outputs } from "../../naming/resourceTypes.ts";
 import type { Program } from "../../settings/program/program.ts";
 import type { AgentMount } from "./description.ts";
@@ -38,25 +36,6 @@ export function workloadMounts(
   return ownMounts(prefix, id, workload)
     .toSorted((a, b) => (a.key < b.key ? -1 : 1))
     .map(({ name, path }) => ({ volume: name, path, isReadOnly: false }));
-}
-
-/** A destroy and a backup see only the container, and must know which of its anonymous volumes need not last. */
-export function scratchLabels(folders: readonly string[]): Record<string, string> {
-  return folders.length > 0 ? { [scratchLabel]: JSON.stringify(folders) } : {};
-}
-
-/** @param value that of the label in {@link scratchLabels}. */
-export function scratchIn(value: string | undefined): string[] {
-  const folders = parseJson(value ?? "");
-  return Array.isArray(folders) ? folders.map(String) : [];
-}
-
-/** Whether a mount of a container with these labels may be deleted with it. */
-export function isScratch(
-  { path, name }: Mount,
-  labels: Readonly<Record<string, string>>,
-): boolean {
-  return isAnonymous(name) && (isTemporary(path) || scratchIn(labels[scratchLabel]).includes(path));
 }
 
 /** The names of the volumes in a container's outputs, by their paths in it. */

@@ -13,6 +13,7 @@ import {
   type Mount,
 } from "../../docker/mounts.ts";
 import { namesItsFolder } from "../../settings/program/volumes.ts";
+import { imageVolumeName } from "../../naming/volumes.ts";
 import {
   detachingKey,
   type Entries,
@@ -20,7 +21,7 @@ import {
   entryOf,
   isDetached,
 } from "./detachedVolumes.ts";
-import { type GroupVolume, imageVolumeName } from "./groupVolumes.ts";
+import type { GroupVolume } from "./groupVolumes.ts";
 
 interface PreviousMount extends Mount {
   /** Whether only the settings can keep the mount. That for a VOLUME instruction of the image is kept without them. */

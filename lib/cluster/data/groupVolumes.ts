@@ -9,7 +9,7 @@ import { type Engines, listOnEach } from "../../docker/engine.ts";
 import type { FoundContainer, FoundVolume } from "../../docker/found.ts";
 import type { NamedEngine } from "../../docker/host.ts";
 import { listContainers, listVolumes } from "../../docker/inventory.ts";
-import { isAnonymous, type Mount } from "../../docker/mounts.ts";
+import { isAnonymous, type Mount, isScratch } from "../../docker/mounts.ts";
 import { storedEngine } from "../../docker/storedEngines.ts";
 import { isMap } from "../../system/json.ts";
 import {
@@ -29,7 +29,6 @@ import { containerType, type Outputs, type RecordedResource } from "../../naming
 import { joinerName, namesFromLabels } from "../../naming/names.ts";
 import { configFolder, workloadAgentFolder } from "../../serf/config.ts";
 import type { Program } from "../../settings/program/program.ts";
-import { isScratch } from "../containers/volumes.ts";
 
 export interface StackGroups {
   /** The stack's labels. The state does not count: data outlives it. */
@@ -120,11 +119,6 @@ export async function readGroupVolumes(
     ),
   );
   return volumes.toSorted((a, b) => a.name.localeCompare(b.name));
-}
-
-/** The volume for a folder that only the image declares. `instance` is the name prefix of the instance's volumes. */
-export function imageVolumeName(instance: string, path: string): string {
-  return `${instance}${path.replaceAll(/[^a-zA-Z0-9]+/g, "-")}`;
 }
 
 /**

@@ -8,16 +8,14 @@ import type { Engine } from "../../docker/engine.ts";
 import { findImage } from "../../docker/images/pull.ts";
 import { isAnonymous, isSameFolder, isTemporary, type Mount } from "../../docker/mounts.ts";
 import { onOneLine } from "../../output/printable.ts";
-import { imageFolderLabel } from "../../naming/labels.ts";
 import { dataFolder } from "../../serf/config.ts";
 import { reservedPathAt } from "../../settings/program/memberPaths.ts";
 import type { Program } from "../../settings/program/program.ts";
 import { scratchFolders } from "../../settings/program/volumes.ts";
 import { isAtOrBelow } from "../../settings/values/paths.ts";
-import type { LabelledVolume } from "../containers/preparation.ts";
+import { imageVolumeName, imageVolumeSuffix, newImageMount } from "../../naming/volumes.ts";
 import { dataLosses, type InstanceData, likelyLosses } from "./dataGuard.ts";
 import { entriesInUse, entryOf, isDetached } from "./detachedVolumes.ts";
-import { imageVolumeName } from "./groupVolumes.ts";
 import { laterRefusals } from "./laterRefusals.ts";
 
 export interface InstanceFolders extends InstanceData {
@@ -42,23 +40,6 @@ export async function imageVolumePaths(
   return found && Object.keys(found.Config.Volumes ?? {}).filter((path) => !isTemporary(path));
 }
 
-const suffix = "-image";
-
-/** @param taken the names of volumes with other data, such as that of `volumes: { data: /other }` for the folder /data. */
-export function newImageMount(prefix: string, path: string, taken: readonly string[]): Mount {
-  let name = imageVolumeName(prefix, path);
-  while (taken.includes(name)) name += suffix;
-  return { path, name };
-}
-
-/** @param labels those of the stack and the group. */
-export function imageVolume(
-  { path, name }: Mount,
-  labels: LabelledVolume["labels"],
-): LabelledVolume {
-  return { name, labels: { ...labels, [imageFolderLabel]: path } };
-}
-
 /**
  * The volumes for the folders that the settings do not name.
  *
@@ -75,7 +56,8 @@ export function imageMounts(instance: InstanceFolders, folders?: readonly string
   );
   // Another image may keep its data elsewhere: it must not start without the data that is there.
   const isOfImage = ({ path, name }: Mount) =>
-    isAnonymous(name) || ["", suffix].some((end) => name === imageVolumeName(prefix, path) + end);
+    isAnonymous(name) ||
+    ["", imageVolumeSuffix].some((end) => name === imageVolumeName(prefix, path) + end);
   const kept = folders ? continued.filter(isOfImage) : continued;
   const mounts: Mount[] = [];
   for (const folder of [...(folders ?? []), ...copied, ...kept.map(({ path }) => path)].sort()) {

@@ -10,7 +10,7 @@ import {
   type RecordedResource,
   volumeType,
 } from "../../naming/resourceTypes.ts";
-import { unnamedVolumesOf } from "../containers/unnamedVolumes.ts";
+import { unnamedVolumesOf } from "../../migrations/anonymousVolumes.ts";
 import { recordedData, recordedVolumes } from "../containers/volumes.ts";
 import {
   dataMountsOf,

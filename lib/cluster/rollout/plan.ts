@@ -9,7 +9,7 @@ import { scratchFolders } from "../../settings/program/volumes.ts";
 import type { Workload } from "../../settings/program/workload.ts";
 import { type PortArgs, recordedPortsOf } from "../containers/ports.ts";
 import { defaultMinUptime, readyTimeouts } from "../containers/readiness.ts";
-import { unnamedVolumesOf } from "../containers/unnamedVolumes.ts";
+import { unnamedVolumesOf } from "../../migrations/anonymousVolumes.ts";
 import { dataMountsIn } from "../data/groupVolumes.ts";
 import type { Generations } from "../observe/generations.ts";
 import { containersOf, type PlannedMember, specOf } from "../plan/agents.ts";

@@ -1,6 +1,6 @@
 import { afterAll, beforeEach, expect, test } from "vitest";
 import { prepareMember } from "../../../../lib/cluster/containers/preparation.ts";
-import { migrateAnonymousVolumes } from "../../../../lib/cluster/data/unnamedData.ts";
+import { migrateAnonymousVolumes } from "../../../../lib/migrations/anonymousData.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { docker } from "../../../support/docker.ts";

@@ -1,7 +1,13 @@
 import { randomBytes } from "node:crypto";
 import { basename, resolve } from "node:path";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
-import { configFile, groupConfig, keyringPath, tokenPath } from "../../../../lib/serf/config.ts";
+import {
+  configFile,
+  groupConfig,
+  keyringPath,
+  tokenPath,
+  privateFolder,
+} from "../../../../lib/serf/config.ts";
 import { keyringFile } from "../../../../lib/serf/keyring.ts";
 import { balancerConfig, balancerConfigFile } from "../../../../lib/apps/balancer/config.ts";
 import {
@@ -14,7 +20,6 @@ import { balancerPorts } from "../../../../lib/apps/balancer/ports.ts";
 import type { BalancedApp, BalancedInstance } from "../../../../lib/settings/apps/balancedApps.ts";
 import { type Balancer, parseBalancer } from "../../../../lib/settings/apps/balancer.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
-import { privateFolder } from "../../../../lib/cluster/containers/privateVolume.ts";
 import {
   withWriter,
   writeConfigFiles,

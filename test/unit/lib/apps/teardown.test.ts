@@ -1,12 +1,12 @@
 // A destroy first saves the data of anonymous volumes, which Docker deletes with their containers.
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { prepareDestroy } from "../../../../lib/apps/teardown.ts";
-import { copyUnnamedVolumes } from "../../../../lib/cluster/containers/unnamedVolumes.ts";
+import { copyUnnamedVolumes } from "../../../../lib/migrations/anonymousVolumes.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { type FakeContainer, FakeEngine, refusal } from "../../support/fakeEngine.ts";
 
 // test/live/engine/data/unnamedVolumes.test.ts has the copy itself.
-vi.mock(import("../../../../lib/cluster/containers/unnamedVolumes.ts"), async (original) => ({
+vi.mock(import("../../../../lib/migrations/anonymousVolumes.ts"), async (original) => ({
   ...(await original()),
   copyUnnamedVolumes: vi.fn(),
 }));

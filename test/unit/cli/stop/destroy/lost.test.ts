@@ -6,7 +6,7 @@ const running = vi.hoisted((): { clone?: Clone } => ({}));
 /** The number of containers each time app data was copied. */
 const copies = vi.hoisted((): number[] => []);
 
-vi.mock("../../../../../lib/cluster/data/unnamedData.ts", () => ({
+vi.mock("../../../../../lib/migrations/anonymousData.ts", () => ({
   migrateAnonymousVolumes: (
     _: unknown,
     { "serf.state": state }: Readonly<Record<string, string>>,

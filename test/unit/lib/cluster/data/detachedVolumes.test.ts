@@ -1,7 +1,7 @@
 // A user changes a workload at random, follows the advice of refusals, and never removes a line unless told to.
 import { expect, test } from "vitest";
 import { dataLosses } from "../../../../../lib/cluster/data/dataGuard.ts";
-import { dataFolders, imageVolume } from "../../../../../lib/cluster/data/imageFolders.ts";
+import { dataFolders } from "../../../../../lib/cluster/data/imageFolders.ts";
 import { workloadData } from "../../../../../lib/cluster/data/instanceData.ts";
 import { StackData } from "../../../../../lib/cluster/data/stackData.ts";
 import type { PlannedMember } from "../../../../../lib/cluster/plan/agents.ts";
@@ -11,6 +11,7 @@ import { labelList } from "../../../../../lib/naming/labels.ts";
 import { appType, containerType, volumeType } from "../../../../../lib/naming/resourceTypes.ts";
 import { randomNumbers } from "../../../../support/random.ts";
 import { labels } from "../../../support/cluster.ts";
+import { imageVolume } from "../../../../../lib/naming/volumes.ts";
 
 const prefix = "serf-test";
 /** The image declares the first. */

@@ -6,7 +6,6 @@ import {
 } from "../../../../../lib/cluster/data/backup/selection.ts";
 import {
   groupVolumes,
-  imageVolumeName,
   type MountingContainer,
   type StackGroups,
 } from "../../../../../lib/cluster/data/groupVolumes.ts";
@@ -17,6 +16,7 @@ import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { configFolder } from "../../../../../lib/serf/config.ts";
 import { randomNumbers } from "../../../../support/random.ts";
 import { onlyEngine } from "../../../support/engines.ts";
+import { imageVolumeName } from "../../../../../lib/naming/volumes.ts";
 
 const labels = labelsOf("serf", "dev");
 const anonymous = "a".repeat(64);

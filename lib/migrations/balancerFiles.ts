@@ -1,20 +1,11 @@
-/** Every member mounts the configuration volume, and a workload may be root. Files for the balancers alone are in a volume of their own. */
-import type { Engine } from "../../docker/engine.ts";
-import { listVolumes } from "../../docker/inventory.ts";
-import { isMap, parseJson } from "../../system/json.ts";
-import type { VolumeNames } from "../../naming/names.ts";
+/** In state format 8 the balancers' files are in the configuration volume, which every member can read. */
+import type { Engine } from "../docker/engine.ts";
+import { listVolumes } from "../docker/inventory.ts";
+import { isMap, parseJson } from "../system/json.ts";
+import type { VolumeNames } from "../naming/names.ts";
+import { privateVolumeOf } from "../naming/volumes.ts";
 
-export const privateFolder = "/etc/serf/private";
-
-/** With a dot, which no stack's name has. */
-export function privateVolumeOf({ config }: Pick<VolumeNames, "config">): string {
-  return `${config}.private`;
-}
-
-/**
- * The balancers' files that versions up to 0.6.0 wrote into the configuration volume, unless they have been emptied.
- * The engine's API cannot delete a file.
- */
+/** Those files, unless they have been emptied. The engine's API cannot delete a file. */
 export function exposedFiles(
   files: ReadonlyMap<string, string>,
 ): [name: string, content: string][] {

@@ -2,22 +2,21 @@
  * A container of an earlier version has an anonymous volume for each VOLUME of its image, which Docker deletes with the
  * container. That data is copied into named volumes first.
  */
-import { EngineError } from "../../docker/api.ts";
-import type { FoundContainer } from "../../docker/found.ts";
-import { findContainers, inspect } from "../../docker/inventory.ts";
-import { containerLog } from "../../docker/logs.ts";
-import { isAnonymous, type Mount } from "../../docker/mounts.ts";
+import { EngineError } from "../docker/api.ts";
+import type { FoundContainer } from "../docker/found.ts";
+import { findContainers, inspect } from "../docker/inventory.ts";
+import { containerLog } from "../docker/logs.ts";
+import { isAnonymous, type Mount, isScratch } from "../docker/mounts.ts";
 import {
   awaitExitCode,
   requestIgnoringGone,
   startContainer,
   stopContainer,
   withContainer,
-} from "../../docker/requests.ts";
-import { UserError } from "../../system/errors.ts";
-import { onOneLine, quoted } from "../../output/printable.ts";
-import { type Labels, roleLabel } from "../../naming/labels.ts";
-import { isScratch } from "./volumes.ts";
+} from "../docker/requests.ts";
+import { UserError } from "../system/errors.ts";
+import { onOneLine, quoted } from "../output/printable.ts";
+import { type Labels, roleLabel } from "../naming/labels.ts";
 
 /** The anonymous volumes of a container whose data has to last. */
 export function unnamedVolumesOf({

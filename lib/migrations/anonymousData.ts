@@ -1,10 +1,10 @@
 /** Keeps Docker from deleting data in anonymous volumes with a container that gets no successor on its engine. */
-import type { Engine } from "../../docker/engine.ts";
-import { agentsAmong, type FoundContainer } from "../../docker/found.ts";
-import { findContainers, inspect, listOwnContainers } from "../../docker/inventory.ts";
-import { createVolume } from "../../docker/requests.ts";
-import { upCommand } from "../../output/advice.ts";
-import { onOneLine } from "../../output/printable.ts";
+import type { Engine } from "../docker/engine.ts";
+import { agentsAmong, type FoundContainer } from "../docker/found.ts";
+import { findContainers, inspect, listOwnContainers } from "../docker/inventory.ts";
+import { createVolume } from "../docker/requests.ts";
+import { upCommand } from "../output/advice.ts";
+import { onOneLine } from "../output/printable.ts";
 import {
   appRole,
   groupLabel,
@@ -12,12 +12,13 @@ import {
   memberLabel,
   roleLabel,
   workloadLabel,
-} from "../../naming/labels.ts";
-import { namesFromLabels } from "../../naming/names.ts";
-import { scratchFolders } from "../../settings/program/volumes.ts";
-import { copyUnnamedVolumes, unnamedVolumesOf } from "../containers/unnamedVolumes.ts";
-import type { DesiredStack } from "../desiredStack.ts";
-import { imageVolume, newImageMount } from "./imageFolders.ts";
+} from "../naming/labels.ts";
+import { namesFromLabels } from "../naming/names.ts";
+import { scratchFolders } from "../settings/program/volumes.ts";
+import { imageVolume, newImageMount } from "../naming/volumes.ts";
+import type { ClusterSettings } from "../settings/types.ts";
+import type { RecordedAllocation } from "../settings/allocate.ts";
+import { copyUnnamedVolumes, unnamedVolumesOf } from "./anonymousVolumes.ts";
 
 /** Before a destroy: copies the data into the named volumes that the instances and members get next time. */
 export async function migrateAnonymousVolumes(engine: Engine, labels: Labels): Promise<void> {
@@ -60,6 +61,18 @@ async function volumePrefixOf(container: FoundContainer, labels: Labels): Promis
   return container.labels[memberLabel] ?? `${namesFromLabels(labels).prefix}-${Config.Hostname}`;
 }
 
+interface PlannedStack {
+  readonly settings: ClusterSettings;
+  readonly agents: {
+    readonly joiners: readonly {
+      readonly name: string;
+      readonly engine?: string | undefined;
+      readonly container: { readonly workload?: unknown };
+    }[];
+  };
+  readonly recorded: { readonly allocation: RecordedAllocation };
+}
+
 /**
  * Only the preparation of a member's next container takes such data along. A change that removes the member earlier, or
  * for good, has to wait for a later `up`.
@@ -67,7 +80,7 @@ async function volumePrefixOf(container: FoundContainer, labels: Labels): Promis
  * @param containers those of the stack.
  */
 export function unnamedDataLosses(
-  { settings, agents, recorded }: Pick<DesiredStack, "settings" | "agents" | "recorded">,
+  { settings, agents, recorded }: PlannedStack,
   containers: readonly FoundContainer[],
 ): string[] {
   const members = containers.filter(({ labels }) => workloadLabel in labels);
