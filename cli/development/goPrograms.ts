@@ -7,7 +7,7 @@ import { buildEnv, buildFlags } from "../setup/tools/goTools.ts";
 
 /** The folders of their modules. */
 export function goPrograms(): string[] {
-  return globSync(["docker/*/go.mod", "components/*/images/*/go.mod"]).map(dirname).sort();
+  return globSync("docker/*/go.mod").map(dirname).sort();
 }
 
 /** The environment in which Go builds for the system of the images. */

@@ -4,7 +4,7 @@ import { execute } from "../../lib/docker/exec.ts";
 import type { FoundContainer } from "../../lib/docker/found.ts";
 import { ownCommand } from "../../lib/output/advice.ts";
 
-/** A job as `components/apps/images/scheduler/main.go` prints it, with times of its time zone. */
+/** A job as `docker/scheduler/main.go` prints it, with times of its time zone. */
 export interface JobStatus {
   readonly group: string;
   readonly isRunning: boolean;

@@ -23,7 +23,7 @@ interface GroupProxy {
 export interface GroupProxiesArgs {
   /** One proxy for each name of a group, on each engine that has instances of the group. */
   readonly proxies: readonly PlannedProxy[];
-  /** The image of the Go program in `images/proxy`. */
+  /** The image of the Go program in `docker/proxy`. */
   readonly image: BuiltImagePlan;
   /** The name of that image's resource. */
   readonly imageName: string;

@@ -24,7 +24,7 @@ export interface PortProxiesArgs {
 }
 
 /**
- * Keeps the host's ports open while several balancers are replaced; `images/balancer/port.cfg` says how. A proxy
+ * Keeps the host's ports open while several balancers are replaced; `docker/balancer/port.cfg` says how. A proxy
  * depends only on its port and address, so that no other change interrupts its connections.
  */
 export class PortProxies extends pulumi.ComponentResource {

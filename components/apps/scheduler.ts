@@ -11,7 +11,7 @@ import { supportArgs, type SupportContainer } from "./supportContainer.ts";
 export interface SchedulerArgs {
   /** One container for each engine that needs a scheduler. */
   readonly containers: readonly SupportContainer[];
-  /** The image of the Go program in `images/scheduler`. */
+  /** The image of the Go program in `docker/scheduler`. */
   readonly image: BuiltImagePlan;
   /** Whether the scheduler also starts the containers that Docker has left stopped after a power loss. */
   readonly startsAfterPowerLoss: boolean;

@@ -630,8 +630,8 @@ export interface SerfBalancerArgs {
    */
   readonly stats?: number;
   /**
-   * The HAProxy image, instead of the one pinned in components/apps/images/balancer/Dockerfile: an image reference,
-   * for example registry.example/haproxy:3.2-alpine. Default: the pinned image.
+   * The HAProxy image, instead of the one pinned in docker/balancer/Dockerfile: an image reference, for example
+   * registry.example/haproxy:3.2-alpine. Default: the pinned image.
    */
   readonly image?: string;
   /** Whether to respond to every request with a maintenance page and status 503. Default: false. */

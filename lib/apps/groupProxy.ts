@@ -1,4 +1,4 @@
-/** Controls the proxy that has a group's stable address. Its source is in `components/apps/images/proxy`. */
+/** Controls the proxy that has a group's stable address. Its source is in `docker/proxy`. */
 import { isDeepStrictEqual } from "node:util";
 import type { Engine } from "../docker/engine.ts";
 import { anyHost } from "./balancer/backends.ts";

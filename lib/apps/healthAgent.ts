@@ -1,6 +1,6 @@
 /**
  * The health agent lets the balancers and the group proxies know what only Docker would: that an instance fails its health
- * command. Docker runs the command through it. Its source is in `components/apps/images/proxy/healthagent`.
+ * command. Docker runs the command through it. Its source is in `docker/proxy/healthagent`.
  */
 import { readFile, writeFiles } from "../cluster/files/volumePaths.ts";
 import type { Engine } from "../docker/engine.ts";

@@ -12,7 +12,7 @@ export function describeStatus(code: string, phrase: string): string {
   return isStandard ? `${code} ${phrase}` : code;
 }
 
-/** Applies {@link describeStatus} to the reports of `components/apps/images/balancer/report.go`, one on each line. */
+/** Applies {@link describeStatus} to the reports of `docker/balancer/report.go`, one on each line. */
 export function withoutCustomReasons(reports: string): string {
   return reports.replaceAll(
     /answered (\d{3}) ([^\n]*)/g,

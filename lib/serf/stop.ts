@@ -16,7 +16,7 @@ export const leaveTime = 3500;
 
 /**
  * Seconds that an agent has to leave before it is killed: Serf's own time plus a margin for a busy host. Includes
- * `defaultStopTimeout` in components/apps/images/balancer/container.go, and `drainTime` in docker/member. A
+ * `defaultStopTimeout` in docker/balancer/container.go, and `drainTime` in docker/member. A
  * workload has its `stopTimeout` in addition.
  */
 export const stopGrace = 10;

@@ -86,8 +86,8 @@ describe("Go", () => {
 test("Serf and the programs in Go are compiled in the same image", () => {
   const images = [
     "docker",
-    "components/cluster/images/attributes",
-    ...["balancer", "scheduler", "proxy"].map((name) => `components/apps/images/${name}`),
+    "docker/attributes",
+    ...["balancer", "scheduler", "proxy"].map((name) => `docker/${name}`),
   ].map((folder) => /^ARG BUILDER_IMAGE=.*$/m.exec(read(`${folder}/Dockerfile`))!.toString());
   expect(new Set(images).size).toBe(1);
 });
@@ -131,10 +131,10 @@ describe("the update bot", () => {
 
   test.each([
     ["docker/Dockerfile", 2],
-    ["components/apps/images/balancer/Dockerfile", 2],
-    ["components/apps/images/scheduler/Dockerfile", 1],
-    ["components/apps/images/proxy/Dockerfile", 1],
-    ["components/cluster/images/attributes/Dockerfile", 1],
+    ["docker/balancer/Dockerfile", 2],
+    ["docker/scheduler/Dockerfile", 1],
+    ["docker/proxy/Dockerfile", 1],
+    ["docker/attributes/Dockerfile", 1],
   ])("finds the base images in %s", (file, count) => {
     const tags = [...read(file).matchAll(/^ARG \w+_IMAGE=[^:]+:([^@]+)@/gm)];
     expect(tags).toHaveLength(count);

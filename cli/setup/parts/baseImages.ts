@@ -46,13 +46,7 @@ const haproxy = { HAPROXY_IMAGE: fallbackImages.haproxyImage };
 
 /** The base image of the balancer. Only stacks with a balancer need it. */
 export function haproxyImageProvider(engine: Engine): Provider {
-  return imageProvider(
-    engine,
-    "components/apps/images/balancer",
-    haproxy,
-    "Debian's haproxy",
-    makeHaproxyImage,
-  );
+  return imageProvider(engine, "docker/balancer", haproxy, "Debian's haproxy", makeHaproxyImage);
 }
 
 /**

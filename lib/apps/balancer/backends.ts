@@ -34,7 +34,7 @@ resolvers engine
     hold other 1h
 `;
 
-/** What the Go program in `components/apps/images/balancer` needs to keep an app's servers up to date. */
+/** What the Go program in `docker/balancer` needs to keep an app's servers up to date. */
 export function trackedServers(app: BalancedApp) {
   const { port, instances = [], hosts = [], guests = [] } = app;
   const { lines } = ownLines(app);

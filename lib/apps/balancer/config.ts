@@ -1,5 +1,5 @@
 /**
- * HAProxy's configuration for a cluster's apps. The Go program in `components/apps/images/balancer` adds the servers.
+ * HAProxy's configuration for a cluster's apps. The Go program in `docker/balancer` adds the servers.
  */
 import type { SubnetPlan } from "../../docker/subnet.ts";
 import type { BalancedApp } from "../../settings/apps/balancedApps.ts";
@@ -34,7 +34,7 @@ export const balancerConfigFile = "haproxy.json";
 /** The file in the same folder with the certificates and the private key for HTTPS. */
 export const certificateFile = "balancer.pem";
 
-/** Where the balancer stores ACME certificates; see `components/apps/images/balancer/certificates.go`. */
+/** Where the balancer stores ACME certificates; see `docker/balancer/certificates.go`. */
 export const certificateFolder = "/var/lib/certificates";
 
 /** Where the balancer puts the certificates for HAProxy, and the list of hosts that have none yet. */

@@ -1,4 +1,4 @@
-/** The requests that a running balancer answers; see `components/apps/images/balancer/control.go`. */
+/** The requests that a running balancer answers; see `docker/balancer/control.go`. */
 import { EngineError } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { execute } from "../../docker/exec.ts";
@@ -112,7 +112,7 @@ export async function whyNotReady(engine: Engine, container: string): Promise<st
 export interface BalancerStatus {
   /** HAProxy starts with the first release that succeeds. */
   readonly isConfigured: boolean;
-  /** Whether port proxies send connections to it; see `components/apps/images/balancer/readiness.go`. */
+  /** Whether port proxies send connections to it; see `docker/balancer/readiness.go`. */
   readonly isReady: boolean;
   /** Why a configured HAProxy does not answer. Default: it does. */
   readonly failure?: string;

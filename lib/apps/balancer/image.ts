@@ -8,7 +8,7 @@ import { imageName } from "../../naming/names.ts";
 import { balancerImageType, type RecordedResource } from "../../naming/resourceTypes.ts";
 
 /** Relative, so that the state contains no path of a particular machine. */
-export const balancerContext = ownPath("components/apps/images/balancer");
+export const balancerContext = ownPath("docker/balancer");
 
 /** What goes into the image beside the folder. */
 interface BalancerBuildArgs {

@@ -66,7 +66,7 @@ export function addressesOf(address: string): string[] {
   return address === "::" ? ["0.0.0.0", "::"] : [address];
 }
 
-/** The ports that port proxies publish for several balancers; see `components/apps/images/balancer/port.cfg`. */
+/** The ports that port proxies publish for several balancers; see `docker/balancer/port.cfg`. */
 export function proxiedPorts(balancer: Balancer, apps: readonly BalancedApp[]): number[] {
   if (balancer.count === undefined) return [];
   return wantedPorts(balancer, apps).flatMap(({ port, internal }) =>

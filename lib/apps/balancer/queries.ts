@@ -112,7 +112,7 @@ function query({ names, view, token }: Balancers, command: Command): Promise<Map
   });
 }
 
-/** The payload that `components/apps/images/balancer/queries.go` verifies. */
+/** The payload that `docker/balancer/queries.go` verifies. */
 function sign(command: Command, token: string): string {
   const text = `${Math.floor(Date.now() / 1000)} ${JSON.stringify(command)}`;
   return `${createHmac("sha256", token).update(text).digest("hex")} ${text}`;

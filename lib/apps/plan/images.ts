@@ -115,7 +115,7 @@ function deployedInstance(
   );
 }
 
-/** Plans the image of one of this project's Go programs in `components/apps/images`. */
+/** Plans the image of one of this project's Go programs in `docker`. */
 export function planSupportImage(
   context: AppContext,
   name: string,
@@ -123,7 +123,7 @@ export function planSupportImage(
 ): BuiltImagePlan {
   const builderImage = context.settings.builderImage ?? context.fallbacks.builderImage;
   const buildArgs = builderImage === undefined ? {} : { BUILDER_IMAGE: builderImage };
-  const source = { context: ownPath(`components/apps/images/${folder}`), args: {} };
+  const source = { context: ownPath(`docker/${folder}`), args: {} };
   const image = builtImage(context, { group: name, buildArgs }, source);
   return { ...planBuiltImage(context, source, image), isVersioned: false };
 }

@@ -29,7 +29,7 @@ export interface BalancedApp {
   readonly instances?: readonly BalancedInstance[] | undefined;
   /**
    * `HOST:PORT` of unmanaged instances on the cluster's network, which the Go program in
-   * `components/apps/images/balancer` discovers. Default: none.
+   * `docker/balancer` discovers. Default: none.
    */
   readonly hosts?: readonly string[] | undefined;
   /** The names of the user's own agents, whose tags may announce more instances; `*` is a wildcard. Default: none. */

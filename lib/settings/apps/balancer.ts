@@ -42,7 +42,7 @@ export const balancerSettings = {
     parse: (received) => (isIP(received) === 0 ? undefined : received),
     change: changesContainer,
   }),
-  // See `components/apps/images/balancer/readiness.go`.
+  // See `docker/balancer/readiness.go`.
   count: unlessDefault(
     integer([1, 2], {
       description:
@@ -88,8 +88,7 @@ export const balancerSettings = {
   image: optionalText({
     ...baseImage,
     allowed: "an image reference, for example registry.example/haproxy:3.2-alpine",
-    description:
-      "The HAProxy image, instead of the one pinned in components/apps/images/balancer/Dockerfile",
+    description: "The HAProxy image, instead of the one pinned in docker/balancer/Dockerfile",
     change: changesContainer,
   }),
   maintenance: flag(false, {

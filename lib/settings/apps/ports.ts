@@ -5,7 +5,7 @@ import type { Balancer } from "./balancer.ts";
 export const httpPort = 8080;
 export const httpsPort = 8443;
 export const statsPort = 8404;
-/** The port on which `components/apps/images/balancer` answers ACME challenges; only HAProxy reaches it. */
+/** The port on which `docker/balancer` answers ACME challenges; only HAProxy reaches it. */
 export const challengePort = 8406;
 
 /** The first port in the container for TCP connections of apps. */

@@ -1,4 +1,4 @@
-/** Job schedules in five-field crontab syntax. `components/apps/images/scheduler` reads the normalized form. */
+/** Job schedules in five-field crontab syntax. `docker/scheduler` reads the normalized form. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { packageFolder } from "../../pulumi/packageFolder.ts";
@@ -94,10 +94,7 @@ function isEitherDay([, , day = "", , weekday = ""]: readonly string[]): boolean
 
 /** Whether the scheduler knows a time zone. Node.js's own list has other names and is case-insensitive. */
 export function isTimeZone(text: string): boolean {
-  const zones = readFileSync(
-    join(packageFolder, "components/apps/images/scheduler/zones.txt"),
-    "utf8",
-  );
+  const zones = readFileSync(join(packageFolder, "docker/scheduler/zones.txt"), "utf8");
   return zones.trim().split(/\s+/).includes(text);
 }
 

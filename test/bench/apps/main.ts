@@ -58,8 +58,7 @@ await main(async () => {
 
 async function measure(options: Options, copy: ProjectCopy, setting: Setting): Promise<void> {
   const { env, dir } = copy;
-  const haproxyImage =
-    env["SERF_HAPROXY_IMAGE"] ?? pinnedImage("components/apps/images/balancer", "HAPROXY_IMAGE");
+  const haproxyImage = env["SERF_HAPROXY_IMAGE"] ?? pinnedImage("docker/balancer", "HAPROXY_IMAGE");
   const haproxy = await preparePeerBalancer(haproxyImage, join(dir, ".."));
   const contenders = select("contender", allContenders(copy, haproxy), options.contender);
   const chosenScenarios = select("scenario", scenarios, options.scenario);

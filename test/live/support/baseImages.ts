@@ -10,9 +10,7 @@ export async function busyboxImage(): Promise<string> {
 
 export async function haproxyImage(): Promise<string> {
   const { env } = await toolchain(clientEngine(), { haproxy: true });
-  return (
-    env["SERF_HAPROXY_IMAGE"] ?? pinnedImage("components/apps/images/balancer", "HAPROXY_IMAGE")
-  );
+  return env["SERF_HAPROXY_IMAGE"] ?? pinnedImage("docker/balancer", "HAPROXY_IMAGE");
 }
 
 /** The official busybox is linked dynamically, and needs these folders. The fallback is static, and lacks them. */

@@ -77,9 +77,15 @@ function packagesOf(clone: string): object {
  */
 export async function update(project: Project, commit = releasedFirst): Promise<void> {
   updateWithImage(project);
-  rmSync(project.path("docker"), { recursive: true });
+  removeMemberImage(project);
   await extract(project, commit, "docker");
   removeHandlerMount(project);
+}
+
+/** Makes room for the files of a released image, beside the current balancer, proxy and scheduler. */
+export function removeMemberImage(project: Project): void {
+  for (const name of ["Dockerfile", "workload.Dockerfile", "handlers", "member"])
+    rmSync(project.path("docker", name), { recursive: true });
 }
 
 /** For a clone with a released image. That mount belongs to the current one, whose agent fills it. */

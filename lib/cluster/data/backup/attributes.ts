@@ -1,6 +1,6 @@
 /**
  * Docker's archives have neither ACLs nor other extended attributes. Without its ACL a file grants its group the ACL's
- * mask, which is often more than before. The program in `components/cluster/images/attributes` saves and restores them.
+ * mask, which is often more than before. The program in `docker/attributes` saves and restores them.
  */
 import { once } from "node:events";
 import { join } from "node:path";
@@ -44,7 +44,7 @@ export async function provideAttributesImage(
   engine: Engine,
   chooseBuilder: () => Promise<string | undefined>,
 ): Promise<string> {
-  const context = join(packageFolder, "components/cluster/images/attributes");
+  const context = join(packageFolder, "docker/attributes");
   const image = `serf-base/attributes:${hashBuild(context, {})}`;
   if ((await findImage(engine, image)) !== undefined) return image;
   const builder = await chooseBuilder();

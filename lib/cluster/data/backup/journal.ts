@@ -114,7 +114,7 @@ export async function stopUsers(
   }
 }
 
-/** Runs an action of `components/cluster/images/attributes/aside.go` on the volumes that exist. */
+/** Runs an action of `docker/attributes/aside.go` on the volumes that exist. */
 export async function changeVolumes(
   { engines, provideImage, claim }: RestoreSite,
   { id, parts }: Journal,

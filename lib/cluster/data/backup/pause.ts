@@ -1,5 +1,5 @@
 /**
- * Pauses a container's processes with `components/cluster/images/attributes/pause.go`.
+ * Pauses a container's processes with `docker/attributes/pause.go`.
  *
  * `docker pause` also freezes an `exec` that is just starting, such as a health check. The engine then waits for that
  * process for ever, and can neither inspect nor resume the container.

@@ -81,7 +81,7 @@ beforeAll(async () => {
   const buildArgs = builder === undefined ? {} : { BUILDER_IMAGE: builder };
   await buildImage(clientEngine(), {
     image: name,
-    context: "components/apps/images/proxy",
+    context: "docker/proxy",
     buildArgs,
     labels: {},
   });

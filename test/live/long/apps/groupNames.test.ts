@@ -72,7 +72,7 @@ test("a group's first aliases and ports replace no instance", async () => {
 
 test("a proxy that is replaced for another reason keeps its ports, also after a refresh while it was stopped", async () => {
   const before = await fieldOf(proxy, "Id");
-  appendFileSync(project.path("components/apps/images/proxy/Dockerfile"), "ENV UPGRADED=1\n");
+  appendFileSync(project.path("docker/proxy/Dockerfile"), "ENV UPGRADED=1\n");
   await site.start();
   expect(await fieldOf(proxy, "Id")).not.toBe(before);
   expect(await site.get("my_db:8000")).toBe("1");

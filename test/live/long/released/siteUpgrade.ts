@@ -22,7 +22,7 @@ const seed = `serf-${stack}-seed`;
 const config = { joiners: 1, maxUnavailable: 1, groups: { web }, balancer: { port, count: 2 } };
 
 const portProxy = `serf-${stack}-balancer-port-${port}`;
-const portProxyConfig = "components/apps/images/balancer/port.cfg";
+const portProxyConfig = "docker/balancer/port.cfg";
 
 interface Failure {
   readonly time: number;
@@ -58,8 +58,8 @@ export function testSiteUpgrade(commit: string, { replacesPortProxy = false } = 
   beforeAll(async () => {
     await checkOutReleased(project, commit);
     // With HAProxy 3.2, the port proxy of 0.2.0 fails requests itself, which would hide a moment without a balancer.
-    const released = readFileSync(project.path(portProxyConfig), "utf8");
-    project.write(portProxyConfig, released.replace("leastconn", "roundrobin"));
+    const released = "components/apps/images/balancer/port.cfg";
+    project.write(released, project.read(released).replace("leastconn", "roundrobin"));
     await command("start");
     await inApp(stack, "echo rows > /data/table");
     updateWithImage(project);

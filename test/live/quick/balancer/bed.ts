@@ -35,7 +35,7 @@ import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { docker } from "../../../support/docker.ts";
 import { Agents } from "../../support/agents.ts";
 
-const context = resolve(import.meta.dirname, "../../../../components/apps/images/balancer");
+const context = resolve(import.meta.dirname, "../../../../docker/balancer");
 
 /** @throws Error when a balancer cannot have these settings. */
 export function balancerWith(values: Readonly<Record<string, unknown>>): Balancer {

@@ -12,7 +12,7 @@ const folder = temporaryFolder();
 
 test("the group proxy passes its Go tests, with the capability and the memory of a proxy", async () => {
   const program = join(folder, "tests");
-  await runGo(await findGo(), "components/apps/images/proxy", ["test", "-c", "-o", program]);
+  await runGo(await findGo(), "docker/proxy", ["test", "-c", "-o", program]);
 
   const options = [
     ...["--network=none", "--cap-drop=ALL", `--cap-add=${proxyCapability}`],

@@ -1,4 +1,4 @@
-import { cpSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type CommandError, run } from "../../../../lib/system/run.ts";
@@ -7,7 +7,7 @@ import { factsVariable, parseFacts } from "../../../../lib/review/facts.ts";
 import { parsePreview, type Preview } from "../../../../lib/review/preview.ts";
 import { pulumiTools } from "../../../../cli/setup/toolchain.ts";
 import { Project } from "../../support/project.ts";
-import { removeHandlerMount } from "../../support/released.ts";
+import { removeHandlerMount, removeMemberImage } from "../../support/released.ts";
 import { passphrase, readRecorded } from "./recorded.ts";
 import { writeUserFiles } from "./stacks.ts";
 
@@ -21,9 +21,8 @@ export class Offline {
   /** @param image whose `docker` folder the clone has. An image's tag is derived from that folder. */
   constructor(image: "first release" | "current" = "first release") {
     if (image === "first release") {
-      const folder = this.project.path("docker");
-      rmSync(folder, { recursive: true });
-      cpSync(join(import.meta.dirname, "docker"), folder, { recursive: true });
+      removeMemberImage(this.project);
+      cpSync(join(import.meta.dirname, "docker"), this.project.path("docker"), { recursive: true });
       removeHandlerMount(this.project);
     }
     writeUserFiles(this.project);

@@ -37,7 +37,7 @@ export async function fillBuildCache(images: "member" | "all"): Promise<void> {
   };
   const serf = await provide("docker", memberArgs);
   if (images === "member") return;
-  const contexts = goPrograms().filter((folder) => !folder.startsWith("docker/"));
+  const contexts = goPrograms().filter((folder) => folder !== "docker/member");
   const others = await Promise.all(
     contexts.map((context) => provide(context, { ...baseArgs, SERF_IMAGE: serf })),
   );

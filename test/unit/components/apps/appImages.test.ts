@@ -27,7 +27,7 @@ test("the job scheduler keeps its own image when a group named clock is rolled b
   const images = ofType(declared, types.image);
   expect(images["clock-app"]!.inputs["name"]).toBe("site@sha256:1");
   expect(images["clock-image"]!.inputs["name"]).not.toBe("site@sha256:1");
-  expect(told(declared, "clock-image-build")["context"]).toBe("components/apps/images/scheduler");
+  expect(told(declared, "clock-image-build")["context"]).toBe("docker/scheduler");
 });
 
 test("an app whose image is that of the previous version stays declared as it is in a rollback", async () => {

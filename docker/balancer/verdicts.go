@@ -2,7 +2,7 @@ package main
 
 import "strings"
 
-// Why a server is down, in the answer of components/apps/images/proxy/healthagent.
+// Why a server is down, in the answer of docker/proxy/healthagent.
 const failsHealthCommand = "it fails its health command"
 
 // forgetVerdicts leaves a server to its health checks once its health agent is gone, as after a restart of the container.
