@@ -19,7 +19,7 @@ await printResult(async () => {
   if (process.argv[2] === "dissolve") {
     const { prepareDestroy } = await import("../lib/apps/teardown.ts");
     const { removeAgentsUsingVolume } = await import("../lib/cluster/teardown/teardown.ts");
-    // Older states give this command no standard input.
+    // A state of an early format gives this command no standard input.
     const more = JSON.parse(stdin || "{}") as Pick<DissolveInput, "host" | "retainData">;
     const members = { ...more, labels: input.labels, volume: input.volumes.config };
     await removeAgentsUsingVolume(clientEngine(), members, prepareDestroy);

@@ -1,6 +1,6 @@
 /**
  * Waits until the cluster has formed, and prints the members as the seed sees them. `leave` lets one member leave in
- * its queue. `dissolve`, which only older states use, lets all members leave at once.
+ * its queue. `dissolve`, which only state formats 1 and 2 use, lets all members leave at once.
  */
 import {
   convergenceInputFrom,

@@ -7,7 +7,7 @@ import { printResult } from "../lib/cluster/helperScript.ts";
 
 await printResult(async () => {
   refuseMissingPackages();
-  // Older states give this command no input.
+  // A state of an early format gives this command no input.
   const input = process.stdin.isTTY ? "" : await text(process.stdin);
   if (input === "") return;
   // Imported after the check, since these modules need those packages.

@@ -142,7 +142,7 @@ async function usesOwnBackend(folder: string): Promise<boolean> {
   const { url, isEncrypted } = currentLogin();
   if (process.env["PULUMI_BACKEND_URL"] || projectLocations().backend || url) return false;
   if (!isEncrypted && !process.env["PULUMI_ACCESS_TOKEN"]) return true;
-  // Existing local stacks take precedence: a token may be meant for other projects, and version 0.4.0 missed encrypted logins.
+  // Existing local stacks take precedence: a token may be meant for other projects.
   if (!(await hasState(folder))) return false;
   if (isEncrypted && !hasWarnedOfLogin) {
     printNote(

@@ -204,7 +204,7 @@ export class AppService extends pulumi.ComponentResource {
 }
 
 /**
- * A wait that an earlier version ran without the secrets gets them with its next change, so that an upgrade changes
+ * A wait that the state has without the secrets gets them with its next change, so that an upgrade changes
  * nothing. An `apply` cannot decide that: an unknown wait must already be a secret, or it violates a saved plan.
  */
 async function withSecrets(

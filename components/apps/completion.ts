@@ -57,7 +57,7 @@ export async function verifyHealth(
  *
  * @param readinessWaits the last command of each app.
  * @param formed resolves when the cluster has formed.
- * @param secrets the values to mask in logs. The waits of earlier versions do not have them.
+ * @param secrets the values to mask in logs. A recorded wait may lack them.
  */
 export async function verifyServices(
   engine: Engine,

@@ -2,8 +2,6 @@ import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { readUploads, withMode } from "../../lib/cluster/files/uploads.ts";
 import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/plan/app.ts";
-import { withKeptVariables } from "../../lib/apps/plan/instanceSpec.ts";
-import { isUnchangedLegacy } from "../../lib/apps/recorded.ts";
 import { isInFolder, stagedPath } from "../../lib/apps/volumeFiles.ts";
 import { commonArgs } from "../../lib/cluster/containers/args.ts";
 import { describeUserContainer } from "../../lib/cluster/containers/userContainer.ts";
@@ -30,6 +28,8 @@ import { hostFoldersOf } from "../../lib/settings/apps/mounts.ts";
 import { envArgs, uploadArgs } from "../cluster/userContainer.ts";
 import { checkedMounts, readImageFolders } from "../planning/checks/dataChecks.ts";
 import { isUnitTest } from "../runtime/runMode.ts";
+import { withKeptVariables } from "../../lib/migrations/envFileSpecs.ts";
+import { isUnchangedLegacy, legacyAliases } from "../../lib/migrations/startedInstances.ts";
 import type { MountedVolume } from "./appVolumes.ts";
 import { commandArgs, type ShellCheck } from "./commandArgs.ts";
 import { containerOptionArgs } from "./containerOptions.ts";
@@ -49,7 +49,7 @@ export interface ContainerContext {
 
 /** The properties of an instance that depend on its image. */
 export interface ImageFacts {
-  /** Whether a container that predates releases keeps running, in which case its declaration must not change. */
+  /** Whether a container of state format 2 keeps running, in which case its declaration must not change. */
   readonly isLegacy: pulumi.Output<boolean>;
   /** The volumes for the folders in which the image keeps data, and which the settings do not name. */
   readonly folders: pulumi.Output<readonly Mount[]>;
@@ -60,7 +60,7 @@ export function imageFactsOf(context: ContainerContext, instance: PlannedInstanc
   const { recorded } = instance;
   const wanted = {
     labels: new Map(Object.entries(instanceLabels(plan, instance))),
-    aliases: legacyAliases(plan, instance),
+    aliases: legacyAliases(ownAlias(instance), plan.group, plan.app.port),
     files: plan.secretFiles,
   };
   const keepsRunningWith = (image: string) =>
@@ -94,6 +94,7 @@ export function instanceArgs(
   const { group, app } = plan;
   const { schedule } = app;
   const aliases = [ownAlias(instance), hasProxy ? `instances.${group}` : group];
+  const keptAliases = legacyAliases(ownAlias(instance), group, app.port);
   // Jobs have no release to install staged files. An otherwise unchanged container is not replaced just to stage them.
   const { hasSameSettings, recorded } = instance;
   const isUnchanged = hasSameSettings && !recorded!.labels.has(scheduleLabel);
@@ -126,9 +127,7 @@ export function instanceArgs(
     // Resolved as one value: the provider crashes in a preview if only the aliases are unknown.
     networksAdvanced: pulumi
       .all([context.network, isLegacy])
-      .apply(([name, isLegacy]) => [
-        { name, aliases: isLegacy ? legacyAliases(plan, instance) : aliases },
-      ]),
+      .apply(([name, isLegacy]) => [{ name, aliases: isLegacy ? keptAliases : aliases }]),
   };
 }
 
@@ -213,12 +212,6 @@ async function foldersOf(
 
 function ownAlias({ member }: PlannedInstance): string {
   return `${member}.internal`;
-}
-
-/** Before there were releases, the balancer found an instance by a name with its port. */
-function legacyAliases({ app, group }: AppPlan, instance: PlannedInstance): string[] {
-  const alias = ownAlias(instance);
-  return [alias, ...(app.port === undefined ? [] : [`${app.port}.${alias}`]), group];
 }
 
 function instanceLabels(plan: AppPlan, instance: PlannedInstance): Record<string, string> {

@@ -42,7 +42,7 @@ function noteIrreversible(context: AppContext, groupApp: GroupApp): void {
   }
 }
 
-/** Instances that predate group proxies have the group's DNS name, so replacing them changes its addresses. */
+/** Instances of state formats 2 and 3 have the group's DNS name, so replacing them changes its addresses. */
 function warnOfNewAddresses(context: AppContext, groupApp: GroupApp, image: AppImagePlan): void {
   const { group, app } = groupApp;
   const instance = groupApp.instances[0]!;

@@ -102,7 +102,7 @@ function preparationOf(
   };
 }
 
-/** Also without `files`: the volumes may have those of an earlier version, or of a stack that was destroyed. */
+/** Also without `files`: the volumes may have those of an earlier `up`, or of a stack that was destroyed. */
 function filesOf(
   container: AgentContainer,
   mounts: readonly Mount[],

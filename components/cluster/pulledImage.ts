@@ -68,7 +68,7 @@ export function declarePulledImage(
     resource,
     id: id.apply((imageId) => stableId(engine, imageId, deployedId)),
     repoDigest: resource.repoDigest.apply((digest) => selected?.repoDigest ?? digest),
-    // In older states the command's output is empty.
+    // A recorded command may have printed nothing.
     isPulled: puller.stdout.apply((printed) =>
       triggers.length > 0 ? triggers.includes(pulledMark) : printed === "true",
     ),

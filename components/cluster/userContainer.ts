@@ -53,8 +53,8 @@ export function envArgs(
 }
 
 /**
- * Pulumi keeps the outputs of a container that does not change, so making an input a secret does not encrypt what an
- * older state has in plain text.
+ * Pulumi keeps the outputs of a container that does not change, so making an input a secret does not encrypt what the
+ * state already has in plain text.
  */
 export function encryptedOutputs(
   inputs: Readonly<Record<string, boolean>>,

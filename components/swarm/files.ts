@@ -22,7 +22,7 @@ export function declareSecret(
   return { secretId: secret.id, secretName: secret.name };
 }
 
-/** @param data in base64. As an output it is a secret, also in a state that an earlier version wrote in plain text. */
+/** @param data in base64. As an output it is a secret, also where the state has it in plain text. */
 export function declareConfig(
   name: string,
   data: pulumi.Input<string>,

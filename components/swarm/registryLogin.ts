@@ -11,7 +11,7 @@ import type { StackPlan } from "../planning/model/stackPlan.ts";
 import { LoginUpdate } from "./loginUpdate.ts";
 
 /**
- * The `auth` input of a service. It is set only if the provider cannot know the login, or if an earlier version set it
+ * The `auth` input of a service. It is set only if the provider cannot know the login, or if the state already has it
  * and the login has not changed since.
  *
  * @param image an app's image. Default: an image in the stack's registry.

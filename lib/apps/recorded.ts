@@ -1,5 +1,4 @@
 /** What apps had after the last `up`, as the state describes it. */
-import { isDeepStrictEqual } from "node:util";
 import { recordedUploads, recordedVariables } from "../cluster/containers/userContainer.ts";
 import { recordedData, recordedVolumes } from "../cluster/containers/volumes.ts";
 import { commandInputs } from "../cluster/state/recorded.ts";
@@ -138,13 +137,13 @@ export interface RecordedInstance {
   readonly aliases: readonly string[];
   /** The values of its secrets, by file path. */
   readonly files: ReadonlyMap<string, string>;
-  /** Whether its executable files have the provider's mode, as in earlier versions. */
+  /** Whether its executable files have the provider's mode, as up to state format 5. */
   readonly hasProviderModes: boolean;
   /** The names of its volumes on the engine, by their paths in the container. */
   readonly volumes: ReadonlyMap<string, string>;
   /** The volumes and host folders that hold its data. An app has data if this is not empty. */
   readonly data: readonly Mount[];
-  /** Whether Pulumi started it, as it did before all apps of an `up` were one release. */
+  /** Whether Pulumi started it, as in state format 2. */
   readonly isStartedByPulumi: boolean;
 }
 
@@ -171,21 +170,4 @@ export function recordedInstance(outputs: Readonly<Record<string, unknown>>): Re
     data: recordedData(outputs),
     isStartedByPulumi: outputs["start"] !== false,
   };
-}
-
-/**
- * Whether a container that Pulumi started keeps running. Its declaration must not change, or Pulumi would replace it.
- */
-export function isUnchangedLegacy(
-  previous: RecordedInstance | undefined,
-  declared: Pick<RecordedInstance, "image" | "labels" | "aliases" | "files">,
-): boolean {
-  return (
-    previous !== undefined &&
-    previous.isStartedByPulumi &&
-    previous.image === declared.image &&
-    isDeepStrictEqual(previous.labels, declared.labels) &&
-    isDeepStrictEqual(previous.files, declared.files) &&
-    isDeepStrictEqual(previous.aliases.toSorted(), declared.aliases.toSorted())
-  );
 }

@@ -180,7 +180,7 @@ interface ApiContainer {
   };
 }
 
-/** The containers of a stack's state. A stack that predates state IDs owns the containers without a state label. */
+/** The containers of a stack's state. A state of format 1 owns the containers without a state label. */
 export async function listOwnContainers(engine: Engine, labels: Labels): Promise<FoundContainer[]> {
   const listed = await listContainers(engine, labels);
   return listed.filter((container) => container.labels[stateLabel] === labels[stateLabel]);

@@ -18,7 +18,7 @@ import { scratchFolders } from "../settings/program/volumes.ts";
 import { imageVolume, newImageMount } from "../naming/volumes.ts";
 import type { ClusterSettings } from "../settings/types.ts";
 import type { RecordedAllocation } from "../settings/allocate.ts";
-import { copyUnnamedVolumes, unnamedVolumesOf } from "./anonymousVolumes.ts";
+import { copyAnonymousVolumes, anonymousVolumesOf } from "./anonymousVolumes.ts";
 
 /** Before a destroy: copies the data into the named volumes that the instances and members get next time. */
 export async function migrateAnonymousVolumes(engine: Engine, labels: Labels): Promise<void> {
@@ -36,7 +36,7 @@ export async function migrateAnonymousVolumes(engine: Engine, labels: Labels): P
     const container = own.find(({ isRunning }) => isRunning) ?? own[0]!;
     const copies = [];
     const taken = Object.values(container.volumes ?? {});
-    for (const mount of unnamedVolumesOf(container)) {
+    for (const mount of anonymousVolumesOf(container)) {
       const target = newImageMount(await volumePrefixOf(container, labels), mount.path, taken);
       taken.push(target.name);
       // Where a newer container has that volume, it has the newer data.
@@ -51,7 +51,7 @@ export async function migrateAnonymousVolumes(engine: Engine, labels: Labels): P
     }
     if (copies.length === 0) continue;
     const toolImage = agent && (await inspect(engine, agent.id)).Image;
-    await copyUnnamedVolumes(container, copies, labels, toolImage);
+    await copyAnonymousVolumes(container, copies, labels, toolImage);
   }
 }
 
@@ -79,7 +79,7 @@ interface PlannedStack {
  *
  * @param containers those of the stack.
  */
-export function unnamedDataLosses(
+export function anonymousDataLosses(
   { settings, agents, recorded }: PlannedStack,
   containers: readonly FoundContainer[],
 ): string[] {
@@ -93,7 +93,7 @@ export function unnamedDataLosses(
     const { workload } =
       settings.groups.find(({ name }) => name === found.labels[groupLabel]) ?? {};
     const scratch = workload ? scratchFolders(workload) : [];
-    const [lost] = unnamedVolumesOf(found).filter(({ path }) => !scratch.includes(path));
+    const [lost] = anonymousVolumesOf(found).filter(({ path }) => !scratch.includes(path));
     if (isReplacedInPlace || lost === undefined) return [];
     return (
       `${found.name} has its data in ${onOneLine(lost.path)} in an unnamed volume, which this change would delete. To keep the data, ` +

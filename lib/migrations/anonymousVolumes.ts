@@ -1,7 +1,8 @@
 /**
- * A container of an earlier version has an anonymous volume for each VOLUME of its image, which Docker deletes with the
+ * Up to state format 8, a container may have an anonymous volume for each VOLUME of its image, which Docker deletes with the
  * container. That data is copied into named volumes first.
  */
+import { resolve } from "node:path/posix";
 import { EngineError } from "../docker/api.ts";
 import type { FoundContainer } from "../docker/found.ts";
 import { findContainers, inspect } from "../docker/inventory.ts";
@@ -17,15 +18,22 @@ import {
 import { UserError } from "../system/errors.ts";
 import { onOneLine, quoted } from "../output/printable.ts";
 import { type Labels, roleLabel } from "../naming/labels.ts";
+import type { Program } from "../settings/program/program.ts";
+import { scratchFolders } from "../settings/program/volumes.ts";
 
 /** The anonymous volumes of a container whose data has to last. */
-export function unnamedVolumesOf({
+export function anonymousVolumesOf({
   labels,
   volumes = {},
 }: Pick<FoundContainer, "labels" | "volumes">): Mount[] {
   return Object.entries(volumes)
     .map(([path, name]) => ({ path, name }))
     .filter((mount) => isAnonymous(mount.name) && !isScratch(mount, labels));
+}
+
+/** The state does not list those volumes, so this goes by the folders of the image. */
+export function hasAnonymousData(program: Program, folders: readonly string[] = []): boolean {
+  return folders.some((folder) => !scratchFolders(program).includes(resolve(folder)));
 }
 
 export interface VolumeCopy extends Mount {
@@ -54,7 +62,7 @@ const copyTimeout = 86_400_000;
  *
  * @param toolImage copies if the container's own image cannot. That is tried first: BusyBox's `cp` drops ACLs and holes.
  */
-export async function copyUnnamedVolumes(
+export async function copyAnonymousVolumes(
   container: FoundContainer,
   copies: readonly VolumeCopy[],
   labels: Labels,

@@ -7,7 +7,7 @@ export const stateLabel = "serf.state";
 
 /** The labels of everything that belongs to a stack on an engine. They must never change. */
 export type Labels = Readonly<Record<typeof projectLabel | typeof stackLabel, string>> & {
-  /** Missing on objects that were created before state identities were introduced. */
+  /** Missing in state format 1. */
   readonly [stateLabel]?: string;
 };
 
@@ -156,7 +156,7 @@ export function labelsIn(value: unknown): ReadonlyMap<string, string> {
 
 /** A state's labels and the objects it is known to own. */
 export interface Owner {
-  /** Includes the state's identity, unless the stack predates state identities. */
+  /** Includes the state's identity, except in state format 1. */
   readonly labels: Labels;
   /** The IDs of the Docker objects recorded in the state; a volume's ID is its name. */
   readonly recorded: ReadonlySet<string>;
@@ -172,7 +172,7 @@ export interface Labelled {
 
 /**
  * Whether an object belongs to the state. Labels cannot be changed without replacing an object, so a stack that
- * predates state identities keeps its labels. Such a stack owns the recorded objects, and the objects on a recorded
+ * began in state format 1 never gets an identity. Such a stack owns the recorded objects, and the objects on a recorded
  * network.
  */
 export function owns({ labels, recorded }: Owner, object: Labelled): boolean {

@@ -194,7 +194,7 @@ function balancerNotes(changes: readonly InstanceChange[]): string[] {
   if (portProxies.length === 0) {
     return ["The balancer is replaced: for a few seconds it takes no requests."];
   }
-  // The previous port proxies serve meanwhile, and those of 0.3.0 can miss the balancer that is up.
+  // The previous port proxies serve meanwhile, and can miss the balancer that is up.
   if (areReplaced(portProxies))
     return ["The balancers are replaced one after the other, and requests may fail.", ...notes];
   return [

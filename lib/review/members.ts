@@ -239,7 +239,7 @@ export function changedScripts(steps: readonly PreviewStep[]): string[] {
       ),
     );
     if (actionOf(step) !== "update" || !before || !after) return [];
-    // Up to 0.5.0 the scripts were in the image, so nothing says whether they were edited.
+    // Up to state format 7 the scripts are in the image, so nothing says whether they were edited.
     if (!before.scriptHashes && upgradeNotes(steps).length > 0) return [];
     return differingKeys(before.scriptHashes ?? {}, after.scriptHashes ?? {});
   });

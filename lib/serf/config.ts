@@ -110,10 +110,7 @@ export function groupConfig(
   });
 }
 
-/**
- * The name and content of the input of docker/member/internal/templates/templates.go. It is a file of its own, because a member of 0.3.0 hands
- * every key of its {@link groupConfig} to Serf.
- */
+/** The name and content of the input of docker/member/internal/templates/templates.go. */
 export function templatesFile({ group, templates, workloadPorts }: GroupConfig): [string, string] {
   return [`${group}.templates`, JSON.stringify({ ...templates, workloadPorts })];
 }

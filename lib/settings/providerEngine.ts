@@ -23,8 +23,8 @@ interface ProviderEngine {
 export const providerEngineKeys = ["docker:context", "docker:host"];
 
 /**
- * Makes `docker:context` or `docker:host` stand for `dockerHost`. They never move a stack, because released versions ignored
- * them. That also lets a machine without the context, such as a CI runner, work on a stack that is deployed.
+ * Makes `docker:context` or `docker:host` stand for `dockerHost`. They never move a stack, because it may have been deployed
+ * regardless of them. That also lets a machine without the context, such as a CI runner, work on a stack that is deployed.
  *
  * @param configured returns the value of a key with its namespace.
  * @param readDeployed returns the engine of a stack that has resources.

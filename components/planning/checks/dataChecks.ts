@@ -8,7 +8,7 @@ import {
   previewedLosses,
 } from "../../../lib/cluster/data/imageFolders.ts";
 import { workloadData } from "../../../lib/cluster/data/instanceData.ts";
-import { unnamedDataLosses } from "../../../lib/migrations/anonymousData.ts";
+import { anonymousDataLosses } from "../../../lib/migrations/anonymousData.ts";
 import { ignoreEngineError } from "../../../lib/docker/api.ts";
 import type { Engine } from "../../../lib/docker/engine.ts";
 import type { FoundContainer } from "../../../lib/docker/found.ts";
@@ -38,7 +38,7 @@ export async function checkWorkloadData(
   plan: StackPlan,
   containers: readonly FoundContainer[] = [],
 ): Promise<void> {
-  refuseLosses(unnamedDataLosses(plan, containers));
+  refuseLosses(anonymousDataLosses(plan, containers));
   const members = [...workloadData(plan, plan.agents.joiners).values()];
   checkData(members);
   for (const member of pulumi.runtime.isDryRun() ? members : []) {

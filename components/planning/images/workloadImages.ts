@@ -1,4 +1,3 @@
-import { resolve } from "node:path/posix";
 import { isDeepStrictEqual } from "node:util";
 import { dataMountsIn } from "../../../lib/cluster/data/groupVolumes.ts";
 import type { RecordedState } from "../../../lib/cluster/state/recorded.ts";
@@ -22,9 +21,9 @@ import {
   workloadImageType,
 } from "../../../lib/naming/resourceTypes.ts";
 import type { Program } from "../../../lib/settings/program/program.ts";
-import { scratchFolders } from "../../../lib/settings/program/volumes.ts";
 import { readImageFolders } from "../checks/dataChecks.ts";
 import type { LayerInput } from "../model/layer.ts";
+import { hasAnonymousData } from "../../../lib/migrations/anonymousVolumes.ts";
 import { checkPin, refreshTag } from "./refreshTag.ts";
 import { isReadOnlyRun } from "../../runtime/runMode.ts";
 
@@ -73,7 +72,6 @@ async function planPull(
   return { kind: "pulled", pull, login, tag, keptId: isKept ? recorded.id : undefined };
 }
 
-/** Up to state format 8, a member's volumes for the folders of its image are not in the state. */
 async function hasData(
   { engines, recorded }: LayerInput,
   group: string,
@@ -84,13 +82,12 @@ async function hasData(
     ({ type, outputs }) => type === containerType && labelIn(outputs, groupLabel) === group,
   );
   if (members.some(({ outputs }) => dataAmong(dataMountsIn(outputs)).length > 0)) return true;
-  const folders = (await readImageFolders(engines[0], image)) ?? [];
-  return folders.some((folder) => !scratchFolders(workload).includes(resolve(folder)));
+  return hasAnonymousData(workload, await readImageFolders(engines[0], image));
 }
 
 /**
  * The image that a workload has. After a refresh or a saved plan its resource may have a later image of the same tag, so
- * the build has the last word, unless it is that of an older version, which printed nothing.
+ * the build has the last word, if it has printed the image.
  */
 function findRecordedImage({ resources }: RecordedState, group: string): RecordedImage | undefined {
   const outputsOf = (wanted: string, resource: string) =>

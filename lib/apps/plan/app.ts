@@ -43,7 +43,7 @@ export interface AppPlan {
   readonly preparationOn: (engine: string | undefined) => PreparationMode;
 }
 
-/** A stack that predates the command gets it only with new containers, so that its preview shows no change. */
+/** A state without the command gets it only with new containers, so that its preview shows no change. */
 type PreparationMode = "run" | "keep" | "omit";
 
 export interface PlannedContainer {

@@ -19,7 +19,7 @@ import { imageRefOf } from "./images.ts";
 import { unchangedContainer, withSameSettings } from "./instanceSpec.ts";
 
 /**
- * The volumes that all instances of a group share. A volume that used to belong to the first instance keeps its name,
+ * The volumes that all instances of a group share. A volume that the first instance already has keeps its name,
  * and so its data.
  */
 export function sharedMounts(

@@ -11,7 +11,6 @@ import {
 import { dependenciesOf, type Dependency } from "../../cluster/containers/dependencies.ts";
 import type { PlacedMember } from "../../cluster/plan/members.ts";
 import { hasUnknownLabel } from "../../docker/images/savedPlan.ts";
-import { maskedVariables } from "../../docker/secrets.ts";
 import {
   appLabel,
   engineLabel,
@@ -24,6 +23,7 @@ import type { App } from "../../settings/apps/app.ts";
 import { scratchFolders } from "../../settings/program/volumes.ts";
 import type { RecordedInstance } from "../recorded.ts";
 import { scratchIn } from "../../docker/mounts.ts";
+import { keptSpec } from "../../migrations/envFileSpecs.ts";
 import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
 import { imageRefOf } from "./images.ts";
@@ -44,29 +44,12 @@ export function instanceSpec(
   const hashWith = (environment: App["environment"]) =>
     settingsHash({ ...groupApp, app: { ...app, environment } }, id, recorded, others);
   if (!app.fileVariables?.length) return hashWith(app.environment);
-  const [hash, revision] = recorded?.labels.get(specLabel)?.split(".") ?? [];
-  // Up to state format 8, the hash covers the values. Such a container keeps running.
-  const isUncounted = hash !== undefined && revision === undefined;
-  if (isUncounted && hash === hashWith(withoutMaskList(app).environment)) return hash;
+  const recordedSpec = recorded?.labels.get(specLabel);
+  const kept = keptSpec(app, hashWith, [recordedSpec]);
+  if (kept !== undefined) return kept.spec;
+  const [, revision] = recordedSpec?.split(".") ?? [];
   const step = hasSecretValues(recorded?.variables ?? [], app) ? 0 : 1;
   return orUnknown(`${hashWith(withoutSecretValues(app))}.${Number(revision ?? 0) + step}`);
-}
-
-/** The app with the variables of a container that has this spec. */
-export function withKeptVariables(app: App, spec: string): App {
-  return spec === unknownString || spec.includes(".") ? app : withoutMaskList(app);
-}
-
-/** The app as in state format 8, which has no list of the variables to mask. */
-export function withoutMaskList(app: App): App {
-  if (!app.fileVariables?.includes(maskedVariables)) return app;
-  const isOther = (name: string) => name !== maskedVariables;
-  const entries = Object.entries(app.environment).filter(([name]) => isOther(name));
-  return {
-    ...app,
-    environment: Object.fromEntries(entries),
-    fileVariables: app.fileVariables.filter(isOther),
-  };
 }
 
 function settingsHash(
@@ -78,7 +61,7 @@ function settingsHash(
   const { command, environment, limits, user, init, secrets, volumes } = app;
   const { stopFirst, release, secretEnvironment, sharedVolumes } = app;
   const base = { id, command, environment, limits, user, init, secrets, volumes };
-  // Settings that were added later count only if they are set, so that the hashes of running stacks do not change.
+  // These count only if they are set, so that a new setting changes no hash of a running stack.
   const { entrypoint, checkCommand, hostFolders, containerOptions } = app;
   const optional = {
     release,
@@ -96,7 +79,7 @@ function settingsHash(
     const flags = { ...(stopFirst && { stopFirst }), ...(needsProxy && { needsProxy }) };
     return hashOf({ ...base, ...flags, ...Object.fromEntries(configured) });
   };
-  // Instances that predate the group proxies have to make way for one before the group can have ports or aliases. Others
+  // Instances of state formats 2 and 3 have to make way for a proxy before the group can have ports or aliases. Others
   // keep running when the group gets its first one, or loses its last.
   const needsProxy = app.ports.length > 0 || app.aliases.length > 0;
   const keepsSpec =
@@ -192,7 +175,7 @@ export function unchangedContainer(
 }
 
 /**
- * Whether the instances have the group's name as their own alias, as they did before there were proxies. An alias
+ * Whether the instances have the group's name as their own alias, as in state formats 2 and 3. An alias
  * cannot be removed from a container, so a group gets its proxy only when its containers are replaced anyway.
  */
 export function hasGroupAlias(context: AppContext, groupApp: GroupApp): boolean {

@@ -5,7 +5,7 @@ import { appLabel, appRole, groupLabel, type Labels, roleLabel } from "../../nam
 import { logging } from "../../serf/config.ts";
 import type { App } from "../../settings/apps/app.ts";
 import type { ServiceTraffic } from "../serviceTraffic.ts";
-import { withoutMaskList } from "./instanceSpec.ts";
+import { keptSpec } from "../../migrations/envFileSpecs.ts";
 import { type PlannedAppService, sharedHost } from "./services.ts";
 
 /** Seconds that Swarm has to remove a container. */
@@ -56,13 +56,9 @@ export function serviceSpec(
 ): { readonly spec: string; readonly environment: App["environment"] } {
   const hashWith = (environment: App["environment"]) =>
     hashOf({ read, task: { ...task, environment } });
-  // Up to state format 8, the hash covers the values. Such a service keeps running.
-  const unlisted = withoutMaskList(app).environment;
-  const isKept = recordedWaits
-    .flatMap(({ services }) => services)
-    .some(({ spec }) => spec === hashWith(unlisted));
-  if (isKept && app.fileVariables?.length)
-    return { spec: hashWith(unlisted), environment: unlisted };
+  const recordedSpecs = recordedWaits.flatMap(({ services }) => services).map(({ spec }) => spec);
+  const kept = keptSpec(app, hashWith, recordedSpecs);
+  if (kept !== undefined) return kept;
   // Swarm expands Go templates in variables.
   const literals = (app.fileVariables ?? []).map(
     (name) => [name, app.environment[name]!.replaceAll("{{", '{{"{{"}}')] as const,

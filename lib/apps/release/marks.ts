@@ -95,7 +95,7 @@ export function parseMarks(text = ""): ReleaseMarks {
   );
 }
 
-/** For new containers, and for those that predate the marks, when a release only set the restart policy. */
+/** For new containers, and for those of a state without marks, where only a released one has that restart policy. */
 async function isReleasedWithoutMark(engine: Engine, container: string): Promise<boolean> {
   const { State, HostConfig } = await inspect(engine, container);
   return State.StartedAt !== never && HostConfig.RestartPolicy.Name === "always";

@@ -34,14 +34,11 @@ export interface ReleaseRecord {
 /** Without `.json`, which the configuration of a group with this name would have. */
 const recordFile = "release-record";
 
-/** @param text the last release's output. Releases that predate the version history printed only the checks. */
+/** @param text the last release's output. */
 export function readRecord(text: unknown): ReleaseRecord {
   const parsed = typeof text === "string" ? parseJson(text) : undefined;
-  if (!isMap(parsed)) return { checks: undefined, versions: [] };
-  const hasVersions = Array.isArray(parsed["versions"]);
-  return hasVersions
-    ? (parsed as unknown as ReleaseRecord)
-    : { checks: parsed as Checks, versions: [] };
+  const isRecord = isMap(parsed) && Array.isArray(parsed["versions"]);
+  return isRecord ? (parsed as unknown as ReleaseRecord) : { checks: undefined, versions: [] };
 }
 
 /**

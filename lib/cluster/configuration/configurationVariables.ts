@@ -5,7 +5,7 @@ import type { ConfigurationsInput } from "./configurations.ts";
 export const groupConfigsKey = "fleets";
 
 /**
- * The input of a command that writes the agents' configurations; undefined for any other command. Older states have all
+ * The input of a command that writes the agents' configurations; undefined for any other command. Up to format 6 a state has all
  * of it in the first variable. In a preview either variable may be unknown, and its part is then missing.
  */
 export function configurationsIn(environment: unknown): Partial<ConfigurationsInput> | undefined {

@@ -8,7 +8,7 @@ import { isAppRole, type Labels, roleLabel, specLabel } from "../../naming/label
 import { prepareVolumeFiles, type VolumeFiles } from "../files/volumeFiles.ts";
 import type { LabelledVolume } from "../../naming/volumes.ts";
 import { removeContainers } from "./lifecycle.ts";
-import { copyUnnamedVolumes, unnamedVolumesOf } from "../../migrations/anonymousVolumes.ts";
+import { copyAnonymousVolumes, anonymousVolumesOf } from "../../migrations/anonymousVolumes.ts";
 
 export interface MemberPreparationInput {
   readonly labels: Labels;
@@ -71,13 +71,13 @@ async function takeOverUnnamedData(
 ): Promise<void> {
   const found = (await listOwnContainers(engine, labels)).find(({ name }) => name === files.member);
   if (found === undefined) return;
-  const copies = unnamedVolumesOf(found).flatMap((mount) =>
+  const copies = anonymousVolumesOf(found).flatMap((mount) =>
     Object.entries(files.volumes)
       .filter(([path]) => isSameFolder(path, mount.path))
       .map(([, target]) => ({ ...mount, target })),
   );
   if (copies.length === 0) return;
-  await copyUnnamedVolumes(found, copies, labels, files.toolImage);
+  await copyAnonymousVolumes(found, copies, labels, files.toolImage);
   await removeContainers(engine, [found]);
 }
 

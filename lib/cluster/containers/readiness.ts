@@ -33,7 +33,7 @@ const memberKinds = ["starting", "waiting", "portClosed", "checkFailed", "exited
 
 /** Why a workload is not ready. */
 export interface NotReady {
-  /** `opaque`: the member has given only a sentence, as those of version 0.4.0 and earlier do. */
+  /** `opaque`: the member has given only a sentence, or a kind that is unknown here. */
   readonly kind: (typeof memberKinds)[number] | "notRunning" | "uncheckable" | "opaque";
   /** For people: a sentence about the member, masked and on one line. */
   readonly text: string;

@@ -31,11 +31,11 @@ interface PreviousMount extends Mount {
 /** An existing volume with the data of an instance. */
 interface StoredVolume {
   readonly name: string;
-  /** The mount path when the volume was created. Undefined for an image's VOLUME, or if an older version created it. */
+  /** The mount path when the volume was created. Undefined for an image's VOLUME, or without the label. */
   readonly path: string | undefined;
   /** Whether the user has created it, and not the stack. Default: false. */
   readonly isOfUser?: boolean;
-  /** The image's VOLUME for which it was created. Default: none, or an older version created it. */
+  /** The image's VOLUME for which it was created. Default: none, or it lacks the label. */
   readonly imageFolder?: string | undefined;
   /** The engines that have it, if the instance's engine does not. Default: none. */
   readonly otherEngines?: readonly string[];

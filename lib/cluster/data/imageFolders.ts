@@ -64,7 +64,7 @@ export function imageMounts(instance: InstanceFolders, folders?: readonly string
     if (isTemporary(folder) || [...declared, ...mounts].some(isAt(folder))) continue;
     const ofOtherFolders = stored.filter(({ path = folder }) => !isSameFolder(path, folder));
     const taken = [...declared, ...continued, ...mounts, ...ofOtherFolders].map(({ name }) => name);
-    // An image may have a slash at the end, which earlier versions kept in the name.
+    // An image may have a slash at the end, which a stored volume's name may reflect.
     const isStored = stored.some(({ name }) => name === imageVolumeName(prefix, folder));
     const fresh = newImageMount(prefix, isStored ? folder : resolve(folder), taken);
     const mount = continued.find(isAt(folder)) ?? (lasts(fresh, instance) ? fresh : undefined);
@@ -80,7 +80,7 @@ function lasts(mount: Mount, instance: InstanceFolders): boolean {
   return groupKeys.includes(entryOf(mount.name, instance).key) && !isGivenUp(mount, instance);
 }
 
-/** Earlier versions have ignored an entry that names the volume for an image's folder, so it may be left from a rename. */
+/** Up to state format 8, an entry that names the volume for an image's folder has no effect, and may be left from a rename. */
 function isGivenUp(mount: Mount, instance: InstanceFolders): boolean {
   const isOlder = instance.stored.some(
     ({ name, path, imageFolder }) => name === mount.name && !(path ?? imageFolder),

@@ -10,7 +10,7 @@ import {
   type RecordedResource,
   volumeType,
 } from "../../naming/resourceTypes.ts";
-import { unnamedVolumesOf } from "../../migrations/anonymousVolumes.ts";
+import { anonymousVolumesOf } from "../../migrations/anonymousVolumes.ts";
 import { recordedData, recordedVolumes } from "../containers/volumes.ts";
 import {
   dataMountsOf,
@@ -143,7 +143,7 @@ export class StackData {
   unnamedIn(container: string | undefined): Mount[] {
     const containers = this.#inventory?.containers ?? [];
     const found = containers.find(({ id, name }) => container === id || container === name);
-    return found ? unnamedVolumesOf(found) : [];
+    return found ? anonymousVolumesOf(found) : [];
   }
 
   #isOnEngine(name: string): boolean {

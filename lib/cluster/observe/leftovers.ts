@@ -143,7 +143,7 @@ export function statesOf(
 }
 
 export interface FoundState {
-  /** Undefined for objects that were created before states had identities. */
+  /** Undefined for the objects of state format 1. */
   readonly identity: string | undefined;
   /** Who first deployed the stack. Like the following fields, undefined if the objects do not record it. */
   readonly owner: string | undefined;

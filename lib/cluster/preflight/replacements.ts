@@ -46,7 +46,7 @@ function whyIrreplaceable({ urn, type, outputs = {} }: RecordedResource): string
         ? "an image would be removed while containers use it"
         : undefined;
     case containerType:
-      // Pulumi itself starts an instance that predates releases, and would do so beside the old one.
+      // Pulumi itself starts an instance of state format 2, and would do so beside the old one.
       return labelIn(outputs, roleLabel) === appRole && outputs["start"] === true
         ? "an app of an early version is only released safely after a change of its settings"
         : undefined;

@@ -12,11 +12,9 @@ import { probeKeys } from "../membership/failedMembers.ts";
 import type { ObservedCluster } from "../observe/observedCluster.ts";
 import type { RecordedState } from "../state/recorded.ts";
 import { listKeysCommand } from "../keys/keyChange.ts";
+import { listedKeyHashes } from "../../migrations/retiredKeysFile.ts";
 
 type KeyedStack = Pick<DesiredStack, "settings" | "recorded" | "engines">;
-
-/** The file of the configuration volume in which versions up to 0.6.0 listed the hashes. */
-const retiredFile = "retired-keys";
 
 const fingerprintOf = (key: string): string => createHash("sha256").update(key).digest("hex");
 
@@ -42,12 +40,16 @@ export function usedKeys(recorded: RecordedState): string[] {
 }
 
 /** A key stays the present one until its rotation is complete, so that an interrupted rotation can be taken back. */
-function isRetired(key: string, { recorded, engines }: KeyedStack, listed = ""): boolean {
+function isRetired(
+  key: string,
+  { recorded, engines }: KeyedStack,
+  listed: readonly string[],
+): boolean {
   const deployed = deployedKeys(recorded);
   // The first engine rotates the key. The others only write it afterwards.
   const rotated = deployed.get(perEngineName(engines[0], "storage"));
   const present = rotated === undefined ? [...deployed.values()] : [rotated];
-  const hashes = [...usedKeys(recorded), ...listed.split("\n")];
+  const hashes = [...usedKeys(recorded), ...listed];
   return !present.includes(key) && hashes.includes(fingerprintOf(key));
 }
 
@@ -62,7 +64,7 @@ export async function retiredKeyErrors(
   observed: ObservedCluster | undefined,
 ): Promise<string[]> {
   const { advertise, peers, gossipKey, keyRotation } = stack.settings;
-  if (key === undefined || !isRetired(key, stack, observed?.files?.get(retiredFile))) return [];
+  if (key === undefined || !isRetired(key, stack, listedKeyHashes(observed?.files))) return [];
   const running = observed?.members ? runningAgentContainers(observed.inventory.containers) : [];
   const { leader } = (await readLeadingView(running)) ?? {};
   if (advertise !== undefined) {

@@ -9,7 +9,7 @@ import { scratchFolders } from "../../settings/program/volumes.ts";
 import type { Workload } from "../../settings/program/workload.ts";
 import { type PortArgs, recordedPortsOf } from "../containers/ports.ts";
 import { defaultMinUptime, readyTimeouts } from "../containers/readiness.ts";
-import { unnamedVolumesOf } from "../../migrations/anonymousVolumes.ts";
+import { anonymousVolumesOf } from "../../migrations/anonymousVolumes.ts";
 import { dataMountsIn } from "../data/groupVolumes.ts";
 import type { Generations } from "../observe/generations.ts";
 import { containersOf, type PlannedMember, specOf } from "../plan/agents.ts";
@@ -52,7 +52,7 @@ function hasData({ generations }: ChangeInput, { name, container }: PlannedMembe
       ({ type, outputs }) => type === containerType && outputs["name"] === name,
     ) ?? {};
   const mounts = labelIn(outputs, workloadLabel) === undefined ? [] : dataMountsIn(outputs);
-  const unnamed = (found ? unnamedVolumesOf(found) : []).filter(
+  const unnamed = (found ? anonymousVolumesOf(found) : []).filter(
     ({ path }) => !scratch.includes(path),
   );
   return hasVolumes(workload) || mounts.length + unnamed.length > 0;

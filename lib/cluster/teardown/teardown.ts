@@ -34,13 +34,12 @@ import { removeMembers } from "./sharedCluster.ts";
 export interface TeardownInput {
   readonly labels: Labels;
   readonly engines: Engines;
-  /** Whether the agents' data volume is retained. Default: true, since older states do not record the setting. */
+  /** Whether the agents' data volume is retained. Default: true, for a state that does not record it. */
   readonly retainData?: boolean;
   /** The Pulumi stack that contains the cluster. Default: the stack named in the labels. */
   readonly pulumiStack?: string;
 }
 
-/** Older states have no `engines`. */
 export type StoredTeardownInput = Omit<TeardownInput, "engines"> & {
   readonly engines?: readonly NamedEngine[];
 };
@@ -102,7 +101,7 @@ async function exportedState(stack: string): Promise<string | undefined> {
 export interface DissolveInput extends Pick<TeardownInput, "labels" | "retainData"> {
   /** The configuration volume that those members read. */
   readonly volume: string;
-  /** Identifies the host agent, if the stack can have one that is a process. In older states a step of its own stops it. */
+  /** Identifies the host agent, if the stack can have one that is a process. Default: another step stops it. */
   readonly host?: HostAgentIdentity;
 }
 
@@ -118,7 +117,7 @@ export async function removeAgentsUsingVolume(
   const leaving = agents.filter(({ id }) => readers.has(id));
   // Otherwise an `up` is removing an engine, or has moved the members to other volumes.
   const isDestroy = volume === names.volumes.config && leaving.length === agents.length;
-  // Older states, and states whose first `up` failed, have no earlier step that prepares the destroy.
+  // A state may lack the earlier step that prepares the destroy, as after a first `up` that has failed.
   if (isDestroy) await prepareDestroy({ labels, engines: [engine] });
   const listeners = isDestroy ? await findListeners(engine, leaving, names.host) : undefined;
   // A killed agent may not have written its snapshot, from which the next one with that data starts.
@@ -153,7 +152,7 @@ export async function removeUnrecorded(input: TeardownInput): Promise<void> {
   // Without an identity, ownership cannot be proven.
   if (labels[stateLabel] === undefined) return;
   const agents = await agentContainersOn(engines, labels);
-  // An `up` deletes this step as well, if the members become services or an older version of the program runs.
+  // An `up` deletes this step as well, if the members become services.
   if (agents.some(({ isRunning }) => isRunning)) return;
   await Promise.all(
     engines.map(async (engine) => {

@@ -65,11 +65,7 @@ export async function applyTemplates(
   return true;
 }
 
-/**
- * A member of version 0.4.0 has taken the edits with its configuration, and prints only its report.
- *
- * @returns their revision; undefined if there are none.
- */
+/** @returns the revision of the edits; undefined if there are none. */
 async function takeEdits(
   { name, engine }: TemplateMember,
   startTimeout: number,

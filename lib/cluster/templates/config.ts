@@ -26,7 +26,7 @@ export function templatesConfigOf(
 
 /**
  * The ports of workloads that a group's members are told of: all if it has templates, and else its own. Templates take them for
- * members without the tag `endpoint`, such as those of 0.3.0, and a member sets that tag only if it is told of any. Undefined in a
+ * members without the tag `endpoint`, and a member sets that tag only if it is told of any. Undefined in a
  * stack without templates, and with `advertise`, where each member has a port of its own.
  */
 export function workloadPortsOf(

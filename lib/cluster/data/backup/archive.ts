@@ -29,7 +29,7 @@ export interface Manifest {
   readonly volumes: readonly ArchivedVolume[];
   /** Whether the archive has {@link attributesFile}. Default: no. */
   readonly hasAttributes?: boolean;
-  /** What the archive does not hold, as messages. Default: an earlier version wrote it, and did not check. */
+  /** What the archive does not hold, as messages. Default: nothing was checked. */
   readonly omissions?: readonly string[];
   /** The user namespace of an engine with `userns-remap`. Default: none, or unknown. */
   readonly idMaps?: IdMaps;
@@ -40,7 +40,7 @@ interface ArchivedVolume {
   readonly name: string;
   /** The folder for which the settings declared it. Default: only the image declares it. */
   readonly path?: string | undefined;
-  /** The group whose data it has. Default: an earlier version chose it by its name, so it may be another group's. */
+  /** The group whose data it has. Default: it was chosen by its name, so it may be another group's. */
   readonly group?: string;
 }
 

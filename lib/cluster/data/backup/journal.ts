@@ -168,7 +168,7 @@ async function cleanUp(site: RestoreSite, journal: Journal): Promise<void> {
   if (isUndone) await stopUsers(site, journal);
   for (const { engine: name, replaced, added } of journal.parts) {
     const engine = engineNamed(engines, name);
-    // Those of an earlier version have no claim with which they would have been removed.
+    // Those of state format 8 have no claim with which they would have been removed.
     const copiers = await findContainers(engine, {
       label: [copierLabel],
       volume: [...replaced, ...added],

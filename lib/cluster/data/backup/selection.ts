@@ -51,8 +51,8 @@ export function volumesToBackUp(stack: string, group: string, all: readonly Grou
 }
 
 /**
- * The part of a backup that is a group's, and the other volumes in it with their groups. Earlier versions chose volumes
- * by their names, so that a backup of `db` also has those of `db-2`.
+ * The part of a backup that is a group's, and the other volumes in it with their groups. A backup whose manifest names no
+ * groups goes by names, so that of `db` also has those of `db-2`.
  *
  * @param containers those of the stack.
  * @throws UserError if a volume of the group has the name that another group of the stack uses.

@@ -1,11 +1,8 @@
 import { expect, test } from "vitest";
-import {
-  isUnchangedLegacy,
-  recordedApps,
-  recordedInstance,
-} from "../../../../lib/apps/recorded.ts";
+import { recordedApps, recordedInstance } from "../../../../lib/apps/recorded.ts";
 import { pullTriggers, recordedImage } from "../../../../lib/docker/images/tags.ts";
 import { commandType } from "../../../../lib/naming/resourceTypes.ts";
+import { isUnchangedLegacy } from "../../../../lib/migrations/startedInstances.ts";
 
 const outputs = {
   id: "c794",

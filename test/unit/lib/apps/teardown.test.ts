@@ -1,14 +1,14 @@
 // A destroy first saves the data of anonymous volumes, which Docker deletes with their containers.
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { prepareDestroy } from "../../../../lib/apps/teardown.ts";
-import { copyUnnamedVolumes } from "../../../../lib/migrations/anonymousVolumes.ts";
+import { copyAnonymousVolumes } from "../../../../lib/migrations/anonymousVolumes.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { type FakeContainer, FakeEngine, refusal } from "../../support/fakeEngine.ts";
 
 // test/live/engine/data/unnamedVolumes.test.ts has the copy itself.
 vi.mock(import("../../../../lib/migrations/anonymousVolumes.ts"), async (original) => ({
   ...(await original()),
-  copyUnnamedVolumes: vi.fn(),
+  copyAnonymousVolumes: vi.fn(),
 }));
 vi.mock(import("../../../../lib/cluster/teardown/teardown.ts"), () => ({
   refuseBlockingContainers: () => Promise.resolve(),
@@ -19,14 +19,14 @@ const [older, newer] = ["a".repeat(64), "b".repeat(64)];
 const named = "serf-test-db-1-data";
 
 let engine: FakeEngine;
-const copies = () => vi.mocked(copyUnnamedVolumes).mock.calls.flatMap(([, copies]) => copies);
+const copies = () => vi.mocked(copyAnonymousVolumes).mock.calls.flatMap(([, copies]) => copies);
 
 beforeEach(() => {
   engine = new FakeEngine();
   engine.addContainer("seed", { labels: { ...labels, "serf.role": "seed" } });
 });
 
-afterEach(() => vi.mocked(copyUnnamedVolumes).mockReset());
+afterEach(() => vi.mocked(copyAnonymousVolumes).mockReset());
 
 function addInstance(name: string, volume: string, state: FakeContainer["state"]): void {
   const own = { "serf.role": "app", "serf.group": "db", "serf.member": "serf-test-db-1" };
@@ -52,7 +52,7 @@ test("a named volume that a newer container has is not overwritten", async () =>
 
 test("the destroy does not go on if a copy fails, or the engine does not say what an instance mounts", async () => {
   addInstance("serving", newer, "running");
-  vi.mocked(copyUnnamedVolumes).mockRejectedValue(new Error("no space left"));
+  vi.mocked(copyAnonymousVolumes).mockRejectedValue(new Error("no space left"));
   await expect(prepare()).rejects.toThrow("no space left");
   engine.answers["GET /containers/serving/json"] = refusal(500, "busy");
   await expect(prepare()).rejects.toThrow("busy");

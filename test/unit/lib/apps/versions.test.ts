@@ -57,9 +57,8 @@ test("a rollback skips apps that did not exist before", () => {
   expect(previousImages(lastVersions({ web: image("2") }, added), groups)).toEqual(one);
 });
 
-test("a release can read the output of a release that recorded no versions", () => {
-  const checks = { web: { port: 80 }, versions: null };
-  expect(readRecord(JSON.stringify(checks))).toEqual({ checks, versions: [] });
+test("a release reads the record of the last one, if there is any", () => {
+  const checks = { web: { port: 80 } };
   expect(readRecord("")).toEqual({ checks: undefined, versions: [] });
   const record = { checks, versions: [one] };
   expect(readRecord(JSON.stringify(record))).toEqual(record);
