@@ -6,6 +6,12 @@ import type { Cluster } from "../../runtime/cluster.ts";
 import { readResources } from "../../runtime/identity.ts";
 import { secretConfigKeys } from "../../runtime/pulumiInternals.ts";
 
+/** The provider's keys from which settings get their values. */
+const providerKeys: Readonly<Record<string, string>> = {
+  dockerHost: "docker:host",
+  dockerCertPath: "docker:certPath",
+};
+
 /** Puts the stand-alone program's cluster on the engine in `docker:context` or `docker:host`, where those keys apply. */
 export async function withProviderEngine(cluster: Cluster): Promise<Cluster> {
   const { configuration, project } = cluster;
@@ -15,7 +21,7 @@ export async function withProviderEngine(cluster: Cluster): Promise<Cluster> {
   if (!("dockerHost" in chosen.values)) return cluster;
   const values = { ...configuration.values, ...chosen.values };
   const isSecret = (key: string) =>
-    key === "dockerHost" ? secretConfigKeys().includes("docker:host") : configuration.isSecret(key);
+    configuration.isSecret(key) || secretConfigKeys().includes(providerKeys[key] ?? "");
   const [engine] = selectEngines(values);
   return {
     ...cluster,

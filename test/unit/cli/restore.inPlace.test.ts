@@ -8,6 +8,7 @@ import { noClaim } from "../../support/noClaim.ts";
 import "../../../cli/restore.ts";
 import { findUnhealthy } from "../../../lib/apps/siteHealth.ts";
 import type { Engines } from "../../../lib/docker/engine.ts";
+import { copierLabel } from "../../../lib/naming/labels.ts";
 import { labels as stackLabels } from "../support/cluster.ts";
 import { memberIn, runAgent } from "../support/fakeMembers.ts";
 import { type FakeContainer, refusal } from "../support/fakeEngine.ts";
@@ -20,11 +21,17 @@ vi.mock(import("../../../cli/backup/attributesImage.ts"), () => ({
   attributesImage: () => Promise.resolve("attributes"),
 }));
 vi.mock(import("../../../lib/apps/siteHealth.ts"));
+// A restore that a test has killed would never remove its listeners.
+vi.mock(import("../../../cli/stack/interruptible.ts"), () => ({
+  interruptible: <T>(work: (signal: AbortSignal) => Promise<T>) =>
+    work(new AbortController().signal),
+}));
 
 const labels = { ...stackLabels, "serf.state": "own" };
 const resources = [{ ...stateOf([[types.provider, "default-engine", {}]])[0]!, id: "own" }];
 const volume = "serf-test-db-1-data";
 const groups = { db: { count: 1, app: { image: "db:1", port: 5432, volumes: { data: "/data" } } } };
+const manifest = { format: 1, group: "db", volumes: [{ name: "db-1-data", group: "db" }] } as const;
 
 let engine: CopyingEngine;
 let file: string;
@@ -51,8 +58,7 @@ beforeEach(async () => {
   };
   engine.fill(volume, { rows: "damaged" }, labels);
   addUser("db", "app");
-  const volumes = [{ name: "db-1-data", group: "db" }];
-  file = await backupFile({ format: 1, group: "db", volumes }, { "db-1-data/rows": "saved" });
+  file = await backupFile(manifest, { "db-1-data/rows": "saved" });
   vi.mocked(findUnhealthy).mockResolvedValue([]);
 });
 
@@ -172,6 +178,38 @@ test("if the previous data cannot be put back, nothing starts until a later comm
   await expect(restore([])).rejects.toThrow("is in use");
   expect(actions.at(-1)).toBe("put-back");
   expect(engine.printed.join()).toContain("A restore was interrupted. db has the data that it had");
+});
+
+test("a restore that is killed before any of its changes ends with the data that the next command names", async () => {
+  const request = engine.client.request.bind(engine.client);
+  let [changesLeft, kill] = [Infinity, (): void => undefined];
+  vi.spyOn(engine.client, "request").mockImplementation((sent) =>
+    sent.method === "GET" || changesLeft-- > 0 ? request(sent) : new Promise(() => kill()),
+  );
+  const outcomes = new Set<string>();
+  for (let killedAt = 0, hasEnded = false; !hasEnded; killedAt++) {
+    [changesLeft, actions.length, engine.printed.length] = [killedAt, 0, 0];
+    file = await backupFile(manifest, { "db-1-data/rows": "saved" });
+    const killed = new Promise<void>((resolve) => (kill = resolve));
+    hasEnded = (await Promise.race([restore(), killed])) === 0;
+    const isDecided = engine.volumes.some(({ name }) => name.endsWith(".restore-new"));
+    const isNew = isDecided || actions.includes("discard");
+    changesLeft = Infinity;
+    // Whoever takes the lock over removes the helpers of its last holder.
+    engine.containers = engine.containers.filter(({ labels }) => !(copierLabel in labels));
+    await expect(restore([])).rejects.toThrow("is in use");
+
+    const at = `killed at change ${killedAt}`;
+    expect(actions, at).not.toContain(isNew ? "put-back" : "discard");
+    if (actions.includes("set-aside"))
+      expect(actions.at(-1), at).toBe(isNew ? "discard" : "put-back");
+    expect(states(), at).toEqual(["db running always"]);
+    expect(Object.keys(engine.data), at).toEqual([volume]);
+    const [, outcome] = /interrupted\. db has the data (of|that)/.exec(engine.printed.join()) ?? [];
+    if (outcome !== undefined) expect(outcome, at).toBe(isNew ? "of" : "that");
+    outcomes.add(outcome ?? "none");
+  }
+  expect(outcomes).toEqual(new Set(["none", "that", "of"]));
 });
 
 test("an app that is not healthy on the restored data is an error, which ends with the undo command", async () => {
