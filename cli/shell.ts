@@ -2,8 +2,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { dirname } from "node:path";
-import { buffer } from "node:stream/consumers";
-import { pack } from "tar-stream";
 import { type Engine, environmentFor } from "../lib/docker/engine.ts";
 import { createContainer } from "../lib/docker/requests.ts";
 import { ownCommand } from "../lib/output/advice.ts";
@@ -12,7 +10,7 @@ import { programBehind, secretsEntrypointIn, restoreEnvCommand } from "../lib/ap
 import { hasWorkload } from "../lib/cluster/containers/readiness.ts";
 import type { FoundContainer } from "../lib/docker/found.ts";
 import { memberProgram } from "../lib/naming/names.ts";
-import { getArchive, putArchive } from "../lib/docker/archive.ts";
+import { getArchive, putArchive, putFiles } from "../lib/docker/archive.ts";
 import { inspect } from "../lib/docker/inventory.ts";
 import { secretsFolder } from "../lib/docker/secrets.ts";
 import { inspectCommands } from "./commandLines/cluster.ts";
@@ -122,10 +120,7 @@ async function createSimilarContainer(
   const files = await getArchive(engine, container, secretsFolder);
   if (files !== undefined) {
     // Minimal images lack the parent folder.
-    const parentArchive = pack();
-    parentArchive.entry({ name: dirname(secretsFolder).slice(1), type: "directory" });
-    parentArchive.finalize();
-    await putArchive(engine, id, "/", await buffer(parentArchive));
+    await putFiles(engine, id, [{ path: `${dirname(secretsFolder)}/`, mode: 0o755 }]);
     await putArchive(engine, id, dirname(secretsFolder), files);
   }
   return id;

@@ -1,9 +1,10 @@
 /** The files that are taken from an app's images. */
 import { dirname } from "node:path/posix";
-import { getArchive, putArchive, withUnstartedContainer } from "../docker/archive.ts";
+import { getArchive, putArchive } from "../docker/archive.ts";
 import type { Engine } from "../docker/engine.ts";
 import { findImage } from "../docker/images/pull.ts";
 import { inspect } from "../docker/inventory.ts";
+import { withContainer } from "../docker/temporary.ts";
 import type { Labels } from "../naming/labels.ts";
 import type { ReleaseInput } from "./release/input.ts";
 import type { Version } from "./versions.ts";
@@ -42,7 +43,7 @@ export function filesIn(
   path: string,
   labels: Labels,
 ): Promise<Buffer | undefined> {
-  return withUnstartedContainer(engine, image, labels, (container) =>
+  return withContainer(engine, { Image: image, Labels: labels }, (container) =>
     getArchive(engine, container, path),
   );
 }

@@ -5,8 +5,7 @@ import { anyHost } from "./balancer/backends.ts";
 import { logsOfExited } from "../cluster/containers/lifecycle.ts";
 import { execute } from "../docker/exec.ts";
 import type { FoundContainer } from "../docker/found.ts";
-import { containerLog } from "../docker/logs.ts";
-import { awaitExitCode, startContainer, withContainer } from "../docker/requests.ts";
+import { runContainer } from "../docker/temporary.ts";
 import { onOneLine } from "../output/printable.ts";
 import { groupLabel, type Labels, proxyRole, roleLabel } from "../naming/labels.ts";
 import type { CheckedInstance } from "./health.ts";
@@ -88,25 +87,12 @@ export async function checkProxyImage(
   engine: Engine,
   { image, labels }: ProxyCheckInput,
 ): Promise<void> {
-  const spec = {
-    Image: image,
-    Cmd: ["check"],
-    Labels: { ...labels, [roleLabel]: "trial" },
-    HostConfig: {
-      NetworkMode: "none",
-      CapDrop: ["ALL"],
-      CapAdd: [proxyCapability],
-      LogConfig: { Type: "json-file" },
-    },
-  };
-  await withContainer(engine, spec, async (container) => {
-    await startContainer(engine, container);
-    const code = await awaitExitCode(engine, container);
-    if (code === 0) return;
-    const reason = onOneLine((await containerLog(engine, container, 5)).trim());
-    throw new Error(
-      `Apps need nftables on the Docker host, but ${reason}. No app or proxy was changed. Use a kernel that has ` +
-        "nftables, or load its modules: modprobe -a nf_tables nft_chain_nat nft_nat nft_masq nft_ct nft_numgen nf_conntrack_netlink",
-    );
-  });
+  const HostConfig = { CapDrop: ["ALL"], CapAdd: [proxyCapability] };
+  const spec = { Image: image, Cmd: ["check"], Labels: labels, HostConfig };
+  const { code, log } = await runContainer(engine, spec, { lines: 5 });
+  if (code === 0) return;
+  throw new Error(
+    `Apps need nftables on the Docker host, but ${onOneLine(log.trim())}. No app or proxy was changed. Use a kernel that has ` +
+      "nftables, or load its modules: modprobe -a nf_tables nft_chain_nat nft_nat nft_masq nft_ct nft_numgen nf_conntrack_netlink",
+  );
 }

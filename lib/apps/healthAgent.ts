@@ -2,7 +2,8 @@
  * The health agent lets the balancers and the group proxies know what only Docker would: that an instance fails its health
  * command. Docker runs the command through it. Its source is in `docker/proxy/healthagent`.
  */
-import { readFile, writeFiles } from "../cluster/files/volumePaths.ts";
+import { readFile } from "../cluster/files/volumePaths.ts";
+import { putFiles } from "../docker/archive.ts";
 import type { Engine } from "../docker/engine.ts";
 
 /** Where the agent is in an instance. */
@@ -42,5 +43,5 @@ export async function installHealthAgent(
       "A group's proxy is missing or outdated. An `up` without `--target` or `--exclude` replaces it.",
     );
   }
-  await writeFiles(engine, container, [{ ...agent, path: healthAgentPath }]);
+  await putFiles(engine, container, [{ ...agent, path: healthAgentPath }]);
 }

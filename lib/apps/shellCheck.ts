@@ -1,11 +1,12 @@
 /** `secretEnvironment` needs a shell in the app's image. */
 import { ignoreEngineError } from "../docker/api.ts";
-import { statPath, withUnstartedContainer } from "../docker/archive.ts";
+import { statPath } from "../docker/archive.ts";
 import type { Engine } from "../docker/engine.ts";
 import type { FoundContainer } from "../docker/found.ts";
 import { currentImage } from "../docker/images/currentImage.ts";
 import { findImage } from "../docker/images/pull.ts";
 import { inspect } from "../docker/inventory.ts";
+import { withContainer } from "../docker/temporary.ts";
 import { appLabel, type Labels } from "../naming/labels.ts";
 import { shell } from "./entrypoint.ts";
 
@@ -40,7 +41,7 @@ export async function lacksShell(
     const hasImage = deployed !== undefined && (await inspect(engine, deployed.id)).Image === id;
     const isMissing = await (hasImage
       ? isMissingIn(deployed.id)
-      : withUnstartedContainer(engine, id, labels, isMissingIn));
+      : withContainer(engine, { Image: id, Labels: labels }, isMissingIn));
     // The tag may have moved to an image that has one.
     return isMissing && (await currentImage(engine, image, false))?.onEngine !== undefined;
   };

@@ -7,7 +7,7 @@
  * so that it survives a release that is killed.
  */
 import { basename, dirname, normalize } from "node:path/posix";
-import { type ArchivedFile, filesOfArchive, getArchive, putArchive } from "../docker/archive.ts";
+import { type ArchivedFile, getFiles, putArchive, putFiles } from "../docker/archive.ts";
 import type { Engine } from "../docker/engine.ts";
 import type { FoundContainer } from "../docker/found.ts";
 import { inspect, listOwnContainers } from "../docker/inventory.ts";
@@ -22,14 +22,7 @@ import {
   stateLabel,
 } from "../naming/labels.ts";
 import { digestOf, type ListedFile, planFileChanges } from "../cluster/files/fileList.ts";
-import {
-  readFile,
-  readPath,
-  removeFiles,
-  toolImageAmong,
-  volumePathOf,
-  writeFiles,
-} from "../cluster/files/volumePaths.ts";
+import { readFile, readPath, removeFiles, volumePathOf } from "../cluster/files/volumePaths.ts";
 
 const stagingFolder = "/.serf/files";
 
@@ -69,17 +62,13 @@ export async function installStagedFiles(engine: Engine, id: string): Promise<vo
     if (!existing?.content.equals(file.content) || existing.mode !== file.mode) written.push(file);
   }
   await addToBackup(engine, id, [...obsolete, ...written.map(({ path }) => path)]);
-  if (obsolete.length > 0) {
-    await removeFiles(engine, obsolete, volumes, await toolImageAmong(engine, containers), labels);
-  }
-  await writeFiles(engine, id, written);
+  await removeFiles(engine, obsolete, volumes, labels);
+  await putFiles(engine, id, written);
 }
 
-/** @param toolImage as for {@link removeFiles}. */
 export async function restoreReplacedFiles(
   engine: Engine,
   container: string,
-  toolImage: string,
   labels: Labels,
 ): Promise<void> {
   const backup = await readBackup(engine, container);
@@ -94,7 +83,7 @@ export async function restoreReplacedFiles(
     // The app may have put a folder there, which is its data.
     if (await readFile(engine, container, path)) added.push(path);
   }
-  await removeFiles(engine, added, volumes, toolImage, labels);
+  await removeFiles(engine, added, volumes, labels);
   for (const path of paths) {
     const archive = backup[path];
     if (archive) await putArchive(engine, container, dirname(path), Buffer.from(archive, "base64"));
@@ -104,7 +93,7 @@ export async function restoreReplacedFiles(
 
 /** With the paths that they get in the container. */
 export async function stagedFilesOf(engine: Engine, container: string): Promise<ArchivedFile[]> {
-  const staged = await filesOfArchive(await getArchive(engine, container, stagingFolder));
+  const staged = await getFiles(engine, container, stagingFolder);
   return staged.map((file) => ({ ...file, path: file.path.slice(basename(stagingFolder).length) }));
 }
 
@@ -154,6 +143,6 @@ async function readBackup(engine: Engine, container: string): Promise<Backup> {
 }
 
 function writeBackup(engine: Engine, container: string, backup: Backup): Promise<void> {
-  const content = Buffer.from(JSON.stringify(backup));
-  return writeFiles(engine, container, [{ path: backupFile, content, mode: 0o600 }]);
+  const content = JSON.stringify(backup);
+  return putFiles(engine, container, [{ path: backupFile, content, mode: 0o600 }]);
 }

@@ -1,10 +1,9 @@
 /** Reads and writes the files of a container, running or not, including its volumes. */
 import { buffer } from "node:stream/consumers";
-import { extract, pack } from "tar-stream";
-import { type Labels, roleLabel } from "../naming/labels.ts";
+import { extract, type Header, pack } from "tar-stream";
 import { query } from "./api.ts";
 import type { Engine } from "./engine.ts";
-import { requestIfExists, withContainer } from "./requests.ts";
+import { requestIfExists } from "./requests.ts";
 
 export interface ArchivedFile {
   readonly path: string;
@@ -67,55 +66,60 @@ export async function putArchive(
   await engine.client.request({ method: "PUT", path, body, timeout });
 }
 
-/** The regular files in an archive. Their paths begin with the name of the archived file or folder. */
-export async function filesOfArchive(archive: Buffer | undefined): Promise<ArchivedFile[]> {
-  return (await entriesOfArchive(archive)).filter(({ link }) => link === undefined);
+/** The regular files at a path. Their paths begin with the name of that file or folder. */
+export async function getFiles(
+  engine: Engine,
+  container: string,
+  path: string,
+): Promise<ArchivedFile[]> {
+  return await filesOfArchive(await getArchive(engine, container, path));
 }
 
-/** Like {@link filesOfArchive}, with the symbolic links. */
-export async function entriesOfArchive(archive: Buffer | undefined): Promise<ArchiveEntry[]> {
+/** The regular files in an archive. */
+export async function filesOfArchive(archive: Buffer | undefined): Promise<ArchivedFile[]> {
+  return (await unpack(archive)).filter(({ type }) => type === "file");
+}
+
+/** All entries of an archive, including its folders. */
+export async function unpack(
+  archive: Buffer | undefined,
+): Promise<(ArchiveEntry & Pick<Header, "type">)[]> {
   if (archive === undefined) return [];
   const entries = extract();
   entries.end(archive);
-  const files: ArchiveEntry[] = [];
+  const unpacked = [];
   for await (const entry of entries) {
-    const content = await buffer(entry);
     const { type, name: path, mode, mtime: modified, linkname } = entry.header;
-    if (type === "file") files.push({ path, content, mode, modified });
-    if (type === "symlink") files.push({ path, content, link: linkname });
+    const link = type === "symlink" && { link: linkname };
+    unpacked.push({ type, path, content: await buffer(entry), mode, modified, ...link });
   }
-  return files;
+  return unpacked;
 }
 
-/** @param files with paths relative to the container's root; that of a folder ends in a slash. Missing parents are created. */
+export interface NewFile extends Pick<ArchiveEntry, "mode" | "link"> {
+  /** That of a folder ends in a slash. Missing parents are created. */
+  readonly path: string;
+  /** Default: empty. */
+  readonly content?: Buffer | string;
+  /** The ID of its user and of its group. Default: root. */
+  readonly owner?: number;
+}
+
+/** @param folder where the paths start. With a read-only root file system, it has to be in a volume. */
 export async function putFiles(
   engine: Engine,
   container: string,
-  files: readonly ArchiveEntry[],
+  files: readonly NewFile[],
+  folder = "/",
 ): Promise<void> {
+  if (files.length === 0) return;
   const archive = pack();
-  for (const { path: name, content, mode = 0o644, link } of files) {
-    if (link !== undefined) archive.entry({ name, type: "symlink", linkname: link });
-    else if (name.endsWith("/")) archive.entry({ name, type: "directory", mode });
-    else archive.entry({ name, mode }, content);
+  for (const { path, content = "", mode = 0o644, link, owner = 0 } of files) {
+    const header = { name: path.replace(/^\//, ""), mode, uid: owner, gid: owner };
+    if (link !== undefined) archive.entry({ ...header, type: "symlink", linkname: link });
+    else if (path.endsWith("/")) archive.entry({ ...header, type: "directory" });
+    else archive.entry(header, content);
   }
   archive.finalize();
-  await putArchive(engine, container, "/", await buffer(archive));
-}
-
-/** Docker reads the files of an image only through a container. */
-export function withUnstartedContainer<T>(
-  engine: Engine,
-  image: string,
-  labels: Labels,
-  work: (container: string) => Promise<T>,
-): Promise<T> {
-  const body = {
-    Image: image,
-    // Some images have no command. The container is never started.
-    Cmd: ["-"],
-    Labels: { ...labels, [roleLabel]: "writer" },
-    HostConfig: { NetworkMode: "none" },
-  };
-  return withContainer(engine, body, work);
+  await putArchive(engine, container, folder, await buffer(archive));
 }

@@ -39,8 +39,9 @@ export async function requestIfExists(
 
 /** Returns the container's ID. `spec` is the body of the engine's request. */
 export async function createContainer(engine: Engine, spec: object): Promise<string> {
-  const path = "/containers/create";
-  const created = await engine.client.request({ method: "POST", path, body: spec });
+  // The engine may be creating a hundred members at once.
+  const [path, timeout] = ["/containers/create", 120_000];
+  const created = await engine.client.request({ method: "POST", path, body: spec, timeout });
   return (created as { Id: string }).Id;
 }
 
@@ -49,29 +50,10 @@ export async function startContainer(engine: Engine, id: string, timeout = 60_00
 }
 
 /** Waits up to `timeout` milliseconds for a container to exit. */
-export async function awaitExitCode(engine: Engine, id: string, timeout = 60_000): Promise<number> {
+export async function awaitExitCode(engine: Engine, id: string, timeout: number): Promise<number> {
   const path = `/containers/${id}/wait`;
   const result = await engine.client.request({ method: "POST", path, timeout });
   return (result as { StatusCode: number }).StatusCode;
-}
-
-/**
- * Runs `work` with a temporary container, then removes the container and its anonymous volumes. The container only runs
- * if `work` starts it: the engine exposes the files of an image or volume only through a container.
- *
- * @param spec the body of the engine's create request.
- */
-export async function withContainer<T>(
-  engine: Engine,
-  spec: object,
-  work: (container: string) => Promise<T>,
-): Promise<T> {
-  const id = await createContainer(engine, spec);
-  try {
-    return await work(id);
-  } finally {
-    await requestIgnoringGone(engine, { method: "DELETE", path: `/containers/${id}?force=1&v=1` });
-  }
 }
 
 /** @throws EngineError when the container does not exist. */

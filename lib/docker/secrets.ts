@@ -1,7 +1,7 @@
 /** The secrets that a container was given, to mask them in its output. */
 import { type Mask, maskOf } from "../output/masking.ts";
 import { EngineError } from "./api.ts";
-import { filesOfArchive, getArchive } from "./archive.ts";
+import { getFiles } from "./archive.ts";
 import type { Engine } from "./engine.ts";
 import { inspectIfExists } from "./requests.ts";
 
@@ -31,11 +31,9 @@ const agentFolder = "/etc/serf/config";
  * commands do not decrypt it. The engine does not return the secrets of a Swarm's task.
  */
 export async function secretsIn(engine: Engine, container: string): Promise<string[]> {
-  const read = async (folder: string) =>
-    await filesOfArchive(await getArchive(engine, container, folder));
   const [own, ofAgent, variables] = await Promise.all([
-    read(secretsFolder),
-    read(agentFolder),
+    getFiles(engine, container, secretsFolder),
+    getFiles(engine, container, agentFolder),
     maskedValuesIn(engine, container),
   ]);
   const keys = ofAgent

@@ -3,6 +3,7 @@ import type { Engine } from "../docker/engine.ts";
 import { agentsAmong, type FoundContainer } from "../docker/found.ts";
 import { findContainers, inspect, listOwnContainers } from "../docker/inventory.ts";
 import { createVolume } from "../docker/requests.ts";
+import { temporaryRole } from "../docker/temporary.ts";
 import { upCommand } from "../output/advice.ts";
 import { onOneLine } from "../output/printable.ts";
 import {
@@ -41,7 +42,7 @@ export async function migrateAnonymousVolumes(engine: Engine, labels: Labels): P
       taken.push(target.name);
       // Where a newer container has that volume, it has the newer data.
       const users = await findContainers(engine, { volume: [target.name] });
-      if (users.some(({ labels }) => labels[roleLabel] !== "writer")) continue;
+      if (users.some(({ labels }) => labels[roleLabel] !== temporaryRole)) continue;
       const volume = imageVolume(target, {
         ...labels,
         [groupLabel]: container.labels[groupLabel]!,

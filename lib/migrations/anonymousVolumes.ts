@@ -6,15 +6,9 @@ import { resolve } from "node:path/posix";
 import { EngineError } from "../docker/api.ts";
 import type { FoundContainer } from "../docker/found.ts";
 import { findContainers, inspect } from "../docker/inventory.ts";
-import { containerLog } from "../docker/logs.ts";
 import { isAnonymous, type Mount, isScratch } from "../docker/mounts.ts";
-import {
-  awaitExitCode,
-  requestIgnoringGone,
-  startContainer,
-  stopContainer,
-  withContainer,
-} from "../docker/requests.ts";
+import { requestIgnoringGone, startContainer, stopContainer } from "../docker/requests.ts";
+import { runContainer, temporaryRole } from "../docker/temporary.ts";
 import { UserError } from "../system/errors.ts";
 import { onOneLine, quoted } from "../output/printable.ts";
 import { type Labels, roleLabel } from "../naming/labels.ts";
@@ -99,7 +93,7 @@ interface Job {
 /** The copy of a run that was killed keeps running. */
 async function removeAbandonedCopiers({ container: { engine }, copy }: Job): Promise<void> {
   for (const { id, labels } of await findContainers(engine, { volume: [copy.name] }))
-    if (labels[roleLabel] === "writer")
+    if (labels[roleLabel] === temporaryRole)
       await requestIgnoringGone(engine, {
         method: "DELETE",
         path: `/containers/${id}?force=1&v=1`,
@@ -128,18 +122,11 @@ function runScript({ container: { engine }, copy, labels }: Job, image: string, 
     Image: image,
     Entrypoint: ["/bin/sh", "-ec", script, `.serf-copy.${copy.target}`],
     User: "0",
-    Labels: { ...labels, [roleLabel]: "writer" },
-    HostConfig: {
-      NetworkMode: "none",
-      // Docker would fill an empty volume from the image.
-      Binds: [`${copy.name}:/from:nocopy`, `${copy.target}:/to:nocopy`],
-    },
+    Labels: labels,
+    // Docker would fill an empty volume from the image.
+    HostConfig: { Binds: [`${copy.name}:/from:nocopy`, `${copy.target}:/to:nocopy`] },
   };
-  return withContainer(engine, spec, async (id) => {
-    await startContainer(engine, id);
-    const code = await awaitExitCode(engine, id, copyTimeout);
-    return { code, log: code === 0 ? "" : await containerLog(engine, id) };
-  });
+  return runContainer(engine, spec, { timeout: copyTimeout });
 }
 
 function failure({ container: { name }, copy }: Job, reason: string): UserError {

@@ -2,7 +2,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { setRestartPolicy } from "../../docker/containerChanges.ts";
 import { agentsAmong, type FoundContainer, isOn } from "../../docker/found.ts";
-import { inspect } from "../../docker/inventory.ts";
 import { stopContainer } from "../../docker/requests.ts";
 import { printNote } from "../../output/printable.ts";
 import { mapParallel, serializeByKey } from "../../system/run.ts";
@@ -156,9 +155,8 @@ export class DockerSite implements Site {
     const settled = new Set<string>();
     for (const { id, group, engine } of newestFirst) {
       if (!candidates.includes(id)) settled.add(group);
-      const [agent] = agentsAmong(containers.filter(isOn(engine)));
-      if (settled.has(group) || agent === undefined) continue;
-      await restoreReplacedFiles(engine, id, (await inspect(engine, agent.id)).Image, input.labels);
+      if (settled.has(group) || !agentsAmong(containers).some(isOn(engine))) continue;
+      await restoreReplacedFiles(engine, id, input.labels);
     }
   }
 

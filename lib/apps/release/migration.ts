@@ -1,6 +1,6 @@
 /** Runs an app's command `release`, such as the migration of its database. */
 import { dirname, join, relative } from "node:path/posix";
-import { filesOfArchive, getArchive } from "../../docker/archive.ts";
+import { filesOfArchive, getFiles } from "../../docker/archive.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { inspect, listOwnContainers } from "../../docker/inventory.ts";
 import { containerLog, describeLogTail } from "../../docker/logs.ts";
@@ -10,12 +10,7 @@ import { poll } from "../../system/poll.ts";
 import { onOneLine, quoted, printNote } from "../../output/printable.ts";
 import { groupLabel, type Labels, releaseRole, roleLabel } from "../../naming/labels.ts";
 import { filesIn } from "../files.ts";
-import {
-  type InstanceContainer,
-  type InstanceState,
-  instanceState,
-  startAppContainer,
-} from "../instances.ts";
+import { type InstanceState, instanceState, startAppContainer } from "../instances.ts";
 import type { AppRelease, ReleaseCommand, ReleaseInput } from "./input.ts";
 import {
   installStagedFiles,
@@ -51,21 +46,20 @@ export async function runMigration(
     }),
   );
 
-  const [{ container: instance, member }] = instances as [InstanceContainer];
   // After a failed release the container runs again, and its log still has the earlier runs.
   const since = Date.parse((await inspect(engine, container)).State.FinishedAt) + 1;
   const run = async () => {
+    // The command needs the new `files` in shared volumes, but the old instances get theirs back until they are replaced.
+    if (sharedVolumes.length > 0) await installStagedFiles(engine, container);
     await startAppContainer(engine, container, `groups.${group}.app`);
     return await waitForExit(engine, container, timeout, stopTimeout);
   };
-  const state = await (sharedVolumes.length > 0
-    ? withStagedFiles(engine, container, member, labels, run)
-    : run());
+  const state = await run().finally(() => restoreReplacedFiles(engine, container, labels));
   if (state.isRunning || state.exitCode !== 0) {
     const log = await describeLogTail(engine, container, shownLines, since);
     throw new Error(`${setting}: the command ${describeEnding(state, timeout)}. ${log}`);
   }
-  const lost = await findLostWrite(engine, container, instance, labels);
+  const lost = await findLostWrite(engine, container, instances[0]!.container, labels);
   if (lost !== undefined) {
     throw new Error(
       `${setting}: the command wrote ${onOneLine(lost.file)}, but each instance has a volume of its own at ${lost.folder}, ` +
@@ -74,22 +68,6 @@ export async function runMigration(
   }
   const log = await containerLog(engine, container, shownLines, since);
   printNote(`${setting}: the command has succeeded.${log && ` Its log ends:\n${quoted(log)}`}`);
-}
-
-/** The command needs the new `files` in shared volumes, but the old instances get theirs back until they are replaced. */
-async function withStagedFiles<T>(
-  engine: Engine,
-  container: string,
-  member: string,
-  labels: Labels,
-  work: () => Promise<T>,
-): Promise<T> {
-  try {
-    await installStagedFiles(engine, container);
-    return await work();
-  } finally {
-    await restoreReplacedFiles(engine, container, (await inspect(engine, member)).Image, labels);
-  }
 }
 
 /** Finds a file that the command has written where an instance has a volume of its own. No instance would see it. */
@@ -109,7 +87,7 @@ async function findLostWrite(engine: Engine, container: string, instance: string
       ...inImage.map(({ path, content }) => [path, content] as const),
       ...declared.map(({ path, content }) => [relative(dirname(folder), path), content] as const),
     ]);
-    const file = (await filesOfArchive(await getArchive(engine, container, folder)))
+    const file = (await getFiles(engine, container, folder))
       // Older providers upload without a time.
       .filter(
         ({ path, content, modified }) =>

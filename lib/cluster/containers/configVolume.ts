@@ -1,11 +1,15 @@
-import { buffer } from "node:stream/consumers";
-import { type Pack, pack } from "tar-stream";
-import { type ArchiveEntry, entriesOfArchive, putArchive } from "../../docker/archive.ts";
+/** Reads and writes the files in the volume that has the agents' configuration. */
+import { EngineError } from "../../docker/api.ts";
+import {
+  type ArchiveEntry,
+  getArchive,
+  type NewFile,
+  putFiles,
+  unpack,
+} from "../../docker/archive.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { inspect } from "../../docker/inventory.ts";
-import { containerLog } from "../../docker/logs.ts";
-import { awaitExitCode, startContainer, withContainer } from "../../docker/requests.ts";
-import { roleLabel } from "../../naming/labels.ts";
+import { runContainer, type TemporarySpec, withContainer } from "../../docker/temporary.ts";
 import { memberProgram, type VolumeNames } from "../../naming/names.ts";
 import { agentUser, configFolder, dataFolder } from "../../serf/config.ts";
 import { volumeFilesOf } from "../editions/volume.ts";
@@ -20,23 +24,21 @@ export interface WriterArgs {
   readonly hasPrivateVolume?: boolean;
 }
 
-/** Runs `work` with a temporary container that mounts the volumes and is not started. */
-export function withWriter<T>(
-  engine: Engine,
-  { image, volumes, labels, hasPrivateVolume }: WriterArgs,
-  work: (container: string) => Promise<T>,
-  process: object = {},
-): Promise<T> {
+function writerSpec({ image, volumes, labels, hasPrivateVolume }: WriterArgs): TemporarySpec {
   const Mounts = engineMounts(volumes, hasPrivateVolume).map((mount) => ({
     ...mount,
     ReadOnly: false,
   }));
-  const Labels = { ...labels, [roleLabel]: "writer" };
-  return withContainer(
-    engine,
-    { ...process, Image: image, Labels, HostConfig: { NetworkMode: "none", Mounts } },
-    work,
-  );
+  return { Image: image, Labels: labels, HostConfig: { Mounts } };
+}
+
+/** Runs `work` with a temporary container that mounts the volumes and is not started. */
+export function withWriter<T>(
+  engine: Engine,
+  args: WriterArgs,
+  work: (container: string) => Promise<T>,
+): Promise<T> {
+  return withContainer(engine, writerSpec(args), work);
 }
 
 /** Removes editions from the configuration volume, which the engine's API cannot. One stays while a handler runs in it. */
@@ -46,14 +48,10 @@ export async function removeEditions(
   names: readonly string[],
 ): Promise<void> {
   if (names.length === 0) return;
-  const run = async (container: string) => {
-    await startContainer(engine, container);
-    if ((await awaitExitCode(engine, container)) === 0) return;
-    const log = await containerLog(engine, container);
-    throw new Error(`Previous handlers could not be removed from ${args.volumes.config}: ${log}`);
-  };
   const Entrypoint = [memberProgram, "remove-editions", ...names];
-  await withWriter(engine, args, run, { Entrypoint, User: "0" });
+  const { code, log } = await runContainer(engine, { ...writerSpec(args), Entrypoint, User: "0" });
+  if (code !== 0)
+    throw new Error(`Previous handlers could not be removed from ${args.volumes.config}: ${log}`);
 }
 
 /** Writes files into an agent's configuration volume, which the agent's own container mounts read-only. */
@@ -86,18 +84,16 @@ export async function readConfigEntries(
   container: string,
   folder = configFolder,
 ): Promise<ArchiveEntry[]> {
-  const path = `/containers/${container}/archive?path=${folder}`;
-  const files = await entriesOfArchive(
-    (await engine.client.request({ method: "GET", path })) as Buffer,
-  );
+  const archive = await getArchive(engine, container, folder);
+  if (archive === undefined) throw new EngineError(`${folder} in ${container}`, "not found", 404);
+  const files = (await unpack(archive)).filter(({ type }) => type !== "directory");
   return files.map((file) => ({ ...file, path: file.path.replace(/^.*?\//, "") }));
 }
 
 type Files = Iterable<readonly [name: string, content: string]>;
 
-const owner = { uid: agentUser, gid: agentUser };
 /** A workload runs as any user, and reads the files as a member of the group. */
-const agentOnlyAccess = { ...owner, mode: 0o440 };
+const agentOnlyAccess = { owner: agentUser, mode: 0o440 };
 
 /**
  * The files that have to be written. A file is missing for a moment when the engine writes it, and a handler that runs
@@ -110,38 +106,26 @@ export function outdatedFiles(files: Files, entries: readonly ArchiveEntry[]): F
 }
 
 /** Writes files into the configuration volume, readable by the agents only. */
-export async function writeConfigVolume(
-  engine: Engine,
-  container: string,
-  files: Files,
-): Promise<void> {
-  const archive = pack();
+export function writeConfigVolume(engine: Engine, container: string, files: Files): Promise<void> {
   // A new data volume is empty and owned by root. Other users' processes may read its files by name; see docker/member/internal/agent/agent.go.
-  archive.entry({ name: dataFolder.slice(1), type: "directory", mode: 0o711, ...owner });
-  for (const [name, content] of files) {
-    archive.entry({ name: `${configFolder.slice(1)}/${name}`, ...agentOnlyAccess }, content);
-  }
-  await uploadArchive(engine, container, "/", archive);
+  const data = { path: `${dataFolder}/`, owner: agentUser, mode: 0o711 };
+  return putFiles(engine, container, [data, ...forAgents(files, configFolder)]);
 }
 
 /** Like {@link writeConfigVolume}, for one volume of a container. */
-export async function writeConfigFiles(
+export function writeConfigFiles(
   engine: Engine,
   container: string,
   files: Files,
   folder = configFolder,
 ): Promise<void> {
-  const archive = pack();
-  for (const [name, content] of files) archive.entry({ name, ...agentOnlyAccess }, content);
-  await uploadArchive(engine, container, folder, archive);
+  return putFiles(engine, container, forAgents(files, ""), folder);
 }
 
-async function uploadArchive(
-  engine: Engine,
-  container: string,
-  path: string,
-  archive: Pack,
-): Promise<void> {
-  archive.finalize();
-  await putArchive(engine, container, path, await buffer(archive));
+function forAgents(files: Files, folder: string): NewFile[] {
+  return [...files].map(([name, content]) => ({
+    path: `${folder}/${name}`,
+    content,
+    ...agentOnlyAccess,
+  }));
 }

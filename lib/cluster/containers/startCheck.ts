@@ -3,21 +3,18 @@
  * be gone. None of the image's programs runs, unless the image is for another architecture. In case of doubt, the
  * container passes.
  */
-import {
-  filesOfArchive,
-  getArchive,
-  statPath,
-  withUnstartedContainer,
-} from "../../docker/archive.ts";
+import { filesOfArchive, getArchive, statPath } from "../../docker/archive.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { architectureProblem, type ProgramStart } from "../../docker/images/architecture.ts";
 import { type EngineImage, findImage } from "../../docker/images/pull.ts";
 import { inspect } from "../../docker/inventory.ts";
+import { withContainer } from "../../docker/temporary.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { unknownString } from "../../naming/resourceTypes.ts";
 import type { Program } from "../../settings/program/program.ts";
 import { isAtOrBelow } from "../../settings/values/paths.ts";
 import { quote } from "../../settings/values/reader.ts";
+import { decoded } from "../files/uploads.ts";
 import {
   folderFlag,
   type ImageFiles,
@@ -50,7 +47,7 @@ export async function findStartErrors(
 ): Promise<string[]> {
   const found = await findImage(engine, image);
   if (found === undefined) return [];
-  return await withUnstartedContainer(engine, found.Id, labels, async (id) => {
+  return await withContainer(engine, { Image: found.Id, Labels: labels }, async (id) => {
     const imageFiles: ImageFiles = {
       stat: (path) => statPath(engine, id, path),
       archive: (path) => getArchive(engine, id, path),
@@ -160,11 +157,7 @@ async function programError(
   // Only these may be the program, or its interpreter.
   const files = uploads
     .filter(({ isExecutable, mode = 0 }) => isExecutable || (mode & 0o111) !== 0)
-    .map((file) => ({
-      path: file.path,
-      content: Buffer.from(file.content, "base64"),
-      mode: 0o755,
-    }));
+    .map((file) => decoded({ ...file, mode: 0o755 }));
   const problem =
     (await programProblem(program, search)) ??
     (await tryProgram({ program, path, workingDir, files }));

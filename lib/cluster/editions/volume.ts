@@ -51,12 +51,10 @@ export async function provideEdition(
   const found = findEdition(existing, edition);
   if (found !== undefined) return found;
   const name = `${editionsFolder}/${randomBytes(6).toString("hex")}`;
-  const inVolume = (path: string) => `${configFolder.slice(1)}/${path}`;
-  await putFiles(engine, container, [
-    // Nobody needs to list it, and a member of 0.5.0 would load every file that it can list whenever it is observed.
-    { path: `${inVolume(editionsFolder)}/`, content: Buffer.alloc(0), mode: 0o711 },
-    ...readEdition(edition).map((file) => ({ ...file, path: inVolume(`${name}/${file.path}`) })),
-  ]);
+  const files = readEdition(edition).map((file) => ({ ...file, path: `${name}/${file.path}` }));
+  // Nobody needs to list it, and a member of 0.5.0 would load every file that it can list whenever it is observed.
+  const parent = { path: `${editionsFolder}/`, mode: 0o711 };
+  await putFiles(engine, container, [parent, ...files], configFolder);
   return name;
 }
 
@@ -71,10 +69,8 @@ export async function addEdition(
   container: string,
   edition: Edition,
 ): Promise<void> {
-  const content = Buffer.from(
-    pointerTo(await provideEdition(engine, container, new Map(), edition)),
-  );
-  await putFiles(engine, container, [{ path: `${runFolder.slice(1)}/edition`, content }]);
+  const content = pointerTo(await provideEdition(engine, container, new Map(), edition));
+  await putFiles(engine, container, [{ path: `${runFolder}/edition`, content }]);
 }
 
 /** Whether the stack has an edition. */

@@ -1,6 +1,7 @@
 /** Reads the setting `files`: what a user's container gets in addition to its image. */
 import { constants, readFileSync, statSync } from "node:fs";
 import { join } from "node:path/posix";
+import type { ArchivedFile } from "../../docker/archive.ts";
 import { expandHome, filesBelow, sizeOf } from "../../system/localFiles.ts";
 import type { Program } from "../../settings/program/program.ts";
 
@@ -37,4 +38,8 @@ export function readUploads({ files }: Pick<Program, "files">): UploadedFile[] {
 /** Without a mode, the provider gives an executable file 744, which only root can run. */
 export function withMode(file: UploadedFile): UploadedFile {
   return { mode: file.isExecutable ? 0o755 : 0o644, ...file };
+}
+
+export function decoded(file: UploadedFile): ArchivedFile {
+  return { ...file, content: Buffer.from(file.content, "base64") };
 }

@@ -2,19 +2,14 @@
  * Jobs and workloads have no release. Pulumi writes their `files` straight into their volumes, after the obsolete ones
  * were removed here.
  */
+import { putFiles } from "../../docker/archive.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { listOwnContainers } from "../../docker/inventory.ts";
-import { withContainer } from "../../docker/requests.ts";
-import { type Labels, roleLabel } from "../../naming/labels.ts";
+import { withContainer } from "../../docker/temporary.ts";
+import type { Labels } from "../../naming/labels.ts";
 import { digestOf, planFileChanges } from "./fileList.ts";
 import type { UploadedFile } from "./uploads.ts";
-import {
-  type MountedVolumes,
-  removeFiles,
-  toolImageAmong,
-  volumePathOf,
-  writeFiles,
-} from "./volumePaths.ts";
+import { type MountedVolumes, removeFiles, volumePathOf } from "./volumePaths.ts";
 
 /** The container of a job or a workload. */
 export interface VolumeFiles {
@@ -34,7 +29,7 @@ interface Access {
   /** The container's own, from which Docker fills a new volume only while that is empty. */
   readonly image: string;
   readonly labels: Labels;
-  /** As for {@link removeFiles}. Default: that of an agent on the engine. */
+  /** As for {@link removeFiles}. */
   readonly toolImage?: string;
   /** Stops the previous container, if files that it may use are about to be removed. Default: it keeps running. */
   readonly stopPrevious?: () => Promise<void>;
@@ -51,13 +46,7 @@ export async function prepareVolumeFiles(
   });
   const containers = await listOwnContainers(engine, labels);
   const binds = Object.entries(volumes).map(([path, name]) => `${name}:${path}`);
-  const spec = {
-    Image: image,
-    // Some images have no command. The container is never started.
-    Cmd: ["-"],
-    Labels: { ...labels, [roleLabel]: "writer" },
-    HostConfig: { NetworkMode: "none", Binds: binds },
-  };
+  const spec = { Image: image, Labels: labels, HostConfig: { Binds: binds } };
   await withContainer(engine, spec, async (container) => {
     const input = { container, volumes, group, declared, containers };
     let changes = await planFileChanges(engine, input);
@@ -67,12 +56,9 @@ export async function prepareVolumeFiles(
       changes = await planFileChanges(engine, input);
     }
     const { obsolete, atFolders, lists } = changes;
-    if (obsolete.length > 0) {
-      const remover = toolImage ?? (await toolImageAmong(engine, containers));
-      await removeFiles(engine, obsolete, volumes, remover, labels);
-    }
+    await removeFiles(engine, obsolete, volumes, labels, toolImage);
     // The provider does not replace a folder with a file.
-    const placeholders = atFolders.map((path) => ({ path, content: Buffer.of() }));
-    await writeFiles(engine, container, [...lists, ...placeholders]);
+    const placeholders = atFolders.map((path) => ({ path }));
+    await putFiles(engine, container, [...lists, ...placeholders]);
   });
 }

@@ -1,13 +1,13 @@
-/** Reads, writes and removes single files in the volumes of a container, whether or not it runs. */
+/** Reads and removes single files in the volumes of a container, whether or not it runs. */
 import { basename, dirname, join, relative } from "node:path/posix";
-import { extract, type Header } from "tar-stream";
 import { EngineError } from "../../docker/api.ts";
-import { type ArchivedFile, filesOfArchive, getArchive, putFiles } from "../../docker/archive.ts";
+import { type ArchivedFile, filesOfArchive, getArchive, unpack } from "../../docker/archive.ts";
 import type { Engine } from "../../docker/engine.ts";
-import { agentsAmong, type FoundContainer } from "../../docker/found.ts";
-import { inspect } from "../../docker/inventory.ts";
-import { awaitExitCode, startContainer, withContainer } from "../../docker/requests.ts";
-import { type Labels, roleLabel, workloadLabel } from "../../naming/labels.ts";
+import { agentsAmong } from "../../docker/found.ts";
+import { inspect, listOwnContainers } from "../../docker/inventory.ts";
+import { runContainer } from "../../docker/temporary.ts";
+import { type Labels, workloadLabel } from "../../naming/labels.ts";
+import { quoted } from "../../output/printable.ts";
 
 /** The names of a container's volumes, by their paths in it. */
 export type MountedVolumes = Readonly<Record<string, string>>;
@@ -58,75 +58,42 @@ export async function listFolder(
   container: string,
   path: string,
 ): Promise<string[] | undefined> {
-  const archive = await readPath(engine, container, path);
-  if (archive === undefined) return undefined;
-  const entries = extract();
-  entries.end(archive);
-  const headers: Header[] = [];
-  for await (const entry of entries) {
-    headers.push(entry.header);
-    entry.resume();
-  }
-  if (headers[0]?.type !== "directory") return undefined;
-  return headers.flatMap(({ type, name }) =>
-    type === "directory" ? [] : join(dirname(path), name),
+  const entries = await unpack(await readPath(engine, container, path));
+  if (entries[0]?.type !== "directory") return undefined;
+  return entries.flatMap((entry) =>
+    entry.type === "directory" ? [] : join(dirname(path), entry.path),
   );
-}
-
-/** @param files with absolute paths. */
-export async function writeFiles(
-  engine: Engine,
-  container: string,
-  files: readonly ArchivedFile[],
-): Promise<void> {
-  const entries = files.map((file) => ({ ...file, path: file.path.slice(1) }));
-  if (entries.length > 0) await putFiles(engine, container, entries);
 }
 
 /**
  * @param paths in a container with these volumes.
- * @param toolImage an image with `rm`: the engine's API cannot remove a file.
+ * @param toolImage an image with `rm`: the engine's API cannot remove a file. Default: {@link agentImage}.
  */
 export async function removeFiles(
   engine: Engine,
   paths: readonly string[],
   volumes: MountedVolumes,
-  toolImage: string,
   labels: Labels,
+  toolImage?: string,
 ): Promise<void> {
   const places = paths.flatMap((path) => volumePathOf(path, volumes) ?? []);
   if (places.length === 0) return;
   // Not at the app's paths, where a volume could hide `rm`, and without its host folders, to which a link could lead.
-  const names = new Set(places.map(({ volume }) => volume));
+  const names = [...new Set(places.map(({ volume }) => volume))];
   const targets = places.map(({ volume, path }) => `/volumes/${volume}/${path}`);
-  const remover = {
-    Image: toolImage,
+  const { code, log } = await runContainer(engine, {
+    Image: toolImage ?? (await agentImage(engine, labels)),
     Entrypoint: ["rm", "-f", "--", ...targets],
     User: "0",
-    Labels: { ...labels, [roleLabel]: "writer" },
-    HostConfig: {
-      NetworkMode: "none",
-      Binds: [...names].map((name) => `${name}:/volumes/${name}`),
-    },
-  };
-  const code = await withContainer(engine, remover, async (id) => {
-    await startContainer(engine, id);
-    return await awaitExitCode(engine, id);
+    Labels: labels,
+    HostConfig: { Binds: names.map((name) => `${name}:/volumes/${name}`) },
   });
-  if (code !== 0) {
-    throw new Error(
-      `Files could not be removed from ${[...names].join(", ")}: rm exited with code ${code}.`,
-    );
-  }
+  if (code !== 0)
+    throw new Error(`Files could not be removed from ${names.join(", ")}:\n${quoted(log)}`);
 }
 
-/**
- * The image of an agent without a workload, for {@link removeFiles}. Every engine with an app has the app's member.
- */
-export async function toolImageAmong(
-  engine: Engine,
-  containers: readonly FoundContainer[],
-): Promise<string> {
-  const agent = agentsAmong(containers).find(({ labels }) => !(workloadLabel in labels))!;
-  return (await inspect(engine, agent.id)).Image;
+/** The image of an agent without a workload. Every engine with an app has the app's member. */
+async function agentImage(engine: Engine, labels: Labels): Promise<string> {
+  const agents = agentsAmong(await listOwnContainers(engine, labels));
+  return (await inspect(engine, agents.find(({ labels }) => !(workloadLabel in labels))!.id)).Image;
 }

@@ -2,7 +2,8 @@
 import { existsSync } from "node:fs";
 import { readFile, writeFile, mkdir, readlink, rename, rm, symlink } from "node:fs/promises";
 import { basename, resolve } from "node:path";
-import { type Engine, runDocker } from "../../docker/engine.ts";
+import { getFiles } from "../../docker/archive.ts";
+import type { Engine } from "../../docker/engine.ts";
 import { atMostEvery, poll } from "../../system/poll.ts";
 import { type AgentOptions, differsOnlyInReloadable, groupConfig } from "../../serf/config.ts";
 import { keyringFile, noKey, parseKeyring } from "../../serf/keyring.ts";
@@ -27,6 +28,7 @@ import { type Labels, roleLabel } from "../../naming/labels.ts";
 import type { Member } from "../../serf/members.ts";
 import { logsOfExited, removeContainers } from "../containers/lifecycle.ts";
 import { listContainers, listOwnContainers } from "../../docker/inventory.ts";
+import { withContainer } from "../../docker/temporary.ts";
 import { printNote } from "../../output/printable.ts";
 import type { Secrets } from "../configuration/configurations.ts";
 import { recordDeclaredTags, reloadHostAgent } from "../membership/hostReload.ts";
@@ -192,9 +194,6 @@ export async function stopHostAgent(
   }
 }
 
-/** Timeout in milliseconds, long enough for an engine that is creating a hundred containers at once. */
-const busyTimeout = 120_000;
-
 /** Copies the Serf binary from an image into an agent's folder if it is missing, and removes the previous binary. */
 export async function provideBinary(
   engine: Engine,
@@ -220,18 +219,10 @@ async function copyBinary(
   path: string,
   labels: Labels,
 ): Promise<void> {
-  const writerLabels = Object.entries({ ...labels, [roleLabel]: "writer" });
-  const options = writerLabels.flatMap(([key, value]) => ["--label", `${key}=${value}`]);
-  const createArgs = ["create", "--network=none", ...options, image];
-  const container = (await runDocker(engine, createArgs, busyTimeout)).trim();
-  try {
-    await runDocker(
-      engine,
-      ["cp", `${container}:/usr/local/libexec/serf`, `${path}.new`],
-      busyTimeout,
-    );
-    await rename(`${path}.new`, path);
-  } finally {
-    await runDocker(engine, ["rm", container], busyTimeout);
-  }
+  const [binary] = await withContainer(engine, { Image: image, Labels: labels }, (container) =>
+    getFiles(engine, container, "/usr/local/libexec/serf"),
+  );
+  if (binary === undefined) throw new Error(`The image ${image} has no Serf for the host agent.`);
+  await writeFile(`${path}.new`, binary.content, { mode: 0o755 });
+  await rename(`${path}.new`, path);
 }

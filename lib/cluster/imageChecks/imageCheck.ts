@@ -1,12 +1,12 @@
 import { randomBytes } from "node:crypto";
 import { basename } from "node:path";
 import type { Engine } from "../../docker/engine.ts";
-import { containerLog } from "../../docker/logs.ts";
+import { describeLogTail } from "../../docker/logs.ts";
 import type { ContainerLimits } from "../../docker/limits.ts";
-import { startContainer, stateOf, withContainer } from "../../docker/requests.ts";
+import { startContainer, stateOf } from "../../docker/requests.ts";
+import { withContainer, type TemporarySpec } from "../../docker/temporary.ts";
 import { poll } from "../../system/poll.ts";
-import { quoted } from "../../output/printable.ts";
-import { type Labels, roleLabel } from "../../naming/labels.ts";
+import type { Labels } from "../../naming/labels.ts";
 import {
   configFile,
   configFolder,
@@ -46,16 +46,14 @@ export async function checkImage(engine: Engine, input: ImageCheckInput): Promis
     ]);
     const failure = await startAndCheck(engine, container, input.timeout);
     if (failure !== undefined) {
-      const log = await containerLog(engine, container);
       throw new Error(
-        `The image ${input.image} was tried, and ${failure}, so no member was replaced.` +
-          (log === "" ? " Its log is empty." : ` Its log ends:\n${quoted(log)}`),
+        `The image ${input.image} was tried, and ${failure}, so no member was replaced. ${await describeLogTail(engine, container)}`,
       );
     }
   });
 }
 
-function trialContainer({ image, limits, labels }: ImageCheckInput): object {
+function trialContainer({ image, limits, labels }: ImageCheckInput): TemporarySpec {
   const description = describeContainer({
     ...trial,
     image,
@@ -63,15 +61,11 @@ function trialContainer({ image, limits, labels }: ImageCheckInput): object {
     network: "none",
     volumes: { config: "", data: "" },
   });
-  const { HostConfig, ...container } = engineContainer(description, {
-    ...labels,
-    [roleLabel]: "trial",
-  });
+  const { HostConfig, ...container } = engineContainer(description, labels);
   return {
     ...container,
     HostConfig: {
       ...HostConfig,
-      NetworkMode: "none",
       Tmpfs: { ...HostConfig.Tmpfs, [dataFolder]: agentTmpfsOptions },
       // An anonymous volume is removed together with the container.
       Mounts: [{ Type: "volume", Target: configFolder }],

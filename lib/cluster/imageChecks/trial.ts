@@ -1,13 +1,12 @@
 /** Runs a command of docker/member in an image, as the members would, but without a network. */
+import { putFiles } from "../../docker/archive.ts";
 import type { Engine } from "../../docker/engine.ts";
-import { containerLog } from "../../docker/logs.ts";
-import { awaitExitCode, startContainer, withContainer } from "../../docker/requests.ts";
-import { type Labels, roleLabel } from "../../naming/labels.ts";
+import { runContainer } from "../../docker/temporary.ts";
+import type { Labels } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
 import { agentUser, type Edition } from "../../serf/config.ts";
 import { addEdition } from "../editions/volume.ts";
-import type { UploadedFile } from "../files/uploads.ts";
-import { writeFiles } from "../files/volumePaths.ts";
+import { decoded, type UploadedFile } from "../files/uploads.ts";
 
 export interface Trial {
   readonly image: string;
@@ -40,23 +39,14 @@ export async function runTrial(
       ...(scripts.length > 0 ? [`SERF_WORKLOAD=${JSON.stringify({ handlerFiles })}`] : []),
     ],
     User: user,
-    Labels: { ...labels, [roleLabel]: "trial" },
+    Labels: labels,
     Volumes: Object.fromEntries(mounts.map((folder) => [folder, {}])),
-    HostConfig: {
-      NetworkMode: "none",
-      GroupAdd: [String(agentUser)],
-      LogConfig: { Type: "json-file" },
-    },
+    HostConfig: { GroupAdd: [String(agentUser)] },
   };
-  return await withContainer(engine, spec, async (container) => {
-    const files = scripts.map((file) => ({
-      ...file,
-      content: Buffer.from(file.content, "base64"),
-    }));
-    await writeFiles(engine, container, files);
+  const prepare = async (container: string) => {
+    await putFiles(engine, container, scripts.map(decoded));
     if (edition !== undefined) await addEdition(engine, container, edition);
-    await startContainer(engine, container);
-    const code = await awaitExitCode(engine, container);
-    return code === 0 ? undefined : (await containerLog(engine, container, lines)).split("\n");
-  });
+  };
+  const { code, log } = await runContainer(engine, spec, { prepare, lines });
+  return code === 0 ? undefined : log.split("\n");
 }

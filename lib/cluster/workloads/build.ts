@@ -3,7 +3,9 @@ import type { Engine } from "../../docker/engine.ts";
 import { engineArchitecture } from "../../docker/images/architecture.ts";
 import { buildImage, type ImageBuild } from "../../docker/images/build.ts";
 import { digestsOf, findImage } from "../../docker/images/pull.ts";
-import { requestIgnoringGone, withContainer } from "../../docker/requests.ts";
+import { requestIgnoringGone } from "../../docker/requests.ts";
+import { withContainer } from "../../docker/temporary.ts";
+import { roleLabel } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
 
 export interface MemberImageBuild extends ImageBuild {
@@ -68,7 +70,11 @@ async function withCopy(
   // With the stack's repository and labels, a copy that an interruption leaves is removed with the stack.
   const copy = `${built}-base`;
   // The container never runs. It has no role, because the members' image inherits its labels.
-  const spec = { Image: image, Entrypoint: [memberProgram], Labels: labels };
+  const spec = {
+    Image: image,
+    Entrypoint: [memberProgram],
+    Labels: { ...labels, [roleLabel]: undefined },
+  };
   await withContainer(engine, spec, (container) => {
     const path = `/commit?${query({ container, repo: copy })}`;
     return engine.client.request({ method: "POST", path, body: {}, timeout: 300_000 });

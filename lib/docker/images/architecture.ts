@@ -1,11 +1,11 @@
 /** Explains images that the Docker engine's processor cannot run. */
 import { onOneLine } from "../../output/printable.ts";
-import { type Labels, roleLabel } from "../../naming/labels.ts";
+import type { Labels } from "../../naming/labels.ts";
 import { ignoreEngineError } from "../api.ts";
 import { type ArchivedFile, putFiles } from "../archive.ts";
 import type { Engine } from "../engine.ts";
 import { containerLog } from "../logs.ts";
-import { awaitExitCode, startContainer, withContainer } from "../requests.ts";
+import { runToExit, withContainer } from "../temporary.ts";
 import type { EngineImage } from "./pull.ts";
 
 /** What the container runtime prints if the kernel can neither run a program nor hand it to an emulator. */
@@ -51,23 +51,18 @@ export async function architectureProblem(
     WorkingDir: workingDir,
     User: "65534:65534",
     Healthcheck: { Test: ["NONE"] },
-    Labels: { ...labels, [roleLabel]: "trial" },
+    Labels: labels,
     HostConfig: {
-      NetworkMode: "none",
       CapDrop: ["ALL"],
       SecurityOpt: ["no-new-privileges"],
       Memory: 256 * 2 ** 20,
       PidsLimit: 100,
-      // The engine's default driver may send the log elsewhere.
-      LogConfig: { Type: "json-file" },
     },
   };
   const log = await withContainer(engine, spec, async (id) => {
-    if (files.length > 0) await putFiles(engine, id, files);
+    await putFiles(engine, id, files);
     // A start that fails and a program that keeps running say nothing against the architecture.
-    await startContainer(engine, id)
-      .then(() => awaitExitCode(engine, id, trialTime))
-      .catch(ignoreEngineError);
+    await runToExit(engine, id, trialTime).catch(ignoreEngineError);
     return await containerLog(engine, id);
   });
   if (!log.toLowerCase().includes(execFormatError)) return undefined;

@@ -53,7 +53,9 @@ beforeEach(async () => {
   [engine, actions] = [new CopyingEngine(), []];
   const create = engine.answers["POST /containers/create"]!;
   engine.answers["POST /containers/create"] = (request) => {
-    actions.push(...((request.body as { Cmd?: string[] }).Cmd?.slice(0, 1) ?? []));
+    const isForJournal = JSON.stringify(request.body).includes("/journal");
+    if (!isForJournal)
+      actions.push(...((request.body as { Cmd?: string[] }).Cmd?.slice(0, 1) ?? []));
     return create(request);
   };
   engine.fill(volume, { rows: "damaged" }, labels);

@@ -151,9 +151,7 @@ async function copyPart(
     })),
     ...details,
   };
-  await putFiles(engine, container, [
-    { path: manifestFile, content: Buffer.from(JSON.stringify(manifest)) },
-  ]);
+  await putFiles(engine, container, [{ path: manifestFile, content: JSON.stringify(manifest) }]);
   await copy(engine, [`${container}:/${rootFolder}`, "-"], ({ stdout }) => {
     const isLast = position === parts.length - 1;
     const entries = isLast ? stdout : editEntries(stdout, (owner) => owner, true);

@@ -19,6 +19,7 @@ import {
   startContainer,
   stopContainer,
 } from "../../../docker/requests.ts";
+import { withContainer } from "../../../docker/temporary.ts";
 import { upCommand } from "../../../output/advice.ts";
 import { UserError } from "../../../system/errors.ts";
 import { onOneLine, printNote } from "../../../output/printable.ts";
@@ -31,7 +32,7 @@ import {
 } from "../../../naming/labels.ts";
 import { type Claim, mountIfExists } from "../claim.ts";
 import { type ProvideImage, runAttributes } from "./attributes.ts";
-import { createHelper, removeTemporary, withVolumes } from "./transfer.ts";
+import { helperSpec, withVolumes } from "./transfer.ts";
 
 export interface Journal {
   readonly id: string;
@@ -79,12 +80,13 @@ export async function writeJournal(
     const engine = engineNamed(engines, part.engine);
     const Image = await provideImage(engine);
     const Mounts = [{ Type: "volume", Source, Target, VolumeOptions }];
-    const helper = await createHelper(engine, claim, { Image, HostConfig: { Mounts } });
-    await createContainer(engine, {
+    const keeper = {
       Image,
       Labels: { [restoreLabel]: journal.id },
       HostConfig: { NetworkMode: "none", Mounts: [mountIfExists(Source, Target)] },
-    }).finally(() => removeTemporary(engine, "container", helper));
+    };
+    const helper = helperSpec(claim, { Image, HostConfig: { Mounts } });
+    await withContainer(engine, helper, () => createContainer(engine, keeper));
   }
 }
 

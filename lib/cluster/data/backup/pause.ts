@@ -8,8 +8,9 @@ import { on } from "node:events";
 import type { Engine } from "../../../docker/engine.ts";
 import { frameReader } from "../../../docker/frames.ts";
 import { startContainer } from "../../../docker/requests.ts";
+import { createTemporary, removeTemporary } from "../../../docker/temporary.ts";
 import type { Claim } from "../claim.ts";
-import { createHelper, removeTemporary } from "./transfer.ts";
+import { helperSpec } from "./transfer.ts";
 
 /** Resumes the processes, and returns whether they were paused until then. */
 export type Resume = () => Promise<boolean>;
@@ -23,7 +24,7 @@ export async function pauseProcesses(
   image: string,
   container: string,
 ): Promise<Resume> {
-  const helper = await createHelper(engine, claim, {
+  const spec = helperSpec(claim, {
     Image: image,
     Cmd: ["pause", container],
     // The input ends with the connection, so also when this process is killed.
@@ -31,6 +32,7 @@ export async function pauseProcesses(
     StdinOnce: true,
     HostConfig: { PidMode: `container:${container}`, CapAdd: ["SYS_PTRACE"] },
   });
+  const helper = await createTemporary(engine, spec);
   let program: Awaited<ReturnType<typeof attach>> | undefined;
   const end = () => {
     program?.close();

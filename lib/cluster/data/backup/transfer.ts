@@ -4,9 +4,8 @@ import { once } from "node:events";
 import type { Readable, Writable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { type Engine, environmentFor } from "../../../docker/engine.ts";
-import { createContainer, requestIgnoringGone } from "../../../docker/requests.ts";
+import { withContainer, removeTemporary, type TemporarySpec } from "../../../docker/temporary.ts";
 import { UserError } from "../../../system/errors.ts";
-import { printNote } from "../../../output/printable.ts";
 import { run } from "../../../system/run.ts";
 import { copierLabel } from "../../../naming/labels.ts";
 import type { Claim } from "../claim.ts";
@@ -41,50 +40,26 @@ export async function withVolumes<T>(
     Source: volume,
     Target: `/${volumesFolder}/${name}`,
   }));
-  const spec = { Image: image, Cmd: program?.command ?? ["-"], HostConfig: { Mounts: mounts } };
-  let container: string | undefined;
+  const spec = {
+    Image: image,
+    ...(program && { Cmd: program.command }),
+    HostConfig: { Mounts: mounts },
+  };
   try {
-    container = await createHelper(engine, claim, spec);
-    return await work(container);
+    return await withContainer(engine, helperSpec(claim, spec), work);
   } finally {
-    if (container !== undefined) await removeTemporary(engine, "container", container);
     if (program === undefined) await removeTemporary(engine, "image", image);
   }
 }
 
-/**
- * Creates a container that can exist only as long as the claim does.
- *
- * @param spec the body of the engine's request.
- */
-export function createHelper(
-  engine: Engine,
+/** A container that can exist only as long as the claim does. */
+export function helperSpec(
   claim: Claim,
-  spec: Readonly<Record<string, unknown>> & {
-    readonly HostConfig: Readonly<Record<string, unknown>> & {
-      readonly Mounts?: readonly object[];
-    };
-  },
-): Promise<string> {
+  spec: Pick<TemporarySpec, "Image" | "HostConfig"> & Readonly<Record<string, unknown>>,
+): TemporarySpec {
   // The claim comes first, since the engine creates the volumes of the mounts in their order.
-  const Mounts = [...claim.mounts, ...(spec.HostConfig.Mounts ?? [])];
-  const HostConfig = { ...spec.HostConfig, Mounts, NetworkMode: "none" };
-  return createContainer(engine, { ...spec, Labels: { [copierLabel]: "true" }, HostConfig });
-}
-
-/** An engine that has just copied a lot may be slow to answer. That must not undo the copy, or hide why it failed. */
-export async function removeTemporary(
-  engine: Engine,
-  kind: "container" | "image",
-  id: string,
-): Promise<void> {
-  await requestIgnoringGone(engine, { method: "DELETE", path: `/${kind}s/${id}?force=1` }).catch(
-    (error: unknown) => {
-      printNote(
-        `A temporary ${kind} may be left (${(error as Error).message}); \`docker ${kind} rm --force ${id}\` removes it.`,
-      );
-    },
-  );
+  const Mounts = [...claim.mounts, ...(spec.HostConfig?.Mounts ?? [])];
+  return { ...spec, Labels: { [copierLabel]: "true" }, HostConfig: { ...spec.HostConfig, Mounts } };
 }
 
 /** Runs `docker cp`, where `-` stands for a tar archive on the streams that `work` gets. */

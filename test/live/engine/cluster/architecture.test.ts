@@ -4,14 +4,11 @@ import { pack } from "tar-stream";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { findStartErrors } from "../../../../lib/cluster/containers/startCheck.ts";
 import type { UploadedFile } from "../../../../lib/cluster/files/uploads.ts";
-import {
-  filesOfArchive,
-  getArchive,
-  withUnstartedContainer,
-} from "../../../../lib/docker/archive.ts";
+import { filesOfArchive, getArchive } from "../../../../lib/docker/archive.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { engineArchitecture } from "../../../../lib/docker/images/architecture.ts";
 import { listContainers } from "../../../../lib/docker/inventory.ts";
+import { withContainer } from "../../../../lib/docker/temporary.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage, busyboxLibraries } from "../../support/baseImages.ts";
 import { fieldOf } from "../../support/inspect.ts";
@@ -34,10 +31,9 @@ function tarOf(files: Readonly<Record<string, Buffer | string>>): Promise<Buffer
  * processor that no emulator knows.
  */
 beforeAll(async () => {
-  const [archive, ...libraries] = await withUnstartedContainer(
+  const [archive, ...libraries] = await withContainer(
     engine,
-    await busyboxImage(),
-    labels,
+    { Image: await busyboxImage(), Labels: labels },
     (id) =>
       Promise.all(
         ["/bin/busybox", ...busyboxLibraries].map((path) => getArchive(engine, id, path)),

@@ -5,10 +5,11 @@ import {
   restoreReplacedFiles,
   stagedPath,
 } from "../../../../lib/apps/volumeFiles.ts";
-import { readFile, writeFiles } from "../../../../lib/cluster/files/volumePaths.ts";
-import { filesOfArchive, getArchive } from "../../../../lib/docker/archive.ts";
+import { readFile } from "../../../../lib/cluster/files/volumePaths.ts";
+import { filesOfArchive, getArchive, putFiles } from "../../../../lib/docker/archive.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
-import { createVolume, withContainer } from "../../../../lib/docker/requests.ts";
+import { createVolume } from "../../../../lib/docker/requests.ts";
+import { withContainer } from "../../../../lib/docker/temporary.ts";
 import { appRole, groupLabel, labelsOf, roleLabel } from "../../../../lib/naming/labels.ts";
 import { docker } from "../../../support/docker.ts";
 import { randomNumbers } from "../../../support/random.ts";
@@ -51,7 +52,7 @@ afterAll(() => removeRemains(stack));
 
 function write(container: string, folder: string, files: Files): Promise<void> {
   const entries = Object.entries(files);
-  return writeFiles(
+  return putFiles(
     clientEngine(),
     container,
     entries.map(([name, text]) => ({ path: `${folder}/${name}`, content: Buffer.from(text) })),
@@ -70,7 +71,7 @@ async function release(group: Group, files: Files, isRolledBack = false): Promis
     await write(container, stagedPath(folder), files);
     await write(container, "", { outside: "1" });
     await installStagedFiles(clientEngine(), container);
-    if (isRolledBack) await restoreReplacedFiles(clientEngine(), container, image, labels);
+    if (isRolledBack) await restoreReplacedFiles(clientEngine(), container, labels);
     expect(await readFile(clientEngine(), container, "/outside")).toBeDefined();
   });
 }
