@@ -6,17 +6,17 @@ import { UserError } from "../lib/system/errors.ts";
 import { patchLoadedSdk } from "../lib/pulumi/sdkPatches.mjs";
 import { configSizeWarning } from "../lib/settings/configSize.ts";
 import type { Settings } from "../lib/settings/types.ts";
+import { checkParent } from "./cluster/resourceOptions.ts";
 import {
   containerTopology,
   type DeclaredMembers,
   type DeclareOnContainers,
 } from "./cluster/topology.ts";
 import { allOrNothing } from "./rollout/allOrNothing.ts";
-import { type Cluster, stackCluster } from "./runtime/cluster.ts";
+import { type Cluster, stackCluster, withTransformation } from "./runtime/cluster.ts";
 import { explicitAddress, linkEngine } from "./planning/engine/engineLink.ts";
 import { resolveOwner, readClusterState } from "./runtime/identity.ts";
 import { runError } from "./runtime/inputError.ts";
-import { keepOutputs } from "./runtime/keptOutputs.ts";
 import type { LayerFactory } from "./planning/model/layer.ts";
 import { loadSettings } from "./planning/loadSettings.ts";
 import type { DeclaredCluster, StackOutputs } from "./runtime/outputs.ts";
@@ -58,7 +58,7 @@ export function stackProgram<Plan extends StackPlan>(
       ? serviceTopology(layer.declareOnServices)
       : containerTopology(settings, declareMembers, layer.declareOnContainers);
   const declare: DeclareCluster<Plan> = async (cluster) => {
-    const atomic = allOrNothing(cluster);
+    const atomic = allOrNothing(withTransformation(cluster, checkParent));
     const lock = new UpLock();
     try {
       const { plan, topology } = await planStack(
@@ -94,8 +94,7 @@ async function runStack(
     }
     const warning = configSizeWarning(pulumi.runtime.allConfig());
     if (warning !== undefined) void pulumi.log.warn(warning);
-    const { outputs, isDone, plan } = await declare(cluster);
-    keepOutputs(plan.recorded);
+    const { outputs, isDone } = await declare(cluster);
     await isDone;
     return outputs;
   } catch (error) {

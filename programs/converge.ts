@@ -7,17 +7,20 @@ import {
   type StoredConvergenceInput,
   waitForCluster,
 } from "../lib/cluster/membership/convergence.ts";
-import { leaveInQueue } from "../lib/cluster/rollout/leaveQueue.ts";
+import type { LeaveInput } from "../lib/cluster/rollout/leaveOrder.ts";
 import type { StoredTeardownInput } from "../lib/cluster/teardown/teardown.ts";
-import { clientEngine, withClientEngine } from "../lib/docker/engine.ts";
+import { clientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 
 await runWithStdinInput({
   form: (input: StoredConvergenceInput) =>
     waitForCluster(convergenceInputFrom(input, clientEngine())),
-  leave: withClientEngine(leaveInQueue),
+  // Loaded here, because every `up` waits for this script.
+  leave: async (input: LeaveInput) => {
+    const { leaveInQueue } = await import("../lib/cluster/rollout/leave.ts");
+    await leaveInQueue(clientEngine(), input);
+  },
   dissolve: async (input: StoredTeardownInput) => {
-    // Loaded here, because every `up` waits for this script.
     const { prepareDestroy } = await import("../lib/apps/teardown.ts");
     const { removeAllAgents, teardownInputFrom } =
       await import("../lib/cluster/teardown/teardown.ts");

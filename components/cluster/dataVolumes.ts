@@ -93,14 +93,15 @@ export function fromImageMounts<T>(
 }
 
 /** A container that stays must not wait for its image: Pulumi would plan to replace it if its volumes were unknown. */
-export function imageMountsOf(plan: StackPlan, { workloads }: Images) {
+export function imageMountsOf(plan: StackPlan, { workloads }: Images): Map<string, ImageMounts> {
   const data = workloadData(plan, plan.agents.joiners);
-  return (member: PlannedMember): ImageMounts => {
+  const mountsOf = (member: PlannedMember): ImageMounts => {
     const own = data.get(member.name);
     if (own === undefined || isUnitTest()) return [];
     if (keepsContainer(plan, member)) return imageMounts(own);
     return workloads.get(member.group)!.mounts.then((mounts) => mounts?.get(member.name));
   };
+  return new Map(plan.agents.joiners.map((member) => [member.name, mountsOf(member)]));
 }
 
 /** @returns the volumes of all workloads, by their names on the engine. */

@@ -16,7 +16,7 @@ import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
 import { Convergence, type ConvergenceArgs } from "./convergence.ts";
 import { RemovedEngines } from "./removedEngines.ts";
 import type { StackEngines } from "./engines.ts";
-import type { MemberContainer, Members } from "./member.ts";
+import type { MemberContainer, Members } from "./clusterBase.ts";
 import { declareEvents } from "./memberEvents.ts";
 import { ProcessLimits } from "./processLimits.ts";
 

@@ -1,15 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { GroupSettings } from "../../lib/serf/config.ts";
+import { engineNamed } from "../../lib/docker/engine.ts";
+import type { MemberContainer, Members } from "./clusterBase.ts";
 import { writeJoinConfig } from "./engines.ts";
-import { declareMember, type MemberArgs, type MemberContainer, type Members } from "./member.ts";
+import type { HostAgentArgs } from "./hostAgent.ts";
+import { declareMember } from "./member.ts";
 
-export interface EngineHostsArgs {
-  /** The `host:port` that the agents join: the seed's `endpoint`. */
-  readonly joinAddress: pulumi.Input<string>;
-  /** One agent for each Docker engine. */
-  readonly members: readonly MemberArgs[];
-  /** The agents' tags and event handlers. */
-  readonly group: GroupSettings;
+export interface EngineHostsArgs extends HostAgentArgs {
   /** The containers that are created or replaced before the agent of their engine. */
   readonly after: readonly MemberContainer[];
 }
@@ -25,20 +21,17 @@ export class EngineHosts extends pulumi.ComponentResource implements Members {
   readonly containers: readonly MemberContainer[];
 
   constructor(name: string, args: EngineHostsArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { joinAddress, members, group, after } = args;
-    const hosts = members.map(({ container }) => container.name);
-    super("serf:engines:Hosts", name, { hosts }, opts);
+    const { joinAddress, base, after } = args;
+    const { hosts, hostGroup } = base.plan.agents;
+    super("serf:engines:Hosts", name, { hosts: hosts.map(({ name }) => name) }, opts);
 
-    const config = { part: "hosts", groups: [group], joinAddress } as const;
-    this.containers = members.map((member) => {
-      const writtenConfig = writeJoinConfig(`${name}-config`, member.engine, config, this);
-      const neighbours = after.filter(({ engine }) => engine === member.engine);
-      const dependsOn = [
-        member.engine.storage,
-        writtenConfig,
-        ...neighbours.map(({ resource }) => resource),
-      ];
-      return declareMember(member, { parent: this, dependsOn });
+    const config = { part: "hosts", groups: [hostGroup!], joinAddress } as const;
+    this.containers = hosts.map((host) => {
+      const engine = engineNamed(base.engines, host.engine);
+      const written = writeJoinConfig(`${name}-config`, engine, config, this);
+      const neighbours = after.filter((joiner) => joiner.engine === engine);
+      const dependsOn = [engine.storage, written, ...neighbours.map(({ resource }) => resource)];
+      return declareMember(base, host, { parent: this, dependsOn });
     });
     this.registerOutputs();
   }

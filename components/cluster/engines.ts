@@ -25,8 +25,8 @@ export interface StackEngine extends Engine {
   readonly link: EngineLink;
   readonly network: ClusterNetwork;
   readonly storage: Storage;
-  /** The `deletedWith` target of the members: when a destroy reaches it, it removes them all at once. */
-  readonly gracefulLeave: pulumi.Resource;
+  /** The `deletedWith` target of the members: when a destroy reaches it, they all leave at once. */
+  readonly leaveAll: pulumi.Resource;
 }
 
 /** The engines of a stack; the seed is on the first. */
@@ -99,12 +99,12 @@ export function declareEngines(
     };
     const transforms = link.transforms && { transforms: link.transforms };
     // Not part of `Storage`, whose files are written while Docker creates the network.
-    const gracefulLeave = runScript(perEngineName(engine, plan.nameOf("departure")), run, {
+    const leaveAll = runScript(perEngineName(engine, plan.nameOf("departure")), run, {
       ...cluster.options,
       ...transforms,
       dependsOn: [storage, network, ...table],
     });
-    return { ...engine, link, network, storage, gracefulLeave };
+    return { ...engine, link, network, storage, leaveAll };
   };
   const table = declareNeighbourTable(plan, plan.link);
   // Members are deleted before the network is replaced. A gossip key change in the same `up` would rotate through them

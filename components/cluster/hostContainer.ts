@@ -1,41 +1,32 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { GroupSettings } from "../../lib/serf/config.ts";
 import { hostContainerType } from "../../lib/naming/resourceTypes.ts";
 import { runScript } from "../runtime/runScript.ts";
+import type { MemberContainer, Members } from "./clusterBase.ts";
 import { writeJoinConfig } from "./engines.ts";
-import { declareMember, type MemberArgs, type MemberContainer, type Members } from "./member.ts";
+import type { HostAgentArgs } from "./hostAgent.ts";
+import { declareMember } from "./member.ts";
 
-export interface HostContainerArgs {
-  /** The `host:port` that the agent joins: the seed's `endpoint`, or its own if it is the first member. */
-  readonly joinAddress: pulumi.Input<string>;
-  /** The agent's container, which is on the host's network. */
-  readonly member: MemberArgs;
-  /** The agent's tags, event handlers and RPC port. */
-  readonly group: GroupSettings;
-  /** The folder of a previous agent process, which is stopped first. Default: there never was such a process. */
-  readonly processDir?: string | undefined;
-}
-
-/**
- * The host agent in a container, for a Docker engine on another machine, where this program cannot start a process.
- */
+/** The host agent in a container on the host's network, for a Docker engine on which this program cannot start a process. */
 export class HostContainer extends pulumi.ComponentResource implements Members {
   readonly revision: pulumi.Output<string>;
   readonly containers: readonly MemberContainer[];
 
-  constructor(name: string, args: HostContainerArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { joinAddress, member, group, processDir } = args;
-    const { container, engine, slot } = member;
+  constructor(name: string, args: HostAgentArgs, opts?: pulumi.ComponentResourceOptions) {
+    const { joinAddress, base } = args;
+    const { agents, change, cluster, names } = base.plan;
+    const host = agents.hosts[0]!;
+    const { container } = host;
     super(hostContainerType, name, { container }, opts);
 
-    const config = { part: "hosts", groups: [group], joinAddress } as const;
-    const dependsOn = [writeJoinConfig(`${name}-config`, engine, config, this)];
-    if (processDir !== undefined) {
-      const stop = (slot?.ready ?? Promise.resolve()).then(() => "hostAgent stop");
-      const run = { create: stop, input: { dir: processDir } };
+    const config = { part: "hosts", groups: [agents.hostGroup!], joinAddress } as const;
+    const dependsOn = [writeJoinConfig(`${name}-config`, base.engines[0], config, this)];
+    // The agent may have been a process until now.
+    if (cluster.mayHaveProcess) {
+      const stop = change.slotOf(host.name).ready.then(() => "hostAgent stop");
+      const run = { create: stop, input: { dir: names.hostAgentDir } };
       dependsOn.push(runScript(`${name}-former`, run, { parent: this }));
     }
-    const agent = declareMember(member, { parent: this, dependsOn });
+    const agent = declareMember(base, host, { parent: this, dependsOn });
     this.revision = agent.resource.id;
     this.containers = [agent];
     this.registerOutputs({ memberName: container.name, address: container.address });

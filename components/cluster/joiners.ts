@@ -1,41 +1,30 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { GracefulLeaveInput } from "../../lib/cluster/rollout/leaveQueue.ts";
-import type { PlannedMember, SizedGroup } from "../../lib/cluster/plan/agents.ts";
-import { assignAddresses } from "../../lib/cluster/plan/members.ts";
+import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
+import { planJoiners } from "../../lib/cluster/plan/joiners.ts";
+import { leaveInputOf } from "../../lib/cluster/rollout/leaveOrder.ts";
+import { engineNamed } from "../../lib/docker/engine.ts";
 import { storedVariables } from "../../lib/docker/storedEngines.ts";
+import { leaveResourceName } from "../../lib/naming/names.ts";
 import { setAdvice } from "../../lib/output/advice.ts";
+import { hasEngineList } from "../../lib/settings/engines.ts";
 import { UserError } from "../../lib/system/errors.ts";
-import {
-  joinerId,
-  joinerName,
-  leaveResourceName,
-  preparationName,
-} from "../../lib/naming/names.ts";
-import { defaultGroup } from "../../lib/settings/groups.ts";
 import { sourcesOf } from "../runtime/pulumiInternals.ts";
 import { runScript } from "../runtime/runScript.ts";
+import type { ClusterBase, MemberContainer, Members } from "./clusterBase.ts";
 import { writeJoinConfig } from "./engines.ts";
-import { declareMember, type MemberArgs, type MemberContainer, type Members } from "./member.ts";
-import {
-  componentName,
-  componentOptions,
-  describeMember,
-  memberArgs,
-  type MemberBase,
-  settingsOfGroup,
-} from "./memberBase.ts";
+import { declareMember, orderOf } from "./member.ts";
+import { declarePreparation } from "./memberPreparation.ts";
+import { refuseFurtherChildren, withUserOptions } from "./resourceOptions.ts";
 
 export interface JoinersArgs {
-  /** How many joiners there are. They are named `joiner-1`, `joiner-2` and so on. */
+  /** How many joiners there are, beside those in the setting `groups`. They are named `joiner-1`, `joiner-2` and so on. */
   readonly count: number;
   /** The name by which the Docker engines know their image. */
   readonly image: string;
   /** The `host` or `host:port` of the member that all joiners join, unless the setting `join` chooses another. */
   readonly joinAddress: pulumi.Input<string>;
-  /** The network, the volumes and the names. */
-  readonly base: MemberBase;
-  /** More joiners, in groups with their own names and images. Default: those in the setting `groups`. */
-  readonly groups?: readonly SizedGroup[];
+  /** The network, the volumes and the keys. */
+  readonly base: ClusterBase;
 }
 
 /**
@@ -48,78 +37,67 @@ export class Joiners extends pulumi.ComponentResource implements Members {
   readonly members: readonly PlannedMember[];
   readonly containers: readonly MemberContainer[];
 
-  constructor(name: string, args: JoinersArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { count, image, base, groups: otherGroups = base.groups ?? [] } = args;
+  constructor(name: string, args: JoinersArgs, opts: pulumi.ComponentResourceOptions = {}) {
     refuseSecondJoiners(name, args);
-    const fullName = componentName(base, name);
-    const joinAddress = base.joinAddressOf?.(args.joinAddress) ?? args.joinAddress;
-    const groups = [{ name: defaultGroup, count, image }, ...otherGroups].filter(
-      ({ count }) => count > 0,
-    );
-    for (const group of groups) base.checkCount?.(group);
-    const members = describeJoiners(base, groups);
-    const addresses = members.map(({ container }) => ({
-      name: container.name,
-      ip: container.address,
-    }));
-    // A diff shows the containers themselves.
-    const options = { ...componentOptions(base.joinersOptions, opts), hideDiffs: ["joiners"] };
-    super("serf:cluster:Joiners", fullName, { joiners: addresses, joinAddress }, options);
+    const { count, image, base } = args;
+    const { plan, engines } = base;
+    const { joiners, joinerGroups } = planJoiners(plan, count, image);
+    const joinAddress = chooseJoinAddress(args);
+    const addresses = joiners.map(({ name, address }) => ({ name, ip: address }));
+    const inputs = { joiners: addresses, joinAddress };
+    super("serf:cluster:Joiners", plan.nameOf(name), inputs, optionsOf(name, base, opts));
 
-    const settings = groups.map((group) => settingsOfGroup(base, group.name));
-    const config = { part: "joiners", groups: settings, joinAddress } as const;
-    const writtenConfigs = new Map(
-      base.engines.map((engine) => [engine, writeJoinConfig(fullName, engine, config, this)]),
+    const config = { part: "joiners", groups: joinerGroups, joinAddress } as const;
+    const configs = new Map(
+      engines.map((engine) => [engine, writeJoinConfig(plan.nameOf(name), engine, config, this)]),
     );
-    this.members = members;
-    this.containers = members.map((member, index) => {
-      const joiner = memberArgs(base, member);
-      const writtenConfig = writtenConfigs.get(joiner.engine)!;
-      // Pulumi orders deletions only by direct dependencies.
-      const volumes = joiner.container.hasPrivateVolume ? joiner.engine.storage.privateVolumes : [];
-      const needed = [
-        writtenConfig,
-        ...volumes,
-        ...this.#declarePreparation(joiner, writtenConfig),
+    this.members = joiners;
+    this.containers = joiners.map((joiner, index) => {
+      const engine = engineNamed(engines, joiner.engine);
+      const written = configs.get(engine)!;
+      const dependsOn = [
+        written,
+        // Pulumi orders deletions only by direct dependencies.
+        ...(joiner.container.hasPrivateVolume ? engine.storage.privateVolumes : []),
+        ...declarePreparation(base, joiner, written, this),
+        sourcesOf(joinAddress),
       ];
-      const gracefulLeave = this.#declareGracefulLeave(joiner, base.leaveQueueOf?.(member, index));
-      return declareMember(joiner, {
-        parent: this,
-        ...removalOf(joiner, [...needed, sourcesOf(joinAddress)], gracefulLeave),
-      });
+      const leave = declareLeave(base, joiner, index, this);
+      return declareMember(base, joiner, { parent: this, dependsOn, leave });
     });
+
+    // Any dependency may lead to the seed.
+    if (opts.dependsOn !== undefined) plan.change.startWithSeed();
+    refuseFurtherChildren(this);
     this.registerOutputs({ joiners: addresses });
-  }
-
-  #declarePreparation(joiner: MemberArgs, writtenConfig: pulumi.Resource): pulumi.Resource[] {
-    const { id, engine, preparation, slot, volumes = [] } = joiner;
-    if (preparation === undefined) return [];
-    // It may stop the member, or the container that has its volumes or ports.
-    const input = slot?.ready.then(() => preparation) ?? preparation;
-    const run = { create: "memberPreparation", input, environment: storedVariables(engine) };
-    const dependsOn = withUpstream(joiner, [writtenConfig, ...volumes]);
-    return [runScript(preparationName(id), run, { parent: this, dependsOn })];
-  }
-
-  /** Pulumi deletes all targeted joiners at the same moment, so a command makes each one wait in its queue. */
-  #declareGracefulLeave(
-    joiner: MemberArgs,
-    leaveQueue: number | undefined,
-  ): pulumi.Resource | undefined {
-    const { id, container, engine, labels, handover } = joiner;
-    if (leaveQueue === undefined) return undefined;
-    const input: GracefulLeaveInput = {
-      name: container.name,
-      turn: leaveQueue,
-      labels,
-      ...(handover && { handover }),
-    };
-    const run = { delete: "converge leave", input, environment: storedVariables(engine) };
-    return runScript(leaveResourceName(id), run, { parent: this, ...removalOf(joiner, []) });
   }
 }
 
-const basesWithJoiners = new WeakSet<MemberBase>();
+function optionsOf(name: string, base: ClusterBase, opts: pulumi.ComponentResourceOptions) {
+  const { settings, cluster } = base.plan;
+  // With several engines a joiner depends on its own engine only, so that a lost engine can be dropped from the state.
+  const own = hasEngineList(settings) ? cluster.options : base.options;
+  // A diff shows the containers themselves.
+  return withUserOptions(name, { ...own, hideDiffs: ["joiners"] }, opts);
+}
+
+function chooseJoinAddress({ joinAddress, base: { plan } }: JoinersArgs): pulumi.Input<string> {
+  const { settings, agents } = plan;
+  if (settings.join === "gateway") return agents.gateway;
+  if (settings.join === "dns") return pulumi.output(joinAddress).apply(() => agents.seed.name);
+  return joinAddress;
+}
+
+/** Declares the command whose deletion makes a joiner leave in its queue. Undefined if the joiner need not wait. */
+function declareLeave(base: ClusterBase, joiner: PlannedMember, index: number, parent: Joiners) {
+  const input = leaveInputOf(base.plan, joiner, index);
+  if (input === undefined) return undefined;
+  const environment = storedVariables(engineNamed(base.engines, joiner.engine));
+  const run = { delete: "converge leave", input, environment };
+  return runScript(leaveResourceName(joiner.id), run, orderOf(base, joiner, { parent }));
+}
+
+const basesWithJoiners = new WeakSet<ClusterBase>();
 
 /** Addresses, checks and rolling changes need all joiners of a cluster together. */
 function refuseSecondJoiners(name: string, { base, count }: JoinersArgs): void {
@@ -130,46 +108,4 @@ function refuseSecondJoiners(name: string, { base, count }: JoinersArgs): void {
     );
   }
   basesWithJoiners.add(base);
-}
-
-type Dependencies = pulumi.Input<pulumi.Resource>[];
-
-function withUpstream({ upstream }: MemberArgs, dependencies: Dependencies) {
-  return upstream?.then((containers) => [...dependencies, ...containers]) ?? dependencies;
-}
-
-/**
- * A destroy removes all members with one command, except those with `after`, which stop before the groups listed there.
- *
- * @param gracefulLeave the command that removes this member alone. Default: there is none.
- */
-function removalOf(
-  joiner: MemberArgs,
-  dependencies: Dependencies,
-  gracefulLeave?: pulumi.Resource,
-): pulumi.CustomResourceOptions {
-  const { container, engine } = joiner;
-  const deletedWith = gracefulLeave ?? engine.gracefulLeave;
-  if (!container.workload?.after.length)
-    return { deletedWith, dependsOn: withUpstream(joiner, dependencies) };
-  const dependsOn = withUpstream(joiner, [...dependencies, deletedWith]);
-  return { dependsOn, ...(gracefulLeave && { deletedWith }) };
-}
-
-function describeJoiners(base: MemberBase, groups: readonly SizedGroup[]): PlannedMember[] {
-  const joiners = groups.flatMap(({ name: group, count, image }) =>
-    Array.from({ length: count }, (_, index) => {
-      const id = joinerId(group, index + 1);
-      return { id, name: joinerName(base.names.prefix, group, index + 1), group, image };
-    }),
-  );
-  const taken = new Map([...(base.planned ?? [])].map(([name, { address }]) => [name, address]));
-  const addresses = assignAddresses(
-    joiners.map(({ name }) => name),
-    base.subnet,
-    taken,
-  );
-  return joiners.map(({ image, ...place }) =>
-    describeMember(base, { ...place, address: addresses.get(place.name)! }, image),
-  );
 }

@@ -1,116 +1,91 @@
 import * as docker from "@pulumi/docker";
-import * as pulumi from "@pulumi/pulumi";
-import type { MemberPreparationInput } from "../../lib/cluster/containers/preparation.ts";
-import { agentRoles, type Labels } from "../../lib/naming/labels.ts";
+import type * as pulumi from "@pulumi/pulumi";
 import { containerArgs, containerLabels, withMounts } from "../../lib/cluster/containers/args.ts";
-import {
-  type AgentContainer,
-  describeContainer,
-} from "../../lib/cluster/containers/description.ts";
-import { type PortArgs, settledPorts } from "../../lib/cluster/containers/ports.ts";
-import { firstGeneration } from "../../lib/cluster/observe/generations.ts";
-import type { Handover } from "../../lib/cluster/rollout/graph.ts";
-import type { Slot } from "../rollout/change.ts";
+import { describeContainer } from "../../lib/cluster/containers/description.ts";
+import { recordedPortsOf, settledPorts } from "../../lib/cluster/containers/ports.ts";
+import { secretFilesOf } from "../../lib/cluster/containers/userContainer.ts";
+import { type PlannedMember, specOf } from "../../lib/cluster/plan/agents.ts";
+import { engineNamed } from "../../lib/docker/engine.ts";
+import { agentRoles } from "../../lib/naming/labels.ts";
 import { knownValue } from "../runtime/outputValues.ts";
-import { fromImageMounts, type ImageMounts } from "./dataVolumes.ts";
-import type { StackEngine } from "./engines.ts";
+import type { ClusterBase, MemberContainer } from "./clusterBase.ts";
+import { fromImageMounts } from "./dataVolumes.ts";
+import { refuseFurtherChildren } from "./resourceOptions.ts";
 import { encryptedOutputs, envArgs, uploadArgs } from "./userContainer.ts";
 
-/** One member that runs in a container. */
-export interface MemberArgs extends MemberLifecycle {
-  /** The name of the container's resource in the Pulumi stack, for example `joiner-2`. */
-  readonly id: string;
-  /** The member's name, address, group, image and limits. */
-  readonly container: AgentContainer;
-  /** The Docker engine that runs the container. */
-  readonly engine: StackEngine;
-  /** The stack's labels. */
-  readonly labels: Labels;
+export interface MemberOptions {
+  readonly parent: pulumi.Resource;
+  /** Default: the member needs only the base. */
+  readonly dependsOn?: readonly pulumi.Input<pulumi.Resource>[];
+  /** The command whose deletion makes this member leave. Default: Pulumi stops the container itself. */
+  readonly leave?: pulumi.Resource | undefined;
 }
 
-/** How a member is created, replaced and removed. */
-export interface MemberLifecycle {
-  /** A new generation recreates the container; see `lib/cluster/observe/generations.ts`. Default: the first. */
-  readonly generation?: string;
-  /** The container's ID in the state. Default: the state has no container for this member. */
-  readonly recordedId?: string | undefined;
-  /** The container's ports in the state, if it keeps running. Default: none. */
-  readonly recordedPorts?: readonly PortArgs[];
-  /** The values of a workload's secrets, by their paths in the container. Default: none. */
-  readonly secretFiles?: ReadonlyMap<string, string> | undefined;
-  /** The member's place in the change. Default: it is created or replaced at once. */
-  readonly slot?: Slot | undefined;
-  /** For a joiner: the containers that a destroy stops after it. Default: none. */
-  readonly upstream?: Promise<pulumi.Resource[]> | undefined;
-  /** For the seed: whether a rolling change replaces it after the joiners. Default: false. */
-  readonly isReplacedLast?: boolean;
-  /** For a joiner: the input of a command that runs right before its container is created. Default: none runs. */
-  readonly preparation?: MemberPreparationInput | pulumi.Output<MemberPreparationInput> | undefined;
-  /** For a joiner: what runs in it before it leaves for good. Default: nothing does. */
-  readonly handover?: Handover | undefined;
-  /** The volumes for the folders of its workload's image. Default: none. */
-  readonly imageMounts?: ImageMounts;
-  /** The volumes of its workload, which that command waits for. Default: none. */
-  readonly volumes?: readonly pulumi.Resource[];
-}
-
-export interface MemberContainer {
-  readonly resource: docker.Container;
-  readonly engine: StackEngine;
-  readonly group: string;
-  readonly hasWorkload: boolean;
-}
-
-/** A component with members: the seed, the joiners, or the hosts' agents. */
-export interface Members extends pulumi.ComponentResource {
-  readonly containers: readonly MemberContainer[];
-  /** Changes whenever the host agent restarts. Only the host agent of a single-engine stack sets this. */
-  readonly revision?: pulumi.Input<string>;
-}
-
+/** Declares the container of a member, which Pulumi creates or replaces when the rollout allows it. */
 export function declareMember(
-  {
-    id,
-    container,
-    engine,
-    labels,
-    generation = firstGeneration,
-    recordedId,
-    recordedPorts,
-    secretFiles = new Map(),
-    slot,
-    imageMounts = [],
-  }: MemberArgs,
-  opts: pulumi.CustomResourceOptions,
+  base: ClusterBase,
+  member: PlannedMember,
+  opts: MemberOptions,
 ): MemberContainer {
-  const { name, group } = container;
+  const { change, generations, settings } = base.plan;
+  const { id, name, group, container } = member;
+  const { workload } = container;
+  const engine = engineNamed(base.engines, member.engine);
   const description = describeContainer(container);
   const role = agentRoles.find((agentRole) => agentRole === group) ?? "joiner";
-  const marks = { role, group, generation, engine: engine.name };
-  const allLabels = containerLabels(labels, description, marks);
-  const uploads = uploadArgs(secretFiles, container.workload?.uploads);
-  const args = {
-    ...containerArgs(name, description, allLabels, engine.network.networkName),
-    ...envArgs(description, container.workload),
-    ...(uploads.length > 0 && { uploads }),
-  };
-  const volumes = fromImageMounts(imageMounts, (mounts) => withMounts(args.volumes, mounts));
+  // A new generation recreates the container.
+  const marks = { role, group, generation: generations.ofContainer(name), engine: engine.name };
+  const labels = containerLabels(base.labels, description, marks);
+  const args = containerArgs(name, description, labels, engine.network.networkName);
+  const uploads = workload
+    ? uploadArgs(secretFilesOf(workload, settings.secrets), workload.uploads)
+    : [];
+  const imageMounts = base.imageMounts.get(name) ?? [];
+  const isReplaced = generations.isReplaced(name, specOf(container));
+
+  const slot = change.addMember(member);
   const resource = new docker.Container(
     id,
-    // Pulumi sees the container once all inputs have resolved. This one stays unset, so a user's transformation can read the others.
-    { ...args, volumes, waitTimeout: slot?.ready.then(() => undefined) },
     {
+      ...args,
+      ...envArgs(description, workload),
+      ...(uploads.length > 0 && { uploads }),
+      volumes: fromImageMounts(imageMounts, (mounts) => withMounts(args.volumes, mounts)),
+      // Pulumi sees a resource once all of its inputs have resolved. This one stays unset, and only holds the member back.
+      waitTimeout: slot.ready.then(() => undefined),
+    },
+    {
+      ...orderOf(base, member, opts),
       provider: engine.link.providers.docker,
-      ...(!container.workload?.after.length && { deletedWith: engine.gracefulLeave }),
-      ignoreChanges: settledPorts(args.ports, recordedPorts),
+      // The replacement has the same name and address.
+      deleteBeforeReplace: true,
+      ignoreChanges: settledPorts(args.ports, isReplaced ? [] : recordedPortsOf(generations, name)),
       ...encryptedOutputs({ uploads: uploads.length > 0 }),
       ...deleteTimeoutFor(description.stopGrace),
-      ...opts,
-      deleteBeforeReplace: true,
     },
   );
-  slot?.report(knownValue(resource.id).then((currentId) => currentId !== recordedId));
-  return { resource, engine, group, hasWorkload: container.workload !== undefined };
+  const recordedId = generations.recorded.containerIds.get(name);
+  slot.report(knownValue(resource.id).then((currentId) => currentId !== recordedId));
+  refuseFurtherChildren(resource);
+  return { resource, engine, group, hasWorkload: workload !== undefined };
+}
+
+/**
+ * The options that order a member's resource. In a destroy one command makes all members leave at once, except those
+ * whose workload has `after`: they leave before it, and before the groups listed there.
+ */
+export function orderOf(
+  { plan, engines }: ClusterBase,
+  { engine, container }: PlannedMember,
+  { parent, dependsOn = [], leave }: MemberOptions,
+): pulumi.CustomResourceOptions {
+  const deletedWith = leave ?? engineNamed(engines, engine).leaveAll;
+  const { after = [] } = container.workload ?? {};
+  if (after.length === 0) return { parent, dependsOn: [...dependsOn], deletedWith };
+  const all = plan.groupContainers
+    .on({ name: engine }, after)
+    .then((upstream) => [...dependsOn, deletedWith, ...upstream]);
+  return { parent, dependsOn: all, ...(leave && { deletedWith }) };
 }
 
 /** Seconds after which the provider by default gives up on deleting a container, even one that is still stopping. */

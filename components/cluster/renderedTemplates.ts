@@ -4,7 +4,7 @@ import type { TemplatesInput } from "../../lib/cluster/templates/apply.ts";
 import { storedEngines } from "../../lib/docker/storedEngines.ts";
 import { ScriptComponent, type ScriptInput } from "../runtime/runScript.ts";
 import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
-import type { Members } from "./member.ts";
+import type { Members } from "./clusterBase.ts";
 
 /** Waits until the members of a group have rendered its templates, and have reloaded their workloads. */
 class RenderedTemplates extends ScriptComponent {

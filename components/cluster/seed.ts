@@ -1,24 +1,21 @@
 import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { endpointOf } from "../../lib/cluster/plan/agents.ts";
-import { gossipPort } from "../../lib/serf/config.ts";
-import { seedType } from "../../lib/naming/resourceTypes.ts";
 import type { AgentContainer } from "../../lib/cluster/containers/description.ts";
+import { withImage } from "../../lib/cluster/plan/agents.ts";
+import { endpointOf } from "../../lib/cluster/plan/joining.ts";
+import { isSeedLast } from "../../lib/cluster/rollout/plan.ts";
+import { seedType } from "../../lib/naming/resourceTypes.ts";
+import { gossipPort } from "../../lib/serf/config.ts";
 import { knownValue } from "../runtime/outputValues.ts";
-import { declareMember, type MemberContainer, type Members } from "./member.ts";
-import {
-  componentName,
-  componentOptions,
-  describeMember,
-  memberArgs,
-  type MemberBase,
-} from "./memberBase.ts";
+import type { ClusterBase, MemberContainer, Members } from "./clusterBase.ts";
+import { declareMember } from "./member.ts";
+import { refuseFurtherChildren, withUserOptions } from "./resourceOptions.ts";
 
 export interface SeedArgs {
   /** The name by which the seed's Docker engine knows the Serf image. */
   readonly image: string;
-  /** The network, the volumes and the names. */
-  readonly base: MemberBase;
+  /** The network, the volumes and the keys. */
+  readonly base: ClusterBase;
 }
 
 /** The member that the others join. It keeps its address when it is replaced. */
@@ -31,33 +28,31 @@ export class Seed extends pulumi.ComponentResource implements Members {
   readonly endpoint: pulumi.Output<string>;
   readonly containers: readonly MemberContainer[];
 
-  constructor(name: string, args: SeedArgs, opts?: pulumi.ComponentResourceOptions) {
+  constructor(name: string, args: SeedArgs, opts: pulumi.ComponentResourceOptions = {}) {
     const { image, base } = args;
-    const place = { name: base.names.seed, id: "seed", group: "seed", address: base.subnet.seed };
-    const member = memberArgs(base, describeMember(base, place, image));
-    const options = componentOptions(base.seedOptions, opts);
-    super(seedType, componentName(base, name), { container: member.container }, options);
+    const { plan } = base;
+    const seed = withImage(plan.agents.seed, image);
+    const options = withUserOptions(name, base.options, opts);
+    super(seedType, plan.nameOf(name), { container: seed.container }, options);
 
-    const container = declareMember(member, { parent: this });
-    const requested = addressesOf(member.container);
-    // The one case without a dependency on the container: the joiners would wait for a seed that waits for them.
-    const addresses = member.isReplacedLast
+    const container = declareMember(base, seed, { parent: this });
+    const requested = addressesOf(seed.container);
+    // A rolling change replaces the seed after the joiners, so they must not wait for its new container.
+    const addresses = isSeedLast(plan, seed)
       ? pulumi.output(requested)
-      : reportedAddresses(container.resource, member.container);
+      : reportedAddresses(container.resource, seed.container);
     this.memberName = addresses.memberName;
     this.ip = addresses.ip;
     this.endpoint = addresses.endpoint;
     this.containers = [container];
+
+    refuseFurtherChildren(this);
     // The next `up` reads these from the state, even if the container could not be created.
-    this.registerOutputs({ ...requested });
+    this.registerOutputs(requested);
   }
 }
 
-interface SeedAddresses {
-  readonly memberName: string;
-  readonly ip: string;
-  readonly endpoint: string;
-}
+type SeedAddresses = Readonly<Record<"memberName" | "ip" | "endpoint", string>>;
 
 function addressesOf(seed: AgentContainer): SeedAddresses {
   return { memberName: seed.name, ip: seed.address, endpoint: endpointOf(seed) };

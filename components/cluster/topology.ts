@@ -28,21 +28,18 @@ import { refuse, warn } from "../planning/checks/preflight.ts";
 import { restartAfterPowerLoss } from "../planning/reconcile.ts";
 import type { StackPlan } from "../planning/model/stackPlan.ts";
 import type { DeclaringTopology, Topology } from "../planning/model/topology.ts";
-import type { ClusterBase } from "./base.ts";
+import type { ClusterBase, Members } from "./clusterBase.ts";
 import { declareKeptVolumes } from "./dataVolumes.ts";
 import { declareConvergence, type FormedCluster } from "./declareConvergence.ts";
 import type { StackEngines } from "./engines.ts";
 import type { Images } from "./images.ts";
-import { Joiners } from "./joiners.ts";
-import type { Members } from "./member.ts";
-import { Seed } from "./seed.ts";
+import type { Joiners } from "./joiners.ts";
+import type { Seed } from "./seed.ts";
 import { declareRenderedTemplates } from "./renderedTemplates.ts";
 import { declareProtection } from "./wiring.ts";
 
 /** What `index.ts` declares. */
 export interface DeclaredMembers {
-  /** Default: those of the base. */
-  readonly images?: Images;
   readonly base: ClusterBase;
   readonly seed: Seed;
   readonly joiners: Joiners;
@@ -114,15 +111,7 @@ const listedEngines: EngineSteps = {
 /** Declares what follows the members: the convergence check, the layer, and the protection of it all. */
 function completeCluster<Plan extends StackPlan>(
   planned: Plan,
-  {
-    base,
-    images = base.images,
-    seed,
-    joiners,
-    host,
-    outputs: own = {},
-    ...unknown
-  }: DeclaredMembers,
+  { base, seed, joiners, host, outputs: own = {}, ...unknown }: DeclaredMembers,
   declareLayer: DeclareOnContainers<Plan>,
 ): DeclaredCluster {
   warn(
@@ -131,7 +120,7 @@ function completeCluster<Plan extends StackPlan>(
         `index.ts returns ${key}, which is ignored. For a stack output, return \`outputs: { ${key} }\`.`,
     ),
   );
-  const { engines } = base;
+  const { engines, images } = base;
   const agents = withJoiners(planned.agents, joiners.members, planned.engines);
   const plan = { ...planned, agents };
   for (const [group, containers] of Map.groupBy(joiners.containers, ({ group }) => group))
@@ -139,7 +128,6 @@ function completeCluster<Plan extends StackPlan>(
   const formed = declareConvergence(plan, engines, seed, joiners, host);
   const layer = declareLayer(plan, images, engines, formed);
   declareKeptVolumes(planned, engines, layer.volumes ?? []);
-  plan.layerImages.resolve(layer.imagesChecked);
   declareProtection(plan, [
     ...images.all,
     ...base.resources,
@@ -161,8 +149,8 @@ function completeCluster<Plan extends StackPlan>(
     own,
   );
   // That command is the last resource of the base: it follows the images, the network and the volumes.
-  const baseResources = engines.map(({ gracefulLeave }) => knownValue(gracefulLeave.urn));
-  const changed = plan.change.run(Promise.all([...baseResources, layer.imagesChecked]));
+  const baseResources = engines.map(({ leaveAll }) => knownValue(leaveAll.urn));
+  const changed = plan.change.run(Promise.all(baseResources), layer.imagesChecked);
   return {
     outputs,
     stableSeed: seedOutput(agents.seed, agents.endpoint),

@@ -8,8 +8,7 @@ import { hostView } from "../../lib/cluster/membership/views.ts";
 import { recreationReasons } from "../../lib/cluster/observe/generations.ts";
 import { observeCluster } from "../../lib/cluster/observe/observe.ts";
 import { describeEdits, type ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
-import { containersOf, specOf } from "../../lib/cluster/plan/agents.ts";
-import { plainContainer } from "../../lib/cluster/plan/plainContainer.ts";
+import { containersOf, memberPlanner, specOf } from "../../lib/cluster/plan/agents.ts";
 import { offlineEngine, offlineVariable } from "../../lib/cluster/preflight/offline.ts";
 import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
 import { EngineError } from "../../lib/docker/api.ts";
@@ -49,14 +48,16 @@ export async function isEngineReachable(engine: Engine, advice?: string): Promis
 
 /** Asks the running members how they see each other, and logs which of them have drifted. */
 export async function observeContainers(
-  { settings, names, agents, recorded }: DesiredStack,
+  stack: DesiredStack,
   inventory: Inventory,
 ): Promise<ObservedCluster> {
+  const { settings, names, agents, recorded } = stack;
   const wanted = containersOf(agents);
   // `index.ts` may declare more joiners than the settings do.
+  let plan: ReturnType<typeof memberPlanner> | undefined;
   const unplanned = ({ name, address = "", engine }: FoundContainer) => {
-    const place = { id: name, name, address, group: defaultGroup, engine: engine.name };
-    return plainContainer({ ...settings, names }, place, agents.seed.container.image);
+    plan ??= memberPlanner(stack);
+    return plan({ id: name, name, address, group: defaultGroup, engine: engine.name }).container;
   };
   const outputsById = new Map(recorded.resources.map(({ outputs }) => [outputs["id"], outputs]));
   const observed = await observeCluster(inventory, {

@@ -198,7 +198,6 @@ function completePlan(
     recordedCommands: new Set([...recorded.commands].map(nameOf)),
     change: new Change({ ...wanted, generations }, lock, cluster.userTasks),
     groupContainers: new GroupContainers(),
-    layerImages: Promise.withResolvers(),
   };
 }
 

@@ -1,5 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { Cluster } from "../runtime/cluster.ts";
+import { type Cluster, withTransformation } from "../runtime/cluster.ts";
 
 interface AllOrNothing {
   /** The cluster, with the options that hold its resources back. */
@@ -18,9 +18,8 @@ export function allOrNothing(cluster: Cluster): AllOrNothing {
     const dependsOn = complete.promise.then(() => opts.dependsOn) as Promise<pulumi.Resource[]>;
     return { props, opts: { ...opts, dependsOn } };
   };
-  const transformations = [...(cluster.options.transformations ?? []), holdBack];
   return {
-    cluster: { ...cluster, options: { ...cluster.options, transformations } },
+    cluster: withTransformation(cluster, holdBack),
     declare(declareResources) {
       complete = Promise.withResolvers();
       const result = declareResources();

@@ -24,9 +24,13 @@ import { isInterruptionRequested, recordUnderWay } from "../../lib/system/interr
 import { mayBeTargeted } from "../../lib/pulumi/pulumiCommand.ts";
 import { isReviewed, recordFact } from "../../lib/review/facts.ts";
 import { rolloutCautions } from "../../lib/review/rollout.ts";
-import { messageOfRunError } from "../runtime/inputError.ts";
-import { afterAllResources, warnIfEndedEarly } from "../runtime/programEnd.ts";
-import { pulumiCommand } from "../runtime/pulumiInternals.ts";
+import { messageOfRunError, throwInputError } from "../runtime/inputError.ts";
+import {
+  haveResourcesSucceeded,
+  pulumiCommand,
+  runToTheEnd,
+  warnIfEndedEarly,
+} from "../runtime/pulumiInternals.ts";
 import { isReadOnlyRun, isRefreshOrDestroy } from "../runtime/runMode.ts";
 import type { UpLock } from "./upLock.ts";
 
@@ -64,6 +68,14 @@ export class Change {
   readonly #errors = new Set<string>();
   readonly #lock: UpLock;
   readonly #userTasks: UserTasks;
+  readonly #layerImages = Promise.withResolvers<unknown>();
+  #startsWithSeed = false;
+
+  /**
+   * Resolves when the images of the layer are built and checked. A failure makes Pulumi stop wherever it is, which may be
+   * between the deletion of a member and the creation of the next. So all images come before the first running member.
+   */
+  readonly layerImages = this.#layerImages.promise;
 
   constructor(input: ChangeInput & DesiredStack, lock: UpLock, userTasks = new UserTasks()) {
     this.#input = input;
@@ -82,6 +94,11 @@ export class Change {
     return this.slotOf(task.name);
   }
 
+  /** For joiners that wait for the seed's container, which a rolling change otherwise replaces after them. */
+  startWithSeed(): void {
+    this.#startsWithSeed = true;
+  }
+
   slotOf(name: string): PendingSlot {
     if (!this.#slots.has(name)) this.#slots.set(name, new PendingSlot());
     return this.#slots.get(name)!;
@@ -90,19 +107,31 @@ export class Change {
   /**
    * Call it when everything is declared.
    *
-   * @param prepared resolves when members need nothing but their permits.
+   * @param base resolves when the members' images, network and volumes are there.
    * @throws pulumi.RunError with all failures, once nothing is under way.
    */
-  run(prepared: Promise<unknown>): Promise<void> {
+  run(base: Promise<unknown>, layerImages: Promise<unknown> | undefined): Promise<void> {
     // Not in the promise, so that a refusal keeps all resources from Pulumi.
     const graph = this.#plan();
-    return isReadOnlyRun() ? this.#preview(graph) : this.#apply(graph, prepared);
+    this.#layerImages.resolve(layerImages);
+    if (isReadOnlyRun()) return this.#preview(graph);
+    return runToTheEnd(async (awaitOtherResources) => {
+      try {
+        await this.#changeMembers(graph, Promise.all([base, layerImages]));
+        await awaitOtherResources();
+        if (graph.leaving?.length && (await haveResourcesSucceeded()))
+          await this.#removeLeaving(graph);
+      } finally {
+        await this.#lock.release();
+      }
+    });
   }
 
   #plan(): Graph {
     const command = pulumiCommand();
     const isSkipped = ({ id }: PlannedMember) => !mayBeTargeted(command, id);
-    const graph = planGraph(this.#input, [...this.#members.values()], this.#tasks, isSkipped);
+    const input = { ...this.#input, startsWithSeed: this.#startsWithSeed };
+    const graph = planGraph(input, [...this.#members.values()], this.#tasks, isSkipped);
     if (!command.isTargeted || isRefreshOrDestroy()) return graph;
     // Only Pulumi knows which members such a run deletes.
     const leaving = graph.leaving?.flat().find(({ handover }) => handover);
@@ -120,23 +149,7 @@ export class Change {
     await Promise.all([...this.#slots.values()].map((slot) => slot.open()));
   }
 
-  async #apply(graph: Graph, prepared: Promise<unknown>): Promise<void> {
-    try {
-      await this.#deploy(graph, prepared);
-    } catch (error) {
-      await this.#lock.release();
-      throw error;
-    }
-    await afterAllResources(async (hasSucceeded) => {
-      try {
-        if (graph.leaving?.length && (await hasSucceeded())) await this.#removeLeaving(graph);
-      } finally {
-        await this.#lock.release();
-      }
-    });
-  }
-
-  async #deploy(graph: Graph, prepared: Promise<unknown>): Promise<void> {
+  async #changeMembers(graph: Graph, prepared: Promise<unknown>): Promise<void> {
     const schedule = new Schedule(graph);
     const checks = new Map([...this.#members].map(([name, member]) => [name, member.whyNotReady]));
     const explainWait = waitExplainer(schedule, this.#userTasks);
@@ -170,7 +183,7 @@ export class Change {
       track: recordUnderWay,
       announce: inform,
       isInterrupted: isInterruptionRequested,
-    });
+    }).catch(throwInputError);
   }
 
   /** A member that keeps its container gets its group's edited templates, under the same permit. */

@@ -2,7 +2,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { UserTasks } from "../../lib/cluster/rollout/userTasks.ts";
 import { pause } from "../../lib/system/run.ts";
-import type { Cluster } from "../runtime/cluster.ts";
+import { type Cluster, withTransformation } from "../runtime/cluster.ts";
 import { interceptRegistrations } from "../runtime/pulumiInternals.ts";
 import { isReadOnlyRun } from "../runtime/runMode.ts";
 
@@ -42,6 +42,5 @@ export function withUserTasks(cluster: Cluster): Cluster {
     inPulumi--;
     restartIdleTimer();
   });
-  const transformations = [...(cluster.options.transformations ?? []), mark];
-  return { ...cluster, userTasks, options: { ...cluster.options, transformations } };
+  return { ...withTransformation(cluster, mark), userTasks };
 }

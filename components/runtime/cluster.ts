@@ -87,6 +87,15 @@ export function stackCluster(): Cluster {
   };
 }
 
+/** The cluster, with one more transformation for all of its resources. */
+export function withTransformation(
+  cluster: Cluster,
+  added: pulumi.ResourceTransformation,
+): Cluster {
+  const transformations = [...(cluster.options.transformations ?? []), added];
+  return { ...cluster, options: { ...cluster.options, transformations } };
+}
+
 const claims = new WeakMap<object, Map<string, string>>();
 
 /** Claims something that only one cluster per program run can have. Returns the existing owner, if any. */

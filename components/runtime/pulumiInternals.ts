@@ -5,11 +5,13 @@
  */
 import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
+import { once } from "node:events";
+import { writeSync } from "node:fs";
 import { resolve } from "node:path";
 import type { RegistryLogin } from "../../lib/docker/images/logins.ts";
 import { findAncestor } from "../../lib/system/ancestors.ts";
 import { isMap, parseJson } from "../../lib/system/json.ts";
-import { isStartedByPulumi } from "../../lib/pulumi/packageFolder.ts";
+import { isPulumiProgram, isStartedByPulumi } from "../../lib/pulumi/packageFolder.ts";
 import { retry } from "../../lib/system/poll.ts";
 import {
   parsePulumiArguments,
@@ -266,4 +268,58 @@ export function pulumiCommand(): PulumiCommand {
     planFile: planFile ? resolve(folder, planFile) : undefined,
     replaced: [...replaced, ...fromVariables],
   });
+}
+
+/**
+ * Runs steps of which the last follow all resources of the program, right before Pulumi deletes those that are gone: members
+ * must not leave before all else has succeeded. The SDK waits for what a `beforeExit` listener starts, and reports a
+ * rejection as the program's failure. An inline program or a plugin does not learn of that moment, and goes on at once.
+ *
+ * @returns a promise that settles when the steps wait for that moment, which comes only after the program has returned.
+ */
+export function runToTheEnd(
+  steps: (awaitOtherResources: () => Promise<void>) => Promise<void>,
+): Promise<void> {
+  if (!isPulumiProgram()) return steps(() => Promise.resolve());
+  const waiting: PromiseWithResolvers<void> = Promise.withResolvers();
+  const ended = steps(async () => {
+    waiting.resolve();
+    await once(process, "beforeExit");
+    // Without a handler, so that the SDK sees a rejection.
+    void ended.then();
+  });
+  return Promise.race([waiting.promise, ended]);
+}
+
+/** For the last steps of {@link runToTheEnd}. A failed resource is no error of the program: Pulumi just stops answering. */
+export async function haveResourcesSucceeded(): Promise<boolean> {
+  if (!isPulumiProgram()) return true;
+  if (process.exitCode || pulumi.log.hasErrors() || !pulumi.runtime.hasMonitor()) return false;
+  const stack = [pulumi.getOrganization(), pulumi.getProject(), pulumi.getStack()].join("/");
+  const [{ status }] = await Promise.allSettled([readStackResources(stack)]);
+  return status === "fulfilled";
+}
+
+/**
+ * On Ctrl-C, and when a resource fails, Pulumi answers no more and sends the program SIGINT. It still shows the program's
+ * standard error among its diagnostics. The program may be a user's, whose end must stay as it is.
+ *
+ * @param describe returns the warning to show then, if there is one.
+ * @returns a function that cancels this.
+ */
+export function warnIfEndedEarly(describe: () => string | undefined): () => void {
+  const cancel = () => void process.off("SIGINT", onSignal).off("exit", warn);
+  const warn = () => {
+    const warning = describe();
+    if (warning !== undefined) writeSync(process.stderr.fd, `warning: ${warning}\n`);
+    // Not before: a second signal may be on its way.
+    cancel();
+  };
+  const onSignal = () => {
+    warn();
+    // A listener turns off the signal's default, which is to end the process.
+    if (process.listenerCount("SIGINT") === 0) process.kill(process.pid, "SIGINT");
+  };
+  process.prependListener("SIGINT", onSignal).on("exit", warn);
+  return cancel;
 }

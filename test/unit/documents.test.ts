@@ -54,7 +54,7 @@ describe("README.md", () => {
 
   test("quotes index.ts", () => {
     const { text } = codeBlocksIn(readme).find(({ language }) => language === "ts")!;
-    expect(read("index.ts")).toContain(text.replaceAll(/^/gm, "  "));
+    expect(read("test/support/program.ts")).toContain(text.replaceAll(/^/gm, "  "));
   });
 
   test("says how the tests are run, as CI runs them", () => {

@@ -18,8 +18,6 @@ export interface StackPlan extends DesiredStack, EngineChoice, BuildContext {
   /** Decides when members in containers are changed, and when apps are released. */
   readonly change: Change;
   readonly groupContainers: GroupContainers;
-  /** Resolves with `DeclaredLayer.imagesChecked`, for what is declared before the layer. */
-  readonly layerImages: PromiseWithResolvers<unknown>;
 }
 
 /** The options of a component on the engine that is created after other resources. */

@@ -1,24 +1,17 @@
 /** Plans the members of a stack that run in containers, and the agent of the host. */
 import { engineNamed, type Engines } from "../../docker/engine.ts";
 import { registryImageName, registryOf } from "../../docker/images/registry.ts";
-import type { Names } from "../../naming/names.ts";
+import { type Names, volumesOn } from "../../naming/names.ts";
 import { orUnknown } from "../../naming/resourceTypes.ts";
-import {
-  fixedOptions,
-  type GroupConfig,
-  type GroupSettings,
-  withJoinAddress,
-} from "../../serf/config.ts";
+import { fixedOptions, type GroupConfig } from "../../serf/config.ts";
 import { type FallbackImages, type ImageChoice, imageChoice, imageRef } from "../../serf/image.ts";
 import type { ExpectedMember } from "../../serf/members.ts";
-import { advertisedEndpoint, advertisedTags, gossipEndpoint } from "../../serf/start.ts";
+import { advertisedTags } from "../../serf/start.ts";
 import { memberTags } from "../../serf/tags.ts";
 import { hasEngineList } from "../../settings/engines.ts";
-import { agentOptionsOf, defaultGroup, handlersOf } from "../../settings/groups.ts";
-import { eventHandlers } from "../../settings/handlers.ts";
+import { agentOptionsOf } from "../../settings/groups.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import { planRoster } from "../configuration/roster.ts";
-import { planEdition } from "../editions/handlerFolder.ts";
 import {
   type AgentContainer,
   describeContainer,
@@ -27,11 +20,10 @@ import {
 } from "../containers/description.ts";
 import { workloadMounts } from "../containers/volumes.ts";
 import { hostView, type View, containerView } from "../membership/views.ts";
-import { templatesConfigOf, workloadPortsOf } from "../templates/config.ts";
 import { withAdvertising } from "./advertised.ts";
 import type { ClusterExtension, MemberExtension } from "./extension.ts";
+import { type JoinPlan, planJoining } from "./joining.ts";
 import { type PlacedMember, placeMembers, type RecordedPlacement } from "./members.ts";
-import { plainContainer } from "./plainContainer.ts";
 import { planWorkload, readWorkloadFiles, type RecordedWorkloads } from "./workload.ts";
 
 export interface PlannedMember
@@ -41,18 +33,9 @@ export interface PlannedMember
   readonly container: AgentContainer;
 }
 
-export interface SizedGroup {
-  readonly name: string;
-  readonly count: number;
-  /** The name by which the engines know the members' image. */
-  readonly image: string;
-}
-
 export interface Agents extends JoinPlan {
   readonly seed: PlannedMember;
   readonly joiners: readonly PlannedMember[];
-  /** The groups that have joiners, apart from the group of the setting `joiners`. */
-  readonly groups: readonly SizedGroup[];
   readonly hosts: readonly PlannedMember[];
   /** Whether the host agent of a single-engine stack runs as a process. All other members run in containers. */
   readonly isHostProcess: boolean;
@@ -60,23 +43,6 @@ export interface Agents extends JoinPlan {
   readonly expected: readonly ExpectedMember[];
   /** The agents that are queried for the member list: the seed, the last joiner and the last host agent. */
   readonly views: readonly [View, ...View[]];
-}
-
-interface JoinPlan {
-  /**
-   * If the others join the seed, it joins itself: an agent announces itself when it joins, and members that saw it leave need that
-   * announcement to see it alive again.
-   */
-  readonly seedConfig: GroupConfig;
-  readonly joinerGroups: readonly GroupSettings[];
-  /** Undefined unless the hosts' agents run in containers. */
-  readonly hostGroup: GroupSettings | undefined;
-  /** Whether the containers join the host agent, which then has to start first. */
-  readonly isHostFirst: boolean;
-  /** The `host:port` of the host agent: on the bridge's gateway, unless it is advertised. */
-  readonly gateway: string;
-  /** The `host:port` at which the host is going to reach the seed. */
-  readonly endpoint: string;
 }
 
 export interface MemberPlanInput {
@@ -142,7 +108,6 @@ export function planAgents(
   const agents = {
     seed,
     joiners: [],
-    groups: otherGroups(joiners),
     hosts,
     isHostProcess,
     expected: [],
@@ -176,13 +141,8 @@ function viewOf(engines: Engines, { name, engine }: PlannedMember): View {
   return containerView({ name, engine: engineNamed(engines, engine) });
 }
 
-function otherGroups(joiners: readonly PlannedMember[]): SizedGroup[] {
-  const others = joiners.filter(({ group }) => group !== defaultGroup);
-  return [...Map.groupBy(others, ({ group }) => group)].map(([name, members]) => ({
-    name,
-    count: members.length,
-    image: members[0]!.container.image,
-  }));
+export function withImage(member: PlannedMember, image: string): PlannedMember {
+  return { ...member, container: { ...member.container, image } };
 }
 
 function memberNamesByGroup(members: readonly PlannedMember[]): Record<string, string[]> {
@@ -207,9 +167,10 @@ export function imageOnEngines(settings: ClusterSettings, ref: string): string {
   return hasEngineList(settings) ? orUnknown(registryImageName(registryOf(settings), ref)) : ref;
 }
 
-/** Returns a function that gives a member its group's tags and image. Each image is hashed only once. */
-function memberPlanner({ settings, names, fallbacks, extension, workloadImages }: MemberPlanInput) {
-  const { groups, tags } = settings;
+/** Returns a function that gives a member its container, and its group's tags. Each image is hashed only once. */
+export function memberPlanner(input: MemberPlanInput) {
+  const { settings, names, fallbacks, extension, workloadImages } = input;
+  const { groups, tags, limits, profile } = settings;
   const serfImage = (choice: ImageChoice) => imageRef(names.prefix, imageChoice(choice, fallbacks));
   const mainImage = serfImage(settings);
   const images = new Map(
@@ -220,13 +181,20 @@ function memberPlanner({ settings, names, fallbacks, extension, workloadImages }
         serfImage({ ...settings, ...image }),
     ]),
   );
-  return (member: PlacedMember, overrides: Partial<AgentContainer>): PlannedMember => {
+  return (member: PlacedMember, overrides: Partial<AgentContainer> = {}): PlannedMember => {
     const group = groups.find(({ name }) => name === member.group);
     const image = images.get(member.group) ?? mainImage;
     const groupTags = { ...group?.tags, ...extension.groups.get(member.group)?.tags };
     const options = fixedOptions(agentOptionsOf(settings, member.group));
     const container = {
-      ...plainContainer({ ...settings, names }, member, imageOnEngines(settings, image)),
+      name: member.name,
+      address: member.address,
+      group: member.group,
+      image: imageOnEngines(settings, image),
+      network: names.network,
+      volumes: volumesOn(names.volumes, member.engine),
+      limits,
+      profile,
       ...(Object.keys(options).length > 0 && { options }),
       ...overrides,
     };
@@ -236,59 +204,6 @@ function memberPlanner({ settings, names, fallbacks, extension, workloadImages }
       container: withAdvertising(container, settings, names.prefix),
     };
   };
-}
-
-/**
- * Plans what the members in containers are configured with. All but the seed get their join address from an output.
- *
- * @param members the seed first.
- */
-function planJoining(settings: ClusterSettings, members: readonly PlannedMember[]): JoinPlan {
-  const { advertise, gossipPort, hostAgentPort, join, peers, subnet } = settings;
-  const isHostFirst = join === "gateway";
-  const gateway = gossipEndpoint({ address: advertise ?? subnet.gateway, port: hostAgentPort });
-  const seed = members[0]!.container;
-  // Docker Desktop has at times not forwarded published ports to containers on its host network:
-  // https://github.com/docker/for-mac/issues/5678
-  const hasFallback = seed.publish !== undefined && advertise === undefined && !isHostFirst;
-  const { edition, scriptHashes } = planEdition(settings);
-  const oneOfEachGroup = new Map(members.map((member) => [member.group, member])).values();
-  const groups = [...oneOfEachGroup].map(
-    ({ group, tags, container: { rpcPort, workload } }): GroupSettings => {
-      const agent = agentOptionsOf(settings, group);
-      const templates = templatesConfigOf(settings, group);
-      const workloadPorts = workloadPortsOf(settings, group);
-      return {
-        group,
-        tags,
-        eventHandlers: eventHandlers(handlersOf(settings, group)),
-        ...(edition && { edition }),
-        ...(group === "seed" && scriptHashes && { scriptHashes }),
-        ...(agent && { agent }),
-        ...(workload && { count: members.filter((member) => member.group === group).length }),
-        ...(templates && { templates }),
-        ...(workloadPorts && { workloadPorts }),
-        ...(rpcPort !== undefined && { place: { rpcPort } }),
-        ...(advertise !== undefined && { joinPort: gossipPort }),
-        ...(group === "host" && hasFallback && { fallbackAddress: gossipEndpoint(seed) }),
-        ...(group === "seed" && peers.length > 0 && { peers }),
-      };
-    },
-  );
-  const groupNamed = (name: string) => groups.find(({ group }) => group === name);
-  return {
-    seedConfig: withJoinAddress(groupNamed("seed")!, isHostFirst ? gateway : subnet.seed),
-    joinerGroups: groups.filter(({ group }) => group !== "seed" && group !== "host"),
-    hostGroup: groupNamed("host"),
-    isHostFirst,
-    gateway,
-    endpoint: endpointOf(seed),
-  };
-}
-
-/** The `host:port` at which the host reaches the seed. */
-export function endpointOf(seed: AgentContainer): string {
-  return seed.advertised ? advertisedEndpoint(seed) : gossipEndpoint(seed.publish ?? seed);
 }
 
 /** The specs of all members, including the start options of a host agent process. */

@@ -1,4 +1,4 @@
-/** Runs the `leaveCommand` of a member; see docker/member/internal/workload/leave.go. */
+/** A member hands over its data with its `leaveCommand`; see docker/member/internal/workload/leave.go. */
 import { EngineError, engineRetries } from "../../docker/api.ts";
 import { statPath } from "../../docker/archive.ts";
 import { executeUntil, isExecuting } from "../../docker/exec.ts";
@@ -16,7 +16,7 @@ import type { Handover } from "./graph.ts";
  *
  * @returns what has gone wrong, as the rest of a sentence about the command; undefined if it has succeeded.
  */
-export async function runLeaveCommand(
+export async function handOver(
   { id, name, engine, isRunning }: FoundContainer,
   group: string,
   { command, timeout }: Handover,

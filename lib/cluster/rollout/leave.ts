@@ -1,19 +1,25 @@
-/** Removes the members that leave for good, step by step. Pulumi would delete them all at once, in no fixed order. */
+/**
+ * A member that is removed for good hands over its data, if it has a `leaveCommand`, and then leaves. Pulumi would delete
+ * all such members at once, in no fixed order.
+ */
 import { EngineError, engineRetries } from "../../docker/api.ts";
-import type { Engines } from "../../docker/engine.ts";
+import type { Engine, Engines } from "../../docker/engine.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { upCommand } from "../../output/advice.ts";
 import { UserError } from "../../system/errors.ts";
+import { withLock } from "../../system/lock.mjs";
 import { poll, retry } from "../../system/poll.ts";
 import { pause } from "../../system/run.ts";
 import type { Labels } from "../../naming/labels.ts";
-import { removeContainers } from "../containers/lifecycle.ts";
+import { lockPath } from "../../naming/locks.ts";
+import { agentContainers, removeContainers } from "../containers/lifecycle.ts";
 import { describeWorkloads } from "../containers/readiness.ts";
 import { readWorkloads, type WorkloadStates } from "../containers/workloadStates.ts";
 import type { Graph, Handover, LeavingMember } from "./graph.ts";
-import { runLeaveCommand, wasNeverReady } from "./handover.ts";
+import { handOver, wasNeverReady } from "./handover.ts";
+import type { LeaveInput } from "./leaveOrder.ts";
 
-export interface Departure {
+export interface LeaveContext {
   readonly engines: Engines;
   readonly labels: Labels;
   /** The container of a leaving member, if it has one that belongs to this state. */
@@ -25,52 +31,49 @@ export interface Departure {
 }
 
 /** @throws UserError that names the members which have stayed, if a step fails or the user interrupts. */
-export async function leaveInOrder(graph: Graph, departure: Departure): Promise<void> {
+export async function leaveInOrder(graph: Graph, context: LeaveContext): Promise<void> {
   const { leaving: steps = [] } = graph;
   // Pulumi takes a single step just as well.
   if (steps.length < 2 && !steps.flat().some(({ handover }) => handover)) return;
-  const remaining = new Set(steps.flat().filter(({ name }) => departure.containerOf(name)));
+  const remaining = new Set(steps.flat().filter(({ name }) => context.containerOf(name)));
   for (const { name, handover } of steps.flat().filter((member) => !remaining.has(member)))
-    if (handover) departure.announce(`${name} is already gone.`);
+    if (handover) context.announce(`${name} is already gone.`);
   try {
-    for (const step of steps) await takeStep(step, remaining, graph, departure);
+    for (const planned of steps) {
+      const step = planned.filter((member) => remaining.has(member));
+      context.track(namesOf(step));
+      if (context.isInterrupted())
+        throw new UserError(`The change was interrupted. ${upCommand()} continues it.`);
+      await Promise.all(step.map((member) => remove(member, remaining, graph, context)));
+    }
   } catch (error) {
     if (!(error instanceof UserError || error instanceof EngineError)) throw error;
-    const names = [...remaining].map(({ name }) => name).join(", ");
+    const names = namesOf([...remaining]).join(", ");
     throw new UserError(error.message + (names && `\nThese members have not left: ${names}.`));
   } finally {
-    departure.track([]);
+    context.track([]);
   }
 }
 
-/** @param remaining the leaving members that are still there. Those of this step are taken out. */
-async function takeStep(
-  planned: readonly LeavingMember[],
+/** @param remaining the leaving members that are still there. This one is taken out when it has left. */
+async function remove(
+  member: LeavingMember,
   remaining: Set<LeavingMember>,
-  graph: Graph,
-  departure: Departure,
+  { groups }: Graph,
+  context: LeaveContext,
 ): Promise<void> {
-  const step = planned.filter((member) => remaining.has(member));
-  departure.track(step.map(({ name }) => name));
-  if (departure.isInterrupted())
-    throw new UserError(`The change was interrupted. ${upCommand()} continues it.`);
-  const remove = async (member: LeavingMember) => {
-    const container = departure.containerOf(member.name)!;
+  const { name, group, handover } = member;
+  const container = context.containerOf(name)!;
+  const leave = async () => {
     await retry(() => removeContainers(container.engine, [container]), engineRetries);
     remaining.delete(member);
   };
-  // A member with a command has its step to itself.
-  const [first] = step;
-  if (first?.handover === undefined) {
-    await Promise.all(step.map(remove));
-    return;
-  }
-  const { name, group, handover } = first;
-  const staying = namesOf(graph.groups.find(({ name }) => name === group)?.members ?? []);
+  if (handover === undefined) return leave();
+
+  const staying = namesOf(groups.find(({ name }) => name === group)?.members ?? []);
   const leaving = namesOf([...remaining].filter((other) => other.group === group));
-  const ready = await awaitReady(staying, leaving, 0, handover, departure);
-  const container = departure.containerOf(name)!;
-  const problem = await runLeaveCommand(container, group, handover);
+  const ready = await awaitReady(staying, leaving, 0, handover, context);
+  const problem = await handOver(container, group, handover);
   if (problem !== undefined && (ready.includes(name) || !(await wasNeverReady(container)))) {
     const broken = leaving.filter((other) => other === name || !ready.includes(other));
     throw new UserError(
@@ -79,8 +82,8 @@ async function takeStep(
         `\`docker rm --force ${broken.join(" ")}\` on their Docker engine. Their volumes stay.`,
     );
   }
-  await remove(first);
-  departure.announce(
+  await leave();
+  context.announce(
     problem === undefined
       ? `${name} has run its leaveCommand, and has left.`
       : `${name} has never been ready, and has left although its leaveCommand has not succeeded.`,
@@ -88,7 +91,7 @@ async function takeStep(
   // A health check that fails because of the leave needs some time to show that.
   await pause(handover.minUptime * 1000);
   const rest = ready.filter((other) => other !== name);
-  await awaitReady(staying, rest, handover.timeout, handover, departure);
+  await awaitReady(staying, rest, handover.timeout, handover, context);
 }
 
 const namesOf = (members: readonly { readonly name: string }[]): string[] =>
@@ -106,12 +109,12 @@ async function awaitReady(
   leavingLater: readonly string[],
   patience: number,
   { timeout, minUptime }: Handover,
-  departure: Departure,
+  context: LeaveContext,
 ): Promise<string[]> {
   const start = Date.now();
   const isReadyIn = (states: WorkloadStates) => (name: string) =>
     states.has(name) && states.get(name)!.reason === undefined;
-  const read = () => readWorkloads(departure, [...staying, ...leavingLater]);
+  const read = () => readWorkloads(context, [...staying, ...leavingLater]);
   const states = await poll(() => retry(read, engineRetries), {
     until: (states) =>
       staying.every(isReadyIn(states)) &&
@@ -129,4 +132,18 @@ async function awaitReady(
     `The members that stay are not ready after ${timeout + minUptime} s, so no further one leaves.` +
       (await describeWorkloads(new Map(reasons))),
   );
+}
+
+/**
+ * The command with which Pulumi deletes a joiner, which usually has left by then. With `--target` only Pulumi knows which
+ * members go. These commands then keep the budget, in any order.
+ */
+export async function leaveInQueue(engine: Engine, input: LeaveInput): Promise<void> {
+  const { name, turn: queue, labels } = input;
+  const leave = async () => {
+    const own = (await agentContainers(engine, labels)).filter((agent) => agent.name === name);
+    await removeContainers(engine, own);
+  };
+  // Pulumi runs these helper scripts concurrently, on the same machine and as the same user.
+  await withLock(lockPath(labels, `leaving-${queue}`), leave, { isQuiet: true });
 }

@@ -2,7 +2,8 @@
 import { UserError } from "../../system/errors.ts";
 import { parseJson } from "../../system/json.ts";
 import { labelIn, containerType, type Outputs } from "../../naming/resourceTypes.ts";
-import { groupLabel, roleLabel, workloadLabel } from "../../naming/labels.ts";
+import { groupLabel, type Labels, roleLabel, workloadLabel } from "../../naming/labels.ts";
+import { leaveResourceName } from "../../naming/names.ts";
 import { compareNames } from "../../serf/members.ts";
 import type { Workload } from "../../settings/program/workload.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
@@ -12,9 +13,45 @@ import { dataMountsIn } from "../data/groupVolumes.ts";
 import type { DesiredStack } from "../desiredStack.ts";
 import { commandInputs } from "../state/recorded.ts";
 import { type Handover, type LeavingMember, permitsOf } from "./graph.ts";
-import type { GracefulLeaveInput } from "./leaveQueue.ts";
+import type { PlannedMember } from "../plan/agents.ts";
 
-export function handoverOf(
+/** The input of the command with which Pulumi deletes a joiner. States have these keys. */
+export interface LeaveInput {
+  readonly name: string;
+  /** The member's queue. Members with the same one leave one after the other. */
+  readonly turn: number;
+  readonly labels: Labels;
+  /** Not used by the command: the `up` that removes the member's group finds it here. Default: it has none. */
+  readonly handover?: Handover;
+}
+
+interface QueueContext extends Pick<DesiredStack, "settings"> {
+  readonly labels: Labels;
+  /** The names of the command resources in the state. */
+  readonly recordedCommands: ReadonlySet<string>;
+}
+
+/**
+ * Each permit becomes a queue, for the runs in which Pulumi makes the members leave, and not {@link leavingSteps}.
+ *
+ * @param index the joiner's position among all joiners.
+ * @returns undefined if it leaves at once.
+ */
+export function leaveInputOf(
+  { settings, labels, recordedCommands }: QueueContext,
+  { id, name, container: { workload } }: PlannedMember,
+  index: number,
+): LeaveInput | undefined {
+  const handover = handoverOf(workload, settings);
+  // From the settings alone: the first `up` does not know an image's folders yet, and the next preview would add the command.
+  const hasData = Object.keys(workload?.volumes ?? {}).length > 0;
+  const permits = permitsOf(hasData || handover !== undefined, settings.maxUnavailable);
+  // A joiner keeps its command: deleting only that would make the member leave.
+  if (permits === Infinity && !recordedCommands.has(leaveResourceName(id))) return undefined;
+  return { name, turn: index % permits, labels, ...(handover && { handover }) };
+}
+
+function handoverOf(
   workload: Pick<Workload, "leaveCommand" | "startTimeout" | "minUptime"> | undefined,
   { convergenceTimeout }: Pick<ClusterSettings, "convergenceTimeout">,
 ): Handover | undefined {
@@ -35,10 +72,7 @@ export function leavingMembers(
   { settings, recorded, extension }: Pick<DesiredStack, "settings" | "recorded" | "extension">,
   declared: ReadonlySet<string>,
 ): LeavingMember[] {
-  const stored = commandInputs(
-    recorded.resources,
-    /:Command::.+-departure$/,
-  ) as GracefulLeaveInput[];
+  const stored = commandInputs(recorded.resources, /:Command::.+-departure$/) as LeaveInput[];
   const joiners = recorded.resources
     .filter(
       ({ type, outputs }) => type === containerType && labelIn(outputs, roleLabel) === "joiner",
@@ -111,7 +145,7 @@ function refuseStoppedApps(
 }
 
 /**
- * All handovers come first, one at a time, since a command may need any other group. Among those and among the rest, a group
+ * The members that hand over their data come first, one at a time, since a command may need any other group. Among those and among the rest, a group
  * leaves before the groups in its `after`, from the highest index down. A step has as many members as there are permits, and
  * at most one with data.
  */
@@ -127,7 +161,7 @@ export function leavingSteps(
   const steps: LeavingMember[][] = [];
   for (const member of ordered.filter(({ handover }) => !handover)) {
     const hasRoom = (step: readonly LeavingMember[]) =>
-      step.length < permitsOf(false, maxUnavailable) &&
+      step.length < (maxUnavailable ?? Infinity) &&
       !(member.hasData && step.some(({ hasData }) => hasData));
     const lastDependent = steps.findLastIndex((step) =>
       step.some(({ after }) => after?.includes(member.group)),

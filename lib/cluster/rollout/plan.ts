@@ -13,7 +13,7 @@ import { anonymousVolumesOf } from "../../migrations/anonymousVolumes.ts";
 import { dataMountsIn } from "../data/groupVolumes.ts";
 import type { Generations } from "../observe/generations.ts";
 import { containersOf, type PlannedMember, specOf } from "../plan/agents.ts";
-import { handoverOf, leavingMembers, leavingSteps } from "./leaveOrder.ts";
+import { leavingMembers, leavingSteps } from "./leaveOrder.ts";
 import type { DesiredStack } from "../desiredStack.ts";
 import {
   type Graph,
@@ -22,7 +22,6 @@ import {
   type GraphTask,
   inStages,
   type LeavingMember,
-  permitsOf,
 } from "./graph.ts";
 
 export interface ChangeInput extends Pick<
@@ -30,16 +29,14 @@ export interface ChangeInput extends Pick<
   "settings" | "names" | "nameOf" | "agents" | "extension" | "recorded"
 > {
   readonly generations: Generations;
+  /** Whether the joiners wait for the seed's container even in a rolling change. Default: false. */
+  readonly startsWithSeed?: boolean;
 }
 
 /** The convergence check that apps wait for. The space keeps such names apart from those of groups. */
 export const agentsCheck = "agents check";
 /** The convergence check at the end of a stack with a start order. Any other stack has only the first. */
 export const finalCheck = "final check";
-
-function hasVolumes(workload: Pick<Workload, "volumes"> | undefined): boolean {
-  return Object.keys(workload?.volumes ?? {}).length > 0;
-}
 
 /** Only a member's present container shows whether it has data in a folder of its image. */
 function hasData({ generations }: ChangeInput, { name, container }: PlannedMember): boolean {
@@ -55,7 +52,7 @@ function hasData({ generations }: ChangeInput, { name, container }: PlannedMembe
   const unnamed = (found ? anonymousVolumesOf(found) : []).filter(
     ({ path }) => !scratch.includes(path),
   );
-  return hasVolumes(workload) || mounts.length + unnamed.length > 0;
+  return Object.keys(workload.volumes).length + mounts.length + unnamed.length > 0;
 }
 
 /** Whether the state's container of a member stays as it is. */
@@ -70,27 +67,6 @@ export function keepsContainer(
   );
 }
 
-/**
- * Each permit becomes a queue in which the members wait that Pulumi deletes; see `leaveQueue.ts`.
- *
- * @param index the joiner's position among all joiners.
- * @returns undefined if it leaves at once.
- */
-export function leaveQueueOf(
-  { settings, generations, nameOf }: ChangeInput,
-  { id, container }: PlannedMember,
-  index: number,
-): number | undefined {
-  const { workload } = container;
-  // Not `hasData`: the first `up` does not know that yet, and the next preview would add the command.
-  const isSerial = hasVolumes(workload) || handoverOf(workload, settings) !== undefined;
-  const permits = permitsOf(isSerial, settings.maxUnavailable);
-  // A joiner keeps the command that waits there: deleting only that command would make the member leave.
-  const hasQueue =
-    permits !== Infinity || [...generations.recorded.gracefulLeaves].map(nameOf).includes(id);
-  return hasQueue ? index % permits : undefined;
-}
-
 /** Whether workloads take turns with apps or with each other. They then follow the other members, which apps need. */
 export function hasStartOrder({
   agents,
@@ -102,9 +78,10 @@ export function hasStartOrder({
 
 /** Whether the seed is replaced after the joiners, which then cannot depend on its container. */
 export function isSeedLast(
-  { settings, generations }: ChangeInput,
+  { settings, generations, startsWithSeed }: ChangeInput,
   { name, container }: PlannedMember,
 ): boolean {
+  if (startsWithSeed) return false;
   return settings.maxUnavailable !== undefined && generations.isReplaced(name, specOf(container));
 }
 

@@ -9,7 +9,8 @@
  *   runs, be it the cluster's or a user's, and the schedule ends only when nothing is under way.
  */
 import { keepsExiting } from "../../docker/restarts.ts";
-import { type Graph, type GraphGroup, type GraphTask, permitsOf, withUpstream } from "./graph.ts";
+import { type Graph, type GraphTask, permitsOf, withUpstream } from "./graph.ts";
+import { byPriority, candidatesOf, type Group, isUnready, isWaiting, repairsOf } from "./group.ts";
 import {
   type MemberState,
   type Outcome,
@@ -30,15 +31,6 @@ export interface ScheduledTask extends GraphTask {
  */
 export type Hold = "preparing" | "userTasks";
 
-interface Group extends Omit<GraphGroup, "members"> {
-  readonly members: readonly ScheduledMember[];
-  readonly permits: number;
-  readonly settleTime: number;
-}
-
-const isWaiting = ({ phase }: ScheduledMember): boolean => phase === "waiting";
-const isUnready = (member: ScheduledMember): boolean =>
-  isWaiting(member) && member.health === "unready";
 const hasActivePermit = ({ hasPermit, failure }: ScheduledMember): boolean =>
   hasPermit && failure === undefined;
 const hasFailure = ({ failure }: ScheduledMember): boolean => failure !== undefined;
@@ -264,7 +256,7 @@ export class Schedule {
     );
   }
 
-  /** Whether {@link repairsOf} is still giving a group time to recover. */
+  /** Whether `repairsOf` is still giving a group time to recover. */
   #awaitsRepair(now: number): boolean {
     return this.#groups.some(
       (group) =>
@@ -274,49 +266,4 @@ export class Schedule {
         now - this.#progressAt! <= group.settleTime,
     );
   }
-}
-
-/**
- * The next members that run but are not ready. If more are down than the group has permits, the cause may be temporary, or
- * a member may be starting, so they first get time to recover.
- */
-function repairsOf(
-  { members, permits, hasWorkload, settleTime }: Group,
-  now: number,
-): ScheduledMember[] {
-  if (permits === Infinity) return [];
-  const down = members.filter(({ isDown }) => isDown);
-  const hasSettled = (member: ScheduledMember) =>
-    member.phase !== "changing" && member.downTime(now) > settleTime;
-  const mayGo = !hasWorkload || down.length <= permits || down.every(hasSettled);
-  return mayGo ? members.filter(isUnready).sort(byPriority).slice(0, permits) : [];
-}
-
-/** The next members as far as their own group is concerned. Members that serve together go only while all of them are up. */
-function candidatesOf(group: Group, now: number): ScheduledMember[] {
-  const { members, permits, hasWorkload, isSerial } = group;
-  const waiting = members.filter((member) => isWaiting(member) && member.health !== "paused");
-  if (permits === Infinity) return waiting;
-  const isWhole = !members.some(({ isDown }) => isDown);
-  if ((hasWorkload || isSerial) && !isWhole && !isToBlame(group, now)) return [];
-  // A member that has just restarted goes first. If Pulumi leaves it as it is, it already has the wanted version, which
-  // may be what crashes it. It then counts as down, and that version reaches no further member.
-  const recovering = waiting.filter(({ health }) => health === "recovering");
-  return (recovering.length > 0 ? recovering : waiting).sort(byPriority).slice(0, permits);
-}
-
-/** Whether the user is reverting a bad version that runs on at most half of the group, and that has made the other members fail. */
-function isToBlame({ members, isReverted = false }: Group, now: number): boolean {
-  const others = members.filter((member) => !isWaiting(member));
-  return (
-    isReverted &&
-    others.length * 2 >= members.length &&
-    others.every((other) => other.isDown && other.isOverdue(now))
-  );
-}
-
-/** The expected members come first in their stage, so that those which Pulumi leaves as they are do not shorten a step. */
-function byPriority(a: ScheduledMember, b: ScheduledMember): number {
-  const rankOf = ({ planned }: ScheduledMember) => (planned.isExpected ? 0 : 1);
-  return a.group.stage - b.group.stage || rankOf(a) - rankOf(b);
 }

@@ -81,9 +81,12 @@ export class Project {
     for (const name of folders) {
       cpSync(join(root, name), join(this.dir, name), { recursive: true });
     }
-    for (const name of ["index.ts", "package.json", "package-lock.json", "Pulumi.yaml"]) {
+    for (const name of ["package.json", "package-lock.json", "Pulumi.yaml"]) {
       cpSync(join(root, name), join(this.dir, name));
     }
+    // Not the real index.ts, which a user may have edited.
+    const program = readFileSync(join(root, "test/support/program.ts"), "utf8");
+    this.write("index.ts", program.replaceAll('from "../../', 'from "./'));
     symlinkSync(join(root, "node_modules"), join(this.dir, "node_modules"));
   }
 

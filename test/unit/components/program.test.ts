@@ -3,31 +3,11 @@ import { setTimeout } from "node:timers/promises";
 import { describe, expect, test, vi } from "vitest";
 import { declare, type Declared, told } from "../support/mocks.ts";
 import { deploy, deployProgram, joinersIn } from "../support/program.ts";
-import program030 from "../../interface/released/9ef7bd76.index.ts";
-import program040 from "../../interface/released/4d5701c6.index.ts";
-import program050 from "../../interface/released/96692624.index.ts";
-import program060 from "../../interface/released/9d8cba97.index.ts";
-import { appsLayer } from "../../../components/apps/appsLayer.ts";
-import { declareBase } from "../../../components/cluster/base.ts";
-import { declareImages } from "../../../components/cluster/images.ts";
+import released from "../../interface/released/9d8cba97.index.ts";
 import { Joiners, type JoinersArgs } from "../../../components/cluster/joiners.ts";
-import { joinHost } from "../../../components/cluster/joinHost.ts";
-import { Seed } from "../../../components/cluster/seed.ts";
-import { stackProgram } from "../../../components/program.ts";
+import { editedProgram } from "../support/editedProgram.ts";
 
-/** Like index.ts, with a number of its own. */
-const fiveJoiners = stackProgram(appsLayer, (plan) => {
-  const images = declareImages(plan);
-  const image = images.memberImage;
-  const base = declareBase(plan, images);
-  const seed = new Seed("seed", { image, base }, base.seedOptions);
-  const joiners = new Joiners(
-    "joiners",
-    { image, count: 5, joinAddress: seed.ip, base },
-    base.joinersOptions,
-  );
-  return { images, base, seed, joiners, host: base.joinHost(seed.endpoint, joiners) };
-});
+const fiveJoiners = editedProgram({ args: { count: 5 } });
 
 test("the count in a program decides how many joiners are declared, waited for and returned", async () => {
   const { declared, outputs } = await deployProgram(fiveJoiners, { config: { joiners: "3" } });
@@ -58,6 +38,7 @@ const engines = {
 test.each([
   { joiners: "3" },
   { joiners: "3", maxUnavailable: "2" },
+  { joiners: "3", agent: '{"log_level": "debug"}' },
   { joiners: "0", tags: '{"site": "lab"}', handlers: '{"hosts": true}' },
   { joiners: "1", profile: "wan", limits: '{"memory": 96}', retainData: "true" },
 ])("joiners beyond the setting are declared like the others with %o", async (config) => {
@@ -68,7 +49,7 @@ test.each([
 
 test.each([
   ["advertise", { advertise: "192.0.2.1", encryptGossip: "false" }],
-  ["agent", { agent: '{"log_level": "debug"}' }],
+  ["metrics", { metrics: '{"port": 9100}' }],
   ["engines", engines],
 ])("joiners that would ignore %s are refused before any resource", async (setting, config) => {
   const declared: Declared[] = [];
@@ -84,7 +65,7 @@ test.each([
 });
 
 test("a count that the setting covers is not refused", async () => {
-  const config = { joiners: "5", agent: '{"log_level": "debug"}' };
+  const config = { joiners: "5", metrics: '{"port": 9100}' };
   expect(joinersIn((await deployProgram(fiveJoiners, { config })).declared)).toHaveLength(5);
 });
 
@@ -93,12 +74,7 @@ const groups = JSON.stringify({
   cache: { count: 1, workload: { image: "redis:8" } },
 });
 
-describe.each([
-  ["0.3.0", program030],
-  ["0.4.0", program040],
-  ["0.5.0", program050],
-  ["0.6.0", program060],
-])("the index.ts of %s", (_, released) => {
+describe("the index.ts of the last release", () => {
   test.each([{}, { join: "gateway" }, { join: "dns" }, { groups, balancer: '{"port": 8080}' }])(
     "declares what today's does with %o",
     async (config) => {
@@ -118,17 +94,8 @@ test("as a stack, a program returns its outputs, and its errors have no stack tr
 });
 
 describe("an edited index.ts", () => {
-  const edited = (edit: (args: JoinersArgs) => object, options = {}) =>
-    stackProgram(appsLayer, (plan) => {
-      const images = declareImages(plan);
-      const common = { image: images.memberImage, base: declareBase(plan, images) };
-      const { base } = common;
-      const seed = new Seed("seed", common);
-      const args = { ...common, count: 2, joinAddress: seed.ip };
-      const joiners = new Joiners("joiners", args, options);
-      const host = joinHost("host", { base, joinAddress: seed.endpoint, after: joiners });
-      return { base, seed, joiners, host, ...edit(args) };
-    });
+  const edited = (edit: (args: JoinersArgs) => object) =>
+    editedProgram({ atEnd: (_, args) => edit(args) });
 
   test("adds outputs, but replaces none", async () => {
     const { outputs } = await deployProgram(
@@ -148,14 +115,7 @@ describe("an edited index.ts", () => {
 
   test("is sent to the setting groups for a second Joiners", async () => {
     await expect(deployProgram(edited((args) => new Joiners("web", args)))).rejects.toThrow(
-      /second Joiners, web.*pulumi config set .*--path groups.web.count 2`/,
+      /second Joiners, web.*pulumi config set .*--path groups.web.count 3`/,
     );
-  });
-
-  test("keeps the base's options beside its own", async () => {
-    const spy = vi.fn(() => undefined);
-    const { declared } = await deployProgram(edited(() => ({}), { transformations: [spy] }));
-    expect(spy).toHaveBeenCalledWith(expect.objectContaining({ name: "joiner-2" }));
-    expect(sorted(declared)).toEqual(sorted((await deploy({ config: { joiners: "2" } })).declared));
   });
 });

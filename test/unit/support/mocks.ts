@@ -79,6 +79,8 @@ export interface Mode {
   readonly state?: readonly RecordedResource[];
   /** The outputs that Docker reports for containers, by the names of their resources. Default: none. */
   readonly reports?: Readonly<Record<string, object>> | undefined;
+  /** Whether a resource of a type that the cluster does not use is no error. Default: false. */
+  readonly acceptsAnyType?: boolean;
   /** Returns the outputs, and the `id`, that a created resource gets in place of the mocks' own. Default: none. */
   readonly outputsOf?: (resource: Declared) => { readonly id?: string } | undefined;
 }
@@ -102,6 +104,7 @@ export async function declare<T>(
     autonaming,
     state = [],
     reports = {},
+    acceptsAnyType = false,
     outputsOf,
   }: Mode = {},
   declared: Declared[] = [],
@@ -121,7 +124,8 @@ export async function declare<T>(
         // A provider's reference is its URN and its ID.
         const [, provider] = /::([^:]+)::[^:]+$/.exec(args.provider ?? "") ?? [];
         const resource = { type, name, inputs, provider, imported: args.id };
-        const result = args.custom === false ? () => ({}) : results[type];
+        const isPlain = args.custom === false || (acceptsAnyType && !(type in results));
+        const result = isPlain ? () => ({}) : results[type];
         if (result === undefined) throw new Error(`unexpected resource ${type} ${name}`);
         declared.push(resource);
         const isRecorded = state.some(

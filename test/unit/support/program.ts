@@ -1,7 +1,7 @@
 /** The whole program, deployed on mocks of Pulumi and on fake engines. */
 import type * as pulumi from "@pulumi/pulumi";
 import { hostname } from "node:os";
-import { afterEach, expect, vi } from "vitest";
+import { afterEach, vi } from "vitest";
 import type { Program } from "../../../components/program.ts";
 import type { Cluster } from "../../../components/runtime/cluster.ts";
 import type { Engine, Engines } from "../../../lib/docker/engine.ts";
@@ -12,6 +12,9 @@ import { labels as stackLabels } from "./cluster.ts";
 import { type FakeContainer, FakeEngine, startable } from "./fakeEngine.ts";
 import { memberIn, runAgent } from "./fakeMembers.ts";
 import { declare, type Declared, imageId, labelsIn, type Mode, ofType, types } from "./mocks.ts";
+
+// A user may have edited index.ts, which `SerfCluster` runs too.
+vi.mock(import("../../../index.ts"), () => import("../../support/program.ts"));
 
 // No test may depend on this machine's sockets, ports and kernel, which the program inspects if the engine is here.
 vi.mock(import("../../../lib/docker/engineInfo.ts"), async (original) => {
@@ -65,7 +68,7 @@ export async function deployWatched(
   return (await run(deployment, { transformations: [spy] }, [])).declared;
 }
 
-/** Deploys another program than index.ts. */
+/** Deploys another program than that of the tests. */
 export async function deployProgram(
   program: Program<unknown>,
   deployment: Deployment = {},
@@ -83,12 +86,10 @@ function run(
 ) {
   const program = async () => {
     // Import the stack's components only after Pulumi's mocks are set.
-    const { default: stack, ...others } = await import("../../../index.ts");
+    const { default: stack } = await import("../../support/program.ts");
     const { stackCluster } = await import("../../../components/runtime/cluster.ts");
     const { withProviderEngine } =
       await import("../../../components/planning/engine/providerEngine.ts");
-    // Pulumi refuses a program that exports both.
-    expect(others).toEqual({});
     const cluster = await withProviderEngine(stackCluster());
     const engines = withFakes(cluster.engines, deployment);
     const { outputs, isDone } = await (other ?? stack).declare({ ...cluster, engines, options });

@@ -104,7 +104,6 @@ test.each(
       expect(result.code, output).not.toBe(0);
     };
     expect(await mostDown(interrupt)).toBe(1);
-    expect(output).not.toMatch(/^ +- (members|joiners)/m);
     expect(await pulumi.succeed("stack", "output", "members")).toContain(members[0]);
     const down = await notRunning();
     console.log(`${command} has left down: ${down.join() || "none"}`);

@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import {
   cpSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -154,6 +155,40 @@ export function testPulumiContract(
         isRetained: { grandchild: true, plain: false },
       },
     });
+  });
+
+  /** Returns Pulumi's output if it fails, and what the last step of the program has seen, if it has run. */
+  async function upWith(...variables: string[]) {
+    rmSync(join(folder, "end.json"), { force: true });
+    const set = Object.fromEntries(variables.map((name) => [`CONTRACT_${name}`, "1"]));
+    const command = ["pulumi", "up", "--yes", "--skip-preview", "--non-interactive"] as const;
+    const failure = await runIn(folder, [...command], {
+      env: { ...env, ...set },
+      timeout: 240_000,
+    }).then(
+      () => undefined,
+      (error: unknown) => (error as Error).message,
+    );
+    return {
+      failure,
+      end: existsSync(join(folder, "end.json")) ? readJson("end.json") : undefined,
+    };
+  }
+
+  test("a failed resource keeps the last step from succeeding, and the program can still warn", async () => {
+    const { failure, end = { hasSucceeded: false } } = await upWith("FAILS");
+    expect(failure).toContain("warning: ended early");
+    expect(end).toMatchObject({ hasSucceeded: false });
+  });
+
+  test("the last step follows all resources and precedes the deletions, which its failure prevents", async () => {
+    const end = { wasLateDone: true, hasSucceeded: true, hasRemovable: true };
+    expect(await upWith("REMOVES", "THROWS")).toEqual({
+      failure: expect.stringContaining("the last step has failed") as string,
+      end,
+    });
+    expect(await upWith("REMOVES")).toEqual({ failure: undefined, end });
+    expect(await pulumi("stack", "export")).not.toContain("::removable");
   });
 
   test.each(["refresh", "destroy"])("%s --run-program is recognized", async (operation) => {

@@ -3,6 +3,7 @@ import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { writeFileSync } from "node:fs";
 import { resolve } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import * as internals from "../../../../components/runtime/pulumiInternals.ts";
 import { unknownString } from "../../../../lib/naming/resourceTypes.ts";
 
@@ -70,6 +71,30 @@ async function inheritedOptions() {
     },
   };
 }
+
+// The test sets these variables.
+if (!process.env["CONTRACT_REMOVES"]) new pulumi.Stash("removable", { input: 1 });
+if (process.env["CONTRACT_FAILS"]) {
+  internals.warnIfEndedEarly(() => "ended early");
+  // The test's engine has no volumes.
+  new docker.Volume("failing", {}, { provider, dependsOn: source });
+}
+
+// Slower than the program, so that the last step has something to wait for.
+const late = new Part("late", { dependsOn: setTimeout(500, []) });
+await internals.runToTheEnd(async (awaitOtherResources) => {
+  let isLateDone = false;
+  late.urn.apply(() => (isLateDone = true));
+  await awaitOtherResources();
+  const wasLateDone = isLateDone;
+  const hasSucceeded = await internals.haveResourcesSucceeded();
+  // Time for Pulumi to delete, if it did not wait.
+  if (process.env["CONTRACT_REMOVES"]) await setTimeout(1000);
+  const resources = hasSucceeded ? await internals.readStackResources(stackName) : [];
+  const hasRemovable = resources.some(({ urn }) => urn.endsWith("::removable"));
+  writeFileSync(resolve("end.json"), JSON.stringify({ wasLateDone, hasSucceeded, hasRemovable }));
+  if (process.env["CONTRACT_THROWS"]) throw new pulumi.RunError("the last step has failed");
+});
 
 async function namesOfSources(output: pulumi.Output<unknown>): Promise<string[]> {
   const names = new Map<pulumi.Resource, string>([

@@ -8,6 +8,9 @@ import type { SerfClusterArgs, SerfMember } from "../../../../components/package
 
 // A unit test of a user's program that follows Pulumi's guide, as shown in docs/teams/component.md, without our own mocks.
 
+// A user may have edited index.ts.
+vi.mock(import("../../../../index.ts"), () => import("../../../support/program.ts"));
+
 const folder = mkdtempSync(join(tmpdir(), "serf-unit-"));
 let calls = 0;
 const engine = createServer((socket) => {

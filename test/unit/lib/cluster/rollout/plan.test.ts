@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, test, vi } from "vitest";
-import { leaveQueueOf, planGraph } from "../../../../../lib/cluster/rollout/plan.ts";
+import { leaveInputOf } from "../../../../../lib/cluster/rollout/leaveOrder.ts";
+import { planGraph } from "../../../../../lib/cluster/rollout/plan.ts";
 import { watchedCluster } from "../../../../../lib/cluster/rollout/watch.ts";
 import { simulate } from "../../../../../lib/cluster/rollout/simulate.ts";
 import { Generations } from "../../../../../lib/cluster/observe/generations.ts";
@@ -205,11 +206,9 @@ test("a rolling change counts the members on a removed engine", () => {
 test("with a limit joiners leave in queues, and those that had a queue keep it without the limit", () => {
   const queues = (maxUnavailable: string, recorded: readonly string[] = []) => {
     const input = inputOf({ joiners: "3", maxUnavailable });
-    const generations = new Generations({ ...nothing, gracefulLeaves: new Set(recorded) });
-    const nameOf = (resource: string) => `shop-${resource}`;
-    return input.agents.joiners.map((joiner, index) =>
-      leaveQueueOf({ ...input, generations, nameOf }, { ...joiner, id: nameOf(joiner.id) }, index),
-    );
+    const recordedCommands = new Set(recorded.map((joiner) => `${joiner}-departure`));
+    const context = { ...input, labels: input.owner.labels, recordedCommands };
+    return input.agents.joiners.map((joiner, index) => leaveInputOf(context, joiner, index)?.turn);
   };
   expect(queues("all")).toEqual([undefined, undefined, undefined]);
   expect(queues("1")).toEqual([0, 0, 0]);

@@ -1,7 +1,7 @@
 import { setTimeout } from "node:timers/promises";
 import { beforeEach, expect, test, vi } from "vitest";
 import { prepareDestroy } from "../../../../../lib/apps/teardown.ts";
-import { leaveInQueue } from "../../../../../lib/cluster/rollout/leaveQueue.ts";
+import { leaveInQueue } from "../../../../../lib/cluster/rollout/leave.ts";
 import {
   removeAllAgents,
   removeAgentsUsingVolume,

@@ -1,7 +1,7 @@
 // The steps that a plain `pulumi destroy` runs must touch only what their own state has.
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { prepareMember } from "../../../../../lib/cluster/containers/preparation.ts";
-import { leaveInQueue } from "../../../../../lib/cluster/rollout/leaveQueue.ts";
+import { leaveInQueue } from "../../../../../lib/cluster/rollout/leave.ts";
 import {
   refuseBlockingContainers,
   removeAgentsUsingVolume,

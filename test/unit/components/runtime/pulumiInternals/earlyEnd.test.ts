@@ -1,7 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 
-const module = new URL("../../../../components/runtime/programEnd.ts", import.meta.url).href;
+const module = new URL("../../../../../components/runtime/pulumiInternals.ts", import.meta.url)
+  .href;
 
 /** Runs a program with two clusters, of which one has finished its change. */
 function run(code: string) {

@@ -1,54 +1,49 @@
-/** Derives from the plan how each member is created and replaced, so that the components do not depend on the plan. */
+/** The command that runs right before a joiner's container is created, to prepare its volumes and free its ports. */
 import type * as pulumi from "@pulumi/pulumi";
 import { type AgentContainer, agentVolumeOf } from "../../lib/cluster/containers/description.ts";
-import { recordedPortsOf } from "../../lib/cluster/containers/ports.ts";
 import type {
   MemberFiles,
   MemberPreparationInput,
 } from "../../lib/cluster/containers/preparation.ts";
-import { secretFilesOf } from "../../lib/cluster/containers/userContainer.ts";
 import type { PlannedVolume } from "../../lib/cluster/data/volumes.ts";
 import { digestsOf } from "../../lib/cluster/files/volumeFiles.ts";
 import { type PlannedMember, specOf } from "../../lib/cluster/plan/agents.ts";
-import { handoverOf } from "../../lib/cluster/rollout/leaveOrder.ts";
-import { isSeedLast } from "../../lib/cluster/rollout/plan.ts";
+import { engineNamed } from "../../lib/docker/engine.ts";
 import type { Mount } from "../../lib/docker/mounts.ts";
+import { storedVariables } from "../../lib/docker/storedEngines.ts";
 import { generationLabel, groupLabel, originLabels, pathLabel } from "../../lib/naming/labels.ts";
 import { preparationName } from "../../lib/naming/names.ts";
 import type { StackPlan } from "../planning/model/stackPlan.ts";
 import { imageVolume } from "../../lib/naming/volumes.ts";
-import { fromImageMounts, type ImageMounts, volumesOf } from "./dataVolumes.ts";
-import type { MemberLifecycle } from "./member.ts";
+import { runScript } from "../runtime/runScript.ts";
+import type { ClusterBase } from "./clusterBase.ts";
+import { fromImageMounts, volumesOf } from "./dataVolumes.ts";
 
-/** @param volumes the volumes of all workloads, by their names on the engine. */
-export function memberLifecycle(
-  plan: StackPlan,
-  member: PlannedMember,
-  volumes: ReadonlyMap<string, pulumi.Resource>,
-  imageMounts: ImageMounts,
-): MemberLifecycle {
-  const { generations, change, groupContainers, settings } = plan;
-  const { name, container } = member;
-  const { recorded } = generations;
-  const generation = generations.ofContainer(name);
-  const isReplaced = generations.isReplaced(name, specOf(container));
-  const dataVolumes = volumesOf(plan, member);
-  return {
-    generation,
-    recordedId: recorded.containerIds.get(name),
-    recordedPorts: isReplaced ? [] : recordedPortsOf(generations, name),
-    secretFiles: container.workload && secretFilesOf(container.workload, settings.secrets),
-    slot: change.addMember(member),
-    upstream:
-      container.workload && groupContainers.on({ name: member.engine }, container.workload.after),
-    isReplacedLast: member.group === "seed" && isSeedLast(plan, member),
-    imageMounts,
-    preparation: needsPreparation(plan, member)
-      ? fromImageMounts(imageMounts, (mounts) => preparationOf(plan, member, dataVolumes, mounts))
-      : undefined,
-    handover: handoverOf(container.workload, settings),
-    volumes: dataVolumes.map(({ name }) => volumes.get(name)!),
-  };
+/**
+ * @param config the command that writes the joiner's configuration.
+ * @returns no resource if there is nothing to prepare.
+ */
+export function declarePreparation(
+  base: ClusterBase,
+  joiner: PlannedMember,
+  config: pulumi.Resource,
+  parent: pulumi.Resource,
+): pulumi.Resource[] {
+  const { plan } = base;
+  if (!needsPreparation(plan, joiner)) return [];
+  const engine = engineNamed(base.engines, joiner.engine);
+  const dataVolumes = volumesOf(plan, joiner);
+  const preparation = fromImageMounts(base.imageMounts.get(joiner.name) ?? [], (mounts) =>
+    preparationOf(plan, joiner, dataVolumes, mounts),
+  );
+  // It may stop the member, or the container that has its volumes or ports.
+  const input = plan.change.slotOf(joiner.name).ready.then(() => preparation);
+  const run = { create: "memberPreparation", input, environment: storedVariables(engine) };
+  const volumes = dataVolumes.map(({ name }) => base.volumes.get(name)!);
+  const dependsOn = plan.groupContainers
+    .on(engine, joiner.container.workload?.after ?? [])
+    .then((upstream) => [config, ...volumes, ...upstream]);
+  return [runScript(preparationName(joiner.id), run, { parent, dependsOn })];
 }
 
 /** Every workload has the command, which creates the volume of its agent. */

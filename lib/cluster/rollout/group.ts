@@ -1,0 +1,58 @@
+/** Which members of one group may go next. `schedule.ts` weighs the groups against each other. */
+import type { GraphGroup } from "./graph.ts";
+import type { ScheduledMember } from "./member.ts";
+
+export interface Group extends Omit<GraphGroup, "members"> {
+  readonly members: readonly ScheduledMember[];
+  readonly permits: number;
+  readonly settleTime: number;
+}
+
+export const isWaiting = ({ phase }: ScheduledMember): boolean => phase === "waiting";
+export const isUnready = (member: ScheduledMember): boolean =>
+  isWaiting(member) && member.health === "unready";
+
+/**
+ * The next members that run but are not ready. If more are down than the group has permits, the cause may be temporary, or
+ * a member may be starting, so they first get time to recover.
+ */
+export function repairsOf(
+  { members, permits, hasWorkload, settleTime }: Group,
+  now: number,
+): ScheduledMember[] {
+  if (permits === Infinity) return [];
+  const down = members.filter(({ isDown }) => isDown);
+  const hasSettled = (member: ScheduledMember) =>
+    member.phase !== "changing" && member.downTime(now) > settleTime;
+  const mayGo = !hasWorkload || down.length <= permits || down.every(hasSettled);
+  return mayGo ? members.filter(isUnready).sort(byPriority).slice(0, permits) : [];
+}
+
+/** The next members as far as their own group is concerned. Members that serve together go only while all of them are up. */
+export function candidatesOf(group: Group, now: number): ScheduledMember[] {
+  const { members, permits, hasWorkload, isSerial } = group;
+  const waiting = members.filter((member) => isWaiting(member) && member.health !== "paused");
+  if (permits === Infinity) return waiting;
+  const isWhole = !members.some(({ isDown }) => isDown);
+  if ((hasWorkload || isSerial) && !isWhole && !isToBlame(group, now)) return [];
+  // A member that has just restarted goes first. If Pulumi leaves it as it is, it already has the wanted version, which
+  // may be what crashes it. It then counts as down, and that version reaches no further member.
+  const recovering = waiting.filter(({ health }) => health === "recovering");
+  return (recovering.length > 0 ? recovering : waiting).sort(byPriority).slice(0, permits);
+}
+
+/** Whether the user is reverting a bad version that runs on at most half of the group, and that has made the other members fail. */
+function isToBlame({ members, isReverted = false }: Group, now: number): boolean {
+  const others = members.filter((member) => !isWaiting(member));
+  return (
+    isReverted &&
+    others.length * 2 >= members.length &&
+    others.every((other) => other.isDown && other.isOverdue(now))
+  );
+}
+
+/** The expected members come first in their stage, so that those which Pulumi leaves as they are do not shorten a step. */
+export function byPriority(a: ScheduledMember, b: ScheduledMember): number {
+  const rankOf = ({ planned }: ScheduledMember) => (planned.isExpected ? 0 : 1);
+  return a.group.stage - b.group.stage || rankOf(a) - rankOf(b);
+}

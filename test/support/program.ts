@@ -1,0 +1,21 @@
+/** The program of the tests: index.ts as it is shipped. Users edit that file, and test/unit/index.design.test.ts checks it. */
+import { appsLayer } from "../../components/apps/appsLayer.ts";
+import { declareBase } from "../../components/cluster/base.ts";
+import { declareImages } from "../../components/cluster/images.ts";
+import { Joiners } from "../../components/cluster/joiners.ts";
+import { joinHost } from "../../components/cluster/joinHost.ts";
+import { Seed } from "../../components/cluster/seed.ts";
+import { stackProgram } from "../../components/program.ts";
+
+export default stackProgram(appsLayer, (plan) => {
+  const images = declareImages(plan);
+  const image = images.memberImage;
+  const base = declareBase(plan, images); // network, volumes and keys
+  const count = plan.settings.joiners;
+
+  const seed = new Seed("seed", { image, base });
+  const joiners = new Joiners("joiners", { image, base, count, joinAddress: seed.ip });
+  const host = joinHost("host", { base, joinAddress: seed.endpoint, after: joiners }); // a command resource
+
+  return { base, seed, joiners, host, outputs: {} };
+});
