@@ -47,14 +47,7 @@ export function remoteEngineReason(
   return isHere ? undefined : "runs in another network namespace";
 }
 
-interface EngineDetails {
-  readonly facts: EngineInfo;
-  /** Milliseconds by which the engine's clock is ahead of this machine's. */
-  readonly clockOffset: number;
-  readonly interfaces: string[];
-}
-
-const detailsByClient = new WeakMap<EngineClient, Promise<EngineDetails>>();
+const detailsByClient = new WeakMap<EngineClient, ReturnType<typeof fetchDetails>>();
 
 /** Information about the engine's host, cached per engine. Throws like {@link EngineClient.request}. */
 export async function engineInfo(engine: Engine): Promise<EngineInfo> {
@@ -67,13 +60,13 @@ export async function engineTime(engine: Engine): Promise<number> {
   return Date.now() + clockOffset;
 }
 
-function cachedDetails(engine: Engine): Promise<EngineDetails> {
+function cachedDetails(engine: Engine) {
   const details = detailsByClient.get(engine.client) ?? fetchDetails(engine);
   detailsByClient.set(engine.client, details);
   return details;
 }
 
-async function fetchDetails(engine: Engine): Promise<EngineDetails> {
+async function fetchDetails(engine: Engine) {
   const interfacesBefore = readInterfaces();
   const filters = query({ filters: { driver: ["bridge"] } });
   const get = (path: string) => engine.client.request({ method: "GET", path, timeout: 6000 });
@@ -95,6 +88,7 @@ async function fetchDetails(engine: Engine): Promise<EngineDetails> {
       ({ Id, Options }) => Options?.["com.docker.network.bridge.name"] ?? `br-${Id.slice(0, 12)}`,
     ),
   };
+  // Milliseconds by which the engine's clock is ahead of this machine's.
   const clockOffset = Date.parse(info.SystemTime) - Date.now();
   // Networks can be created or removed during the requests.
   return { facts, clockOffset, interfaces: [...interfacesBefore, ...readInterfaces()] };

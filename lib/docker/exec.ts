@@ -40,12 +40,8 @@ export async function executeUntil(
   timeout: number,
 ): Promise<"succeeded" | "stopped" | "running"> {
   const what = `${program.Cmd.join(" ")} in ${container}`;
-  const { id, start } = await createExec(
-    engine,
-    container,
-    { ...program, AttachStdin: true },
-    stopTime,
-  );
+  const options = { ...program, AttachStdin: true };
+  const { id, start } = await createExec(engine, container, options, stopTime);
   const output = outputCollector(2 ** 16);
   const socket = (await engine.client.upgrade(start)).on("data", output.add);
   const ended = finished(socket, { writable: false }).catch((error: unknown) => {
@@ -128,12 +124,8 @@ export async function containerStream(
   command: readonly string[],
   timeout = 10_000,
 ): Promise<Duplex> {
-  const { start } = await createExec(
-    engine,
-    container,
-    { Cmd: command, AttachStdin: true },
-    timeout,
-  );
+  const options = { Cmd: command, AttachStdin: true };
+  const { start } = await createExec(engine, container, options, timeout);
   const socket = await engine.client.upgrade(start);
   socket.unref();
   const stream = new Duplex({

@@ -89,11 +89,7 @@ async function readLog(
   engine: Engine,
   source: string,
   mask: Mask,
-  {
-    lines,
-    since = 0,
-    timeout = 30_000,
-  }: Readonly<{ lines: number; since?: number; timeout?: number }>,
+  { lines, since = 0, timeout = 30_000 }: { lines: number; since?: number; timeout?: number },
 ): Promise<string> {
   const range = { tail: String(lines), ...(since > 0 && { since: (since / 1000).toFixed(3) }) };
   const path = `${source}/logs?${query({ stdout: "1", stderr: "1", ...range })}`;

@@ -23,33 +23,9 @@ export interface SwarmObject {
 }
 
 /** A task, in the shape of its container. The Serf member has the name of that container. */
-export interface SwarmTask {
-  /** The manager that lists the task. */
-  readonly engine: Engine;
-  readonly id: string;
-  readonly name: string;
-  readonly isRunning: boolean;
-  readonly state: string;
-  readonly labels: FoundLabels;
-  readonly address: string | undefined;
-  readonly published: never[];
-  readonly service: string;
-  readonly slot: string;
-  readonly node: SwarmNode | undefined;
-  readonly isWanted: boolean;
-  readonly error: string | undefined;
-  readonly since: string;
-}
+export type SwarmTask = Readonly<ReturnType<typeof taskFrom>>;
 
-export interface SwarmNode {
-  readonly id: string;
-  readonly name: string;
-  /** The labels set with `docker node update --label-add`. */
-  readonly labels: FoundLabels;
-  /** Whether the node accepts tasks: `active`, `pause` or `drain`. */
-  readonly availability: string;
-  readonly state: string;
-}
+export type SwarmNode = Readonly<Awaited<ReturnType<typeof listNodes>>[number]>;
 
 /** A stack's services and tasks, and all nodes of the Swarm. */
 export interface Swarm {
@@ -119,16 +95,12 @@ export async function scaleService(
     readonly Spec: { readonly Mode: { readonly Replicated?: { readonly Replicas?: number } } };
   };
   if (Spec.Mode.Replicated?.Replicas === replicas) return;
-  const parameters = { version: String(Version.Index), registryAuthFrom: "spec" };
+  const parameters = query({ version: Version.Index, registryAuthFrom: "spec" });
   const body = { ...Spec, Mode: { Replicated: { Replicas: replicas } } };
-  await engine.client.request({
-    method: "POST",
-    path: `${path}/update?${query(parameters)}`,
-    body,
-  });
+  await engine.client.request({ method: "POST", path: `${path}/update?${parameters}`, body });
 }
 
-export async function listNodes(engine: Engine): Promise<SwarmNode[]> {
+export async function listNodes(engine: Engine) {
   const listed = (await list(engine, "/nodes")) as {
     readonly ID: string;
     readonly Spec: { readonly Availability: string; readonly Labels?: FoundLabels | null };
@@ -138,7 +110,9 @@ export async function listNodes(engine: Engine): Promise<SwarmNode[]> {
   return listed.map(({ ID, Spec, Description, Status }) => ({
     id: ID,
     name: Description.Hostname,
+    /** The labels set with `docker node update --label-add`. */
     labels: Spec.Labels ?? {},
+    /** Whether the node accepts tasks: `active`, `pause` or `drain`. */
     availability: Spec.Availability,
     state: Status.State,
   }));
@@ -177,21 +151,19 @@ export function taskFrom(
   services: readonly SwarmObject[],
   nodes: readonly SwarmNode[],
   network: string,
-): SwarmTask {
+) {
   const { ID: id, ServiceID: service, NodeID, Status, NetworksAttachments } = task;
   const attachment = (NetworksAttachments ?? []).find(
     ({ Network }) => Network.Spec.Name === network,
   );
+  const serviceName = services.find((candidate) => candidate.id === service)?.name ?? service;
   // Swarm gives a task of a global service, which has no slot, its node's ID instead.
   const slot = String(task.Slot ?? NodeID);
   return {
+    /** The manager that lists the task. */
     engine,
     id,
-    name: taskName(
-      services.find((candidate) => candidate.id === service)?.name ?? service,
-      slot,
-      id,
-    ),
+    name: taskName(serviceName, slot, id),
     isRunning: Status.State === "running",
     state: Status.State,
     labels: task.Spec.ContainerSpec?.Labels ?? {},

@@ -1,7 +1,7 @@
 /** Recognizes engines that have Docker's API, but cannot run the members; see docs/reference/limits.md#docker-engines. */
 import { UserError } from "../system/errors.ts";
 import { run } from "../system/run.ts";
-import { EngineError } from "./api.ts";
+import { ignoreEngineError } from "./api.ts";
 import { describeChoice, type Engine } from "./engine.ts";
 import { engineInfo } from "./engineInfo.ts";
 
@@ -26,13 +26,9 @@ export async function refuseUnsupported(engine: Engine): Promise<void> {
  * @throws UserError if the engine is Podman.
  */
 export async function refusePodman(engine: Engine): Promise<void> {
-  const headers = (await engine.client
-    .request({ method: "HEAD", path: "/_ping", timeout: 6000 })
-    .catch((error: unknown) => {
-      if (!(error instanceof EngineError)) throw error;
-      return {};
-    })) as object;
-  if ("libpod-api-version" in headers)
+  const ping = engine.client.request({ method: "HEAD", path: "/_ping", timeout: 6000 });
+  const headers = (await ping.catch(ignoreEngineError)) as object | undefined;
+  if (headers && "libpod-api-version" in headers)
     throw new UserError(`${describeChoice(engine)}, but Podman answers there, ${unsupported}`);
 }
 

@@ -55,11 +55,7 @@ export function coordinateFrom(body: unknown): Coordinate | undefined {
   const { Ok: isKnown, Coord: coordinate } = fields(body, "a coordinate");
   if (isKnown !== true) return undefined;
   const { Vec, Height, Adjustment } = fields(coordinate, "a coordinate");
-  return {
-    place: Vec as number[],
-    height: Number(Height),
-    adjustment: Number(Adjustment),
-  };
+  return { place: Vec as number[], height: Number(Height), adjustment: Number(Adjustment) };
 }
 
 /**
@@ -79,31 +75,34 @@ export function roundTrip(first: Coordinate, second: Coordinate): number {
 /** A command that all members carry out on a gossip key. */
 export type KeyCommand = "install-key" | "use-key" | "remove-key";
 
-export interface KeyList {
-  readonly members: number;
-  readonly answered: number;
-  /** The members that failed, with their error messages. */
-  readonly failures: { readonly member: string; readonly error: string }[];
-  /** The number of members that have a key, by key; empty unless the keys were listed. */
-  readonly keys: Map<string, number>;
-}
+export type KeyList = Readonly<ReturnType<typeof keyListFrom>>;
 
-export function keyListFrom(body: unknown): KeyList {
+export function keyListFrom(body: unknown) {
   const { NumNodes, NumResp, Messages, Keys } = fields(body, "a list of keys");
   const replies = Object.entries((Messages ?? {}) as Fields);
   const results = replies.map(([member, message]) => ({ member, error: text(message) }));
   return {
     members: Number(NumNodes),
     answered: Number(NumResp),
+    /** The members that failed, with their error messages. */
     failures: results.filter(({ error }) => error !== ""),
+    /** The number of members that have a key, by key; empty unless the keys were listed. */
     keys: new Map(Object.entries((Keys ?? {}) as Readonly<Record<string, number>>)),
   };
 }
 
 export type SerfEvent = MemberEvent | PayloadEvent;
 
+const memberEventTypes = [
+  "member-join",
+  "member-leave",
+  "member-failed",
+  "member-update",
+  "member-reap",
+] as const;
+
 interface MemberEvent {
-  readonly type: "member-join" | "member-leave" | "member-failed" | "member-update" | "member-reap";
+  readonly type: (typeof memberEventTypes)[number];
   readonly members: Member[];
   readonly name?: never;
   readonly payload?: never;
@@ -119,26 +118,11 @@ interface PayloadEvent {
 }
 
 export function eventFrom(record: unknown): SerfEvent {
-  const event = fields(record, "an event");
-  const type = text(event["Event"]);
-  switch (type) {
-    case "member-join":
-    case "member-leave":
-    case "member-failed":
-    case "member-update":
-    case "member-reap":
-      return { type, members: memberList(event["Members"]) };
-    case "user":
-    case "query":
-      return {
-        type,
-        name: text(event["Name"]),
-        payload: bytes(event["Payload"]),
-        lamport: Number(event["LTime"]),
-      };
-    default:
-      throw new TypeError(`an event has the unknown type "${type}"`);
-  }
+  const { Event, Members, Name, Payload, LTime } = fields(record, "an event");
+  const type = oneOf([...memberEventTypes, "user", "query"], Event, "an event");
+  return type === "user" || type === "query"
+    ? { type, name: text(Name), payload: bytes(Payload), lamport: Number(LTime) }
+    : { type, members: memberList(Members) };
 }
 
 export interface Query {
@@ -152,26 +136,18 @@ export interface Query {
   readonly timeout?: number | undefined;
 }
 
-export interface QueryRecord {
-  /** `ack`: a member has received the query; `response`: a member responds; `done`: Serf has stopped waiting. */
-  readonly type: "ack" | "response" | "done";
-  /** The member's name; empty for `done`. */
-  readonly from: string;
-  readonly payload: Uint8Array;
-}
-
-export function queryRecordFrom(record: unknown): QueryRecord {
+export function queryRecordFrom(record: unknown) {
   const { Type, From, Payload } = fields(record, "a query's record");
-  const type = text(Type);
-  if (type !== "ack" && type !== "response" && type !== "done") {
-    throw new TypeError(`a record of a query has the unknown type "${type}"`);
-  }
   return {
-    type,
+    /** `ack`: a member has received the query; `response`: a member responds; `done`: Serf has stopped waiting. */
+    type: oneOf(["ack", "response", "done"], Type, "a record of a query"),
+    /** The member's name; empty for `done`. */
     from: text(From),
     payload: bytes(Payload),
   };
 }
+
+export type QueryRecord = Readonly<ReturnType<typeof queryRecordFrom>>;
 
 /** Formats an address of 4 or 16 bytes; Go stores IPv4 addresses in either form. Empty for other lengths. */
 export function addressFrom(address: Uint8Array): string {
@@ -200,6 +176,16 @@ function memberList(list: unknown): Member[] {
 function fields(value: unknown, what: string): Fields {
   if (typeof value === "object" && value !== null && !Array.isArray(value)) return value as Fields;
   throw new TypeError(`${what} was expected, but received ${JSON.stringify(value)}`);
+}
+
+function oneOf<const Type extends string>(
+  types: readonly Type[],
+  value: unknown,
+  what: string,
+): Type {
+  const type = types.find((known) => known === text(value));
+  if (type === undefined) throw new TypeError(`${what} has the unknown type "${text(value)}"`);
+  return type;
 }
 
 /** A copy, because the decoder returns a view of its buffer. Go encodes a nil slice as null. */

@@ -10,34 +10,23 @@ import type { AgentOptions } from "./config.ts";
 import { openRotatingLog } from "./rotatingLog.ts";
 import { stopGrace, type StopMode } from "./stop.ts";
 
-export interface AgentFiles {
-  readonly dir: string;
-  readonly binary: string;
-  /** Serf's command line for users, with the RPC token. */
-  readonly client: string;
-  readonly token: string;
-  readonly keyring: string;
-  /** Has the member's own tags too. */
-  readonly config: string;
-  /** The tags that belong to the stack. */
-  readonly declaredTags: string;
-  readonly log: string;
-  readonly snapshot: string;
-  /** Identifies the agent's process. */
-  readonly process: string;
-}
+export type AgentFiles = Readonly<ReturnType<typeof agentFiles>>;
 
-export function agentFiles(dir: string): AgentFiles {
+export function agentFiles(dir: string) {
   return {
     dir,
     binary: join(dir, "serf-binary"),
+    /** Serf's command line for users, with the RPC token. */
     client: join(dir, "serf"),
     token: join(dir, "rpc-token"),
     keyring: join(dir, "keyring"),
+    /** Has the member's own tags too. */
     config: join(dir, "agent.json"),
+    /** The tags that belong to the stack. */
     declaredTags: join(dir, "declared-tags.json"),
     log: join(dir, "agent.log"),
     snapshot: join(dir, "snapshot"),
+    /** Identifies the agent's process. */
     process: join(dir, "process.json"),
   };
 }

@@ -49,12 +49,8 @@ export async function checkKeyChange(
     return { agents: names, refusal: cutOffError(leader.members, names, named) };
   const agents = [...new Set([leader.name, ...names.filter((name) => !lockedOut.includes(name))])];
   if (isDeepStrictEqual(leader.keys, [key])) return { agents };
-  const refusal = await sharedClusterRefusal(
-    key,
-    leader,
-    otherMembers(leader.members, named),
-    peers,
-  );
+  const others = otherMembers(leader.members, named);
+  const refusal = await sharedClusterRefusal(key, leader, others, peers);
   return { agents, refusal: refusal ?? cutOffError(leader.members, agents, named) };
 }
 

@@ -150,12 +150,8 @@ async function sendToAll(
     // Serf counts the members that it considers alive, so a member that has failed since then would not be counted.
     const { members: alive, answered, failures } = await rpc.changeKeys(command, key, required);
     const members = Math.max(alive, required);
-    return {
-      members,
-      answered,
-      failures,
-      isComplete: answered >= members && failures.length === 0,
-    };
+    const isComplete = answered >= members && failures.length === 0;
+    return { members, answered, failures, isComplete };
   };
   const { members, answered, failures, isComplete } = await poll(send, {
     until: ({ isComplete }) => isComplete,

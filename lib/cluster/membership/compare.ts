@@ -108,10 +108,8 @@ export async function joinMissing(
   expected: readonly ExpectedMember[],
 ): Promise<void> {
   const names = new Set(missingFrom(state).map(({ name }) => name));
-  await joinFew(
-    state.view,
-    expected.filter(({ name }) => names.has(name)),
-  );
+  const missing = expected.filter(({ name }) => names.has(name));
+  await joinFew(state.view, missing);
 }
 
 /**
@@ -141,11 +139,8 @@ export async function expelContainers(
 ): Promise<void> {
   const unexpected = differences.filter(({ problem }) => problem === "unexpected");
   if (unexpected.length === 0) return;
-  for (const { id, name, addresses = {} } of await foreignContainersOnNetwork(
-    engine,
-    network,
-    labels,
-  )) {
+  const foreign = await foreignContainersOnNetwork(engine, network, labels);
+  for (const { id, name, addresses = {} } of foreign) {
     const member = unexpected.find(({ address }) => address === addresses[network]);
     if (member === undefined) continue;
     await disconnect(engine, id, network);

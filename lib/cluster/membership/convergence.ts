@@ -1,6 +1,6 @@
 /** The convergence check for members in containers: an `up` finishes when they have formed a cluster. */
 import type { Engine, Engines } from "../../docker/engine.ts";
-import type { FoundContainer } from "../../docker/found.ts";
+import { runningAgentContainers } from "../../docker/found.ts";
 import type { NamedEngine } from "../../docker/host.ts";
 import { enginesFrom, type Stored } from "../../docker/storedEngines.ts";
 import { assignment, byUsage } from "../../output/advice.ts";
@@ -10,12 +10,7 @@ import type { Labels } from "../../naming/labels.ts";
 import type { ExpectedMember, Member } from "../../serf/members.ts";
 import { agentIn } from "../../serf/stackAgent.ts";
 import type { Profile } from "../../serf/start.ts";
-import {
-  agentContainers,
-  agentContainersOn,
-  logsOfExited,
-  reloadAgent,
-} from "../containers/lifecycle.ts";
+import { agentContainersOn, logsOfExited, reloadAgent } from "../containers/lifecycle.ts";
 import { awaitWorkloads, hasWorkload, type ReadyTimeouts } from "../containers/readiness.ts";
 import {
   adviceOnUnexpected,
@@ -102,7 +97,7 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
   // The first connection to an agent is the slowest, so it is opened in the background.
   for (const view of views) void withAgent(view, () => Promise.resolve()).catch(() => undefined);
   const previousHost = formerHostDir === undefined ? [] : [agentIn(engines[0], formerHostDir)];
-  const agents = await agentsOf(input);
+  const agents = await agentContainersOn(engines, input.labels);
   const isExpected = (name: string) => expected.some((member) => member.name === name);
   const presentNames = [...agents, ...previousHost].map(({ name }) => name);
   const undeclared = [...presentNames, ...leaving].filter((name) => !isExpected(name));
@@ -158,16 +153,12 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
   return state.members.filter(({ status }) => status === "alive").map(asListed);
 }
 
-async function agentsOf({ engines, labels }: ConvergenceInput): Promise<FoundContainer[]> {
-  return await agentContainersOn(engines, labels);
-}
-
 /**
  * The expected members that are running. An agent that is asked to join a stopped member keeps trying for seconds, and
  * joins no other member meanwhile, even in the next `up`.
  */
 async function runningMembers(input: ConvergenceInput): Promise<ExpectedMember[]> {
-  const running = (await agentsOf(input)).filter(({ isRunning }) => isRunning);
+  const running = runningAgentContainers(await agentContainersOn(input.engines, input.labels));
   // A host agent process has no container.
   const processes = input.views.filter(({ kind }) => kind === "host");
   const names = new Set([...running, ...processes].map(({ name }) => name));
@@ -175,12 +166,11 @@ async function runningMembers(input: ConvergenceInput): Promise<ExpectedMember[]
 }
 
 /** The given views, and those of all other members in the stack's containers. */
-async function allViews(input: ConvergenceInput): Promise<View[]> {
-  const { expected, views } = input;
+async function allViews({ expected, views, engines, labels }: ConvergenceInput): Promise<View[]> {
   const otherNames = new Set(expected.map(({ name }) => name));
   for (const { name } of views) otherNames.delete(name);
-  const containers = (await agentsOf(input)).filter(({ name }) => otherNames.has(name));
-  return [...views, ...containers.map(containerView)];
+  const agents = await agentContainersOn(engines, labels);
+  return [...views, ...agents.filter(({ name }) => otherNames.has(name)).map(containerView)];
 }
 
 /** Joins members that have not found each other, reloads members with wrong tags, and expels foreign containers. */
@@ -196,14 +186,10 @@ async function repair(input: ConvergenceInput, states: readonly ViewState[]): Pr
     if (view.kind !== "host" || !mistagged.includes(view.name)) continue;
     await reloadHostAgent(view).catch(() => undefined);
   }
+  const containers = mistagged.length === 0 ? [] : await agentContainersOn(engines, labels);
+  await Promise.all(containers.filter(({ name }) => mistagged.includes(name)).map(reloadAgent));
   const differences = states.flatMap(({ differences }) => differences);
-  await Promise.all(
-    engines.map(async (engine) => {
-      const containers = mistagged.length === 0 ? [] : await agentContainers(engine, labels);
-      await Promise.all(containers.filter(({ name }) => mistagged.includes(name)).map(reloadAgent));
-      await expelContainers(engine, differences, network, labels);
-    }),
-  );
+  await Promise.all(engines.map((engine) => expelContainers(engine, differences, network, labels)));
 }
 
 /** A table of what each view is missing, and what to do about it. */

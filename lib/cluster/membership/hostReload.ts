@@ -12,11 +12,9 @@ type Config = Pick<ReloadableConfig, "tags">;
 export async function reloadHostAgent(view: HostView, config?: string): Promise<void> {
   const files = agentFiles(view.dir);
   const previous = JSON.parse(await readFile(files.config, "utf8")) as Config;
-  // Without that file, the configuration has only declared tags.
-  const previouslyDeclared = await readFile(files.declaredTags, "utf8").then(
-    (text) => JSON.parse(text) as Config["tags"],
-    () => previous.tags,
-  );
+  const previouslyDeclared = JSON.parse(
+    await readFile(files.declaredTags, "utf8"),
+  ) as Config["tags"];
   const next =
     config === undefined
       ? { ...previous, tags: previouslyDeclared }

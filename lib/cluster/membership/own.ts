@@ -11,6 +11,7 @@ import { withoutGuests } from "../../serf/guests.ts";
 import type { ListedMember, Member } from "../../serf/members.ts";
 import { readRunningAgent } from "../../serf/process.ts";
 import { nodeNameIn } from "../../serf/start.ts";
+import type { HostView } from "./views.ts";
 
 /** An agent of the stack. */
 export interface NamedAgent {
@@ -27,13 +28,7 @@ export function namedAgent({ name, labels }: Pick<FoundContainer, "name" | "labe
 }
 
 /** The host agent, if it is running as a process from this folder. */
-export function hostProcessIn({
-  name,
-  dir,
-}: {
-  readonly name: string;
-  readonly dir: string;
-}): NamedAgent[] {
+export function hostProcessIn({ name, dir }: Pick<HostView, "name" | "dir">): NamedAgent[] {
   const agent = readRunningAgent(dir);
   return agent === undefined ? [] : [{ name, memberName: nodeNameIn(agent.args) || name }];
 }

@@ -41,11 +41,8 @@ export async function checkReachability(
       const kind = suspectedDefect(peer, seed.address);
       const defect = kind && (await findProxyDefect(engine, kind));
       if (!defect) return peer;
-      return {
-        ...peer,
-        cause: defect.text,
-        ...(!defect.isCertain && { isCauseUncertain: true as const }),
-      };
+      const doubt = !defect.isCertain && { isCauseUncertain: true as const };
+      return { ...peer, cause: defect.text, ...doubt };
     }),
   );
 }

@@ -89,9 +89,7 @@ async function getConnection(view: View, timeout?: number): Promise<SerfRpc> {
 
 async function connect(view: View, timeout?: number): Promise<SerfRpc> {
   const { name } = view;
-  if (view.kind === "container") {
-    return await openInContainer(view.engine, name, { timeout });
-  }
+  if (view.kind === "container") return await openInContainer(view.engine, name, { timeout });
   const token = await readFile(agentFiles(view.dir).token, "utf8");
   return await SerfRpc.open(connectToHostAgent(view.rpcPort), { name, token, timeout });
 }

@@ -85,13 +85,8 @@ export function statesOfObjects({ containers, networks, volumes, images, swarm }
 }
 
 /** One line per object, for messages. */
-export function describeObjects({
-  containers,
-  networks,
-  volumes,
-  images,
-  swarm,
-}: DockerObjects): string[] {
+export function describeObjects(objects: DockerObjects): string[] {
+  const { containers, networks, volumes, images, swarm } = objects;
   return [
     ...swarm.map(({ kind, name }) => `${kind} ${name}`),
     ...containers.map(({ name, isRunning }) => `container ${name}${isRunning ? "" : ", stopped"}`),
@@ -156,17 +151,13 @@ export interface FoundState {
 /** Describes a stack and its owner, as part of a sentence: `the stack dev of anna, created …, with its state in …`. */
 export function describeOwner(stack: string, { owner, backend, since }: FoundState): string {
   const lengthToMinute = "2026-12-31T23:59".length;
-  return [
+  const time = since && new Date(since).toISOString().slice(0, lengthToMinute).replace("T", " ");
+  const parts = [
     `the stack ${stack}${owner === undefined ? "" : ` of ${owner}`}`,
-    ...(since === undefined
-      ? []
-      : [
-          `created ${new Date(since).toISOString().slice(0, lengthToMinute).replace("T", " ")} UTC`,
-        ]),
+    ...(time ? [`created ${time} UTC`] : []),
     ...(backend === undefined ? [] : [`with its state in ${backendAddress(backend)}`]),
-  ]
-    .map(onOneLine)
-    .join(", ");
+  ];
+  return parts.map(onOneLine).join(", ");
 }
 
 // The volumes of apps and workloads. Their data outlives the group and the stack, until somebody removes it by name.
@@ -203,11 +194,8 @@ export function keptVolumeNotes(volumes: readonly FoundVolume[]): string[] {
   return [...byEngineAndStack.values()].map((kept) => {
     const names = kept.map(({ name }) => name);
     const { engine, labels } = kept[0]!;
-    const client = [
-      "docker",
-      ...(engine.source === undefined ? [] : clientArguments(engine.address)),
-    ];
-    const command = [...client, "volume", "rm", ...names].join(" ");
+    const options = engine.source === undefined ? [] : clientArguments(engine.address);
+    const command = ["docker", ...options, "volume", "rm", ...names].join(" ");
     return (
       `Stack ${labels[stackLabel]!} keeps data in the ${names.length === 1 ? "volume" : "volumes"} ${names.join(", ")}, for ` +
       `groups that start again. \`${command}\` deletes that data permanently.`

@@ -1,5 +1,4 @@
 /** Preflight checks for a stack whose members are, or have been, part of a cluster across machines. */
-import { networkInterfaces } from "node:os";
 import { type FoundContainer, runningAgentContainers } from "../../docker/found.ts";
 import { assignment, destroyCommand } from "../../output/advice.ts";
 import { gossipPortLabel } from "../../naming/labels.ts";
@@ -13,7 +12,7 @@ import { checkKeyChange } from "../keys/keyChange.ts";
 import { agentDrift, type ObservedCluster } from "../observe/observedCluster.ts";
 import { type AdvertisedPort, advertisedPorts } from "../plan/advertised.ts";
 import { allContainers } from "../plan/agents.ts";
-import { portError, tryPublishing, tryTcp, tryUdp } from "./ports.ts";
+import { portError, tryPublishing, hostAddresses, tryBinding } from "./ports.ts";
 
 type AdvertisingStack = Pick<DesiredStack, "settings" | "names" | "agents">;
 
@@ -27,8 +26,9 @@ export async function advertisedAddressErrors(
   ownContainers: readonly FoundContainer[],
 ): Promise<string[]> {
   const { advertise, publishAddress } = settings;
-  if ((await tryTcp(publishAddress, 0)) === "EADDRNOTAVAIL") {
-    const choices = `it must be one of ${hostAddresses().join(", ")}`;
+  if ((await tryBinding(publishAddress, 0)) === "EADDRNOTAVAIL") {
+    const outer = hostAddresses().filter(({ internal }) => !internal);
+    const choices = `it must be one of ${outer.map(({ address }) => address).join(", ")}`;
     return [
       advertise === publishAddress
         ? `advertise is ${advertise}, which is not an address of this host; ${choices}, unless the host is behind NAT: then ` +
@@ -40,19 +40,11 @@ export async function advertisedAddressErrors(
     const own = ownContainers.filter(({ name }) => name === wanted.member);
     if (isHeldByHostAgent(wanted, own, names)) continue;
     for (const protocol of wanted.protocols) {
-      const attempt = protocol === "tcp" ? tryTcp : tryUdp;
-      const code = await tryPublishing(own, publishAddress, wanted.port, attempt, protocol);
+      const code = await tryPublishing(own, publishAddress, wanted.port, protocol);
       if (code !== undefined) return [takenPortError(settings, wanted, protocol.toUpperCase())];
     }
   }
   return [];
-}
-
-function hostAddresses(): string[] {
-  const addresses = Object.values(networkInterfaces()).flatMap((found = []) => found);
-  return addresses
-    .filter(({ family, internal }) => family === "IPv4" && !internal)
-    .map(({ address }) => address);
 }
 
 /** Whether the host agent has the port, which Docker does not list as published. */

@@ -1,5 +1,4 @@
 /** Preflight checks for a Docker host on which advertised members would start well, but be lost after a restart or a reboot. */
-import { networkInterfaces } from "node:os";
 import type { Engine } from "../../docker/engine.ts";
 import { isEngineOnThisHost } from "../../docker/engineInfo.ts";
 import { listContainers } from "../../docker/inventory.ts";
@@ -7,6 +6,7 @@ import { findProxyDefect } from "../../docker/proxyDefects.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import { lateAddressAdvice } from "../containers/lateAddress.ts";
 import type { RecordedState } from "../state/recorded.ts";
+import { hostAddresses } from "./ports.ts";
 
 type Advertising = Pick<ClusterSettings, "advertise" | "publishAddress" | "gossipPort" | "peers">;
 
@@ -46,9 +46,7 @@ async function peerOnEngine(
 
 /** The interface of WireGuard or another VPN has no hardware address. */
 function tunnelWarnings(wanted: string): string[] {
-  const owners = Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>
-    addresses.filter(({ address }) => address === wanted).map((found) => ({ name, ...found })),
-  );
+  const owners = hostAddresses().filter(({ address }) => address === wanted);
   const [tunnel] = owners;
   const isTunnel = owners.every(({ mac, internal }) => !internal && mac === "00:00:00:00:00:00");
   if (tunnel === undefined || !isTunnel) return [];

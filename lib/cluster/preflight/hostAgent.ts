@@ -19,7 +19,7 @@ import type { ClusterSettings } from "../../settings/types.ts";
 import { rpcPortIn } from "../containers/description.ts";
 import { namedAgent, ownMembers } from "../membership/own.ts";
 import { membersSeenBy, containerView } from "../membership/views.ts";
-import { portError, portInUseError, tryTcp, tryUdp, swarmPortUse } from "./ports.ts";
+import { portError, portInUseError, swarmPortUse, tryBinding } from "./ports.ts";
 
 /** Where the agents will run. */
 export interface AgentEngine {
@@ -54,7 +54,7 @@ export async function hostAgentErrors(
   const portUser =
     swarmPortUse(hostAgentPort, info) ?? (isHere ? describePortUser(settings, agents) : undefined);
   const testsRpcPort = isHere && !(await mayHaveRpcPort(rpcPort, ownProcess, container));
-  const code = testsRpcPort ? await tryTcp("127.0.0.1", rpcPort) : undefined;
+  const code = testsRpcPort ? await tryBinding("127.0.0.1", rpcPort) : undefined;
   const processAdvice = isHere ? `${assignment("hostAgentIn", "process")} or ` : "";
   return [
     !isHere &&
@@ -134,7 +134,7 @@ async function isPortTaken(
     ...(isOwn || isUp ? [] : [subnet.gateway]),
   ];
   const codes = await Promise.all(
-    addresses.flatMap((address) => [tryTcp(address, port), tryUdp(address, port)]),
+    addresses.flatMap((address) => [tryBinding(address, port), tryBinding(address, port, "udp")]),
   );
   return codes.includes("EADDRINUSE");
 }
@@ -149,14 +149,11 @@ function agentAtPort(
 
 /** Describes the process that uses the host agent's port, as the end of a sentence. */
 function describePortUser(settings: ClusterSettings, agents: readonly RunningAgent[]): string {
-  const {
-    hostAgentPort: port,
-    subnet: { gateway },
-  } = settings;
+  const { hostAgentPort: port, subnet } = settings;
   const found = agentAtPort(settings, agents);
   if (found === undefined) {
     return (
-      `another process listens on that port, on all addresses or on ${gateway}; find it with ` +
+      `another process listens on that port, on all addresses or on ${subnet.gateway}; find it with ` +
       `\`sudo ss -lntup 'sport = :${port}'\``
     );
   }

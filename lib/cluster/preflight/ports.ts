@@ -1,7 +1,7 @@
-import { createSocket, type Socket } from "node:dgram";
+import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { createServer, type Server } from "node:net";
-import { networkInterfaces } from "node:os";
+import { createServer } from "node:net";
+import { networkInterfaces, type NetworkInterfaceInfo } from "node:os";
 import { gossipPort } from "../../serf/config.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import type { EngineInfo } from "../../docker/engineInfo.ts";
@@ -9,15 +9,15 @@ import type { publishedPorts } from "../../settings/program/publishedPorts.ts";
 import { otherPortAdvice } from "../../settings/rules.ts";
 
 /** @returns the error's code, or undefined if the port is free. */
-export function tryTcp(address: string, port: number): Promise<string | undefined> {
-  return bindErrorOf(createServer().listen({ host: address, port, exclusive: true }));
-}
-
-export function tryUdp(address: string, port: number): Promise<string | undefined> {
-  return bindErrorOf(createSocket("udp4").bind({ address, port, exclusive: true }));
-}
-
-async function bindErrorOf(socket: Server | Socket): Promise<string | undefined> {
+export async function tryBinding(
+  address: string,
+  port: number,
+  protocol = "tcp",
+): Promise<string | undefined> {
+  const socket =
+    protocol === "tcp"
+      ? createServer().listen({ host: address, port, exclusive: true })
+      : createSocket("udp4").bind({ address, port, exclusive: true });
   try {
     await once(socket, "listening");
     return undefined;
@@ -37,8 +37,8 @@ export async function tryPublishing(
   ownContainers: readonly Pick<FoundContainer, "published">[],
   address: string,
   port: number,
-  attempt = tryTcp,
   protocol = "tcp",
+  attempt = tryBinding,
 ): Promise<string | undefined> {
   const published = ownContainers.flatMap((container) => container.published);
   const isOwn = (bindAddress: string) => published.includes(`${bindAddress}:${port}/${protocol}`);
@@ -46,14 +46,9 @@ export async function tryPublishing(
   const testsEachAddress =
     wildcardAddresses.includes(address) &&
     published.some((binding) => binding.endsWith(`:${port}/${protocol}`));
-  const interfaceAddresses = Object.values(networkInterfaces()).flatMap(
-    (interfaces = []) => interfaces,
-  );
-  const hostAddresses = interfaceAddresses
-    .filter(({ family }) => family === "IPv4")
-    .map((info) => info.address);
-  for (const candidate of testsEachAddress ? hostAddresses : [address]) {
-    const code = await attempt(candidate, port);
+  const candidates = testsEachAddress ? hostAddresses().map((found) => found.address) : [address];
+  for (const candidate of candidates) {
+    const code = await attempt(candidate, port, protocol);
     const isFree =
       code === undefined ||
       (code === "EADDRINUSE" && [candidate, ...wildcardAddresses].some(isOwn));
@@ -63,14 +58,20 @@ export async function tryPublishing(
   return undefined;
 }
 
+/** The IPv4 addresses of this machine, each with the name of its interface. */
+export function hostAddresses(): (NetworkInterfaceInfo & { readonly name: string })[] {
+  return Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>
+    addresses.filter(({ family }) => family === "IPv4").map((found) => ({ ...found, name })),
+  );
+}
+
 /** The errors for entries of `ports` that this host cannot publish. */
 export async function publishedPortErrors(
   ports: ReturnType<typeof publishedPorts>,
   ownContainers: readonly FoundContainer[],
 ): Promise<string[]> {
   const errors = ports.map(async ({ setting, address, port, protocol }) => {
-    const attempt = protocol === "udp" ? tryUdp : tryTcp;
-    const code = await tryPublishing(ownContainers, address, port, attempt, protocol);
+    const code = await tryPublishing(ownContainers, address, port, protocol);
     if (code === undefined) return [];
     const reason = code === "EADDRINUSE" ? "is in use" : `cannot be used (${code})`;
     return `${setting} wants ${protocol.toUpperCase()} port ${port} on ${address}, which ${reason}; choose another`;
@@ -97,7 +98,7 @@ const reasons: Readonly<Record<string, string>> = {
   EACCES: "requires privileges that this user does not have",
 };
 
-/** @param code the result of {@link tryTcp}. */
+/** @param code the result of {@link tryBinding}. */
 export function portInUseError(
   setting: string,
   address: string,

@@ -1,5 +1,4 @@
 /** Preflight checks of the Docker engine and its host, run before anything is created. */
-import { networkInterfaces } from "node:os";
 import type { Engine } from "../../docker/engine.ts";
 import { engineInfo, isEngineOnThisHost } from "../../docker/engineInfo.ts";
 import type { FoundContainer, FoundNetwork, Inventory } from "../../docker/found.ts";
@@ -21,8 +20,8 @@ import {
   portInUseError,
   publishedPortErrors,
   tryPublishing,
-  tryUdp,
   swarmPortUse,
+  hostAddresses,
 } from "./ports.ts";
 import { containerNames, otherStateErrors, takenNames } from "./takenNames.ts";
 
@@ -35,13 +34,8 @@ export async function findSingleEngineErrors(
   inventory: Inventory,
   layerErrors: readonly string[],
 ): Promise<string[]> {
-  const {
-    settings,
-    engines: [engine],
-    names,
-    owner,
-    agents,
-  } = wanted;
+  const { settings, names, owner, agents } = wanted;
+  const [engine] = wanted.engines;
   const wantedNames = [...containerNames(wanted), names.network];
   const stateErrors = otherStateErrors(owner.labels, inventory.otherStates, wantedNames);
   if (stateErrors.length > 0) return stateErrors;
@@ -77,11 +71,9 @@ export function subnetErrors(
         .filter((other) => overlaps(cidr, other))
         .map((other) => `the Docker network ${name} (${other})`),
     );
-  const interfaces = Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>
-    addresses
-      .filter(({ address }) => address !== gateway && overlaps(cidr, `${address}/32`))
-      .map(({ address }) => `the host's interface ${name} (${address})`),
-  );
+  const interfaces = hostAddresses()
+    .filter(({ address }) => address !== gateway && overlaps(cidr, `${address}/32`))
+    .map(({ name, address }) => `the host's interface ${name} (${address})`);
   // The bridge of an overlapping network is an interface too, but has been reported as the network.
   return [...taken, ...(taken.length > 0 || !isHere ? [] : interfaces)].map(
     (other) =>
@@ -116,7 +108,7 @@ export async function gossipPortErrors(
   if (!isHere) return swarmError === undefined ? [] : [swarmError];
   const [tcp, udp] = await Promise.all([
     tryPublishing(ownContainers, address, port),
-    tryPublishing(ownContainers, address, port, tryUdp),
+    tryPublishing(ownContainers, address, port, "udp"),
   ]);
   const code = tcp ?? udp;
   if (code === undefined) return [];

@@ -39,11 +39,10 @@ import {
 } from "../../naming/resourceTypes.ts";
 import type { FallbackImages, ImageBuilder } from "../../serf/image.ts";
 import type { ExpectedMember } from "../../serf/members.ts";
-import type { RecordedAllocation } from "../../settings/allocate.ts";
 import type { HostAgentKind } from "../../settings/types.ts";
 import type { SwarmFormationInput } from "../swarm/convergence.ts";
 import { addressesIn, allocationIn, type Container } from "./addresses.ts";
-import { declaredIn, type DeclaredState } from "./declared.ts";
+import { declaredIn } from "./declared.ts";
 import { decodeSecret } from "./secrets.ts";
 
 /** The name prefix of a provider in a stack with several Docker engines; the engine's name follows. */
@@ -56,73 +55,9 @@ export const engineProvider = "engine-";
 export const defaultProvider = "default-engine";
 
 /** What a stack's state records. The state is empty if the stack has not been deployed yet. */
-export interface RecordedState {
-  /** The names of the project and the stack when it was deployed; undefined if nothing is deployed. */
-  readonly project: string | undefined;
-  readonly stack: string | undefined;
-  /**
-   * The state identity in the labels of the deployed objects. If nothing is deployed, the provider's ID, which a
-   * Pulumi program cannot read from its state.
-   */
-  readonly identity: string | undefined;
-  /** Whether the state has the provider whose ID is its identity. */
-  readonly hasProvider: boolean;
-  /** Whether the state has more resources than Pulumi keeps for an empty stack. */
-  readonly hasResources: boolean;
-  readonly hasServices: boolean;
-  readonly declared: DeclaredState;
-  /** The Docker IDs of all deployed objects; see {@link idsIn}. */
-  readonly ids: Set<string>;
-  /** All of the cluster's resources, with their secrets decoded, from which layers read what they recorded. */
-  readonly resources: NamedResource[];
-  /** The names of the command resources. */
-  readonly commands: Set<string>;
-  readonly containers: ReadonlyMap<string, string>;
-  /** By container name. */
-  readonly containerIds: ReadonlyMap<string, string | undefined>;
-  /** The names under which the containers' agents are members, by container name. */
-  readonly memberNames: ReadonlyMap<string, string>;
-  /** The hashes of the containers' descriptions, by container name. */
-  readonly specs: ReadonlyMap<string, string | undefined>;
-  readonly networks: ReadonlyMap<string, string>;
-  /** Volumes from an earlier state have an empty generation. */
-  readonly volumes: ReadonlyMap<string, string>;
-  /** By name and tag. A refresh drops a missing image, but not the command that built it, which must run again. */
-  readonly images: Map<string, string>;
-  readonly addresses: ReadonlyMap<string, string>;
-  /** The containers' Docker engines, by container name. The engine of a single-engine stack has no name. */
-  readonly engines: ReadonlyMap<string, Partial<NamedEngine>>;
-  /** The resource names of the joiners that have a graceful-leave resource. */
-  readonly gracefulLeaves: Set<string>;
-  /** The Docker engine to which the stack was deployed; undefined if it was not deployed. */
-  readonly engineHost: EngineHost | undefined;
-  /** The Docker engines that have objects of the stack, if the stack has several. */
-  readonly engineHosts: NamedEngine[];
-  /** The names of the engines that pulled the stack's image: all but the first. */
-  readonly pulledOn: Set<string>;
-  readonly allocation: RecordedAllocation;
-  readonly owner: string | undefined;
-  readonly backend: string | undefined;
-  /** The tags that the last `up` declared, by member name. */
-  readonly tags: Map<string, ExpectedMember["tags"]>;
-  /** The generations of components. `cluster` covers the configurations and keys that the members share. */
-  readonly cluster: string | undefined;
-  readonly processLimits: string | undefined;
-  readonly hostProcess: string | undefined;
-  readonly neighbourTable: string | undefined;
-  /** The input of the convergence check for Swarm services; undefined if the members are not services. */
-  readonly formation: SwarmFormationInput | undefined;
-  /** The registry credentials that are set on services, by resource name. */
-  readonly logins: Map<string, unknown>;
-  /** `host:port` at which the host reaches the seed. */
-  readonly endpoint: string | undefined;
-  readonly hostAgentIn: HostAgentKind | undefined;
-  readonly builder: ImageBuilder | undefined;
-  /** The fallback base images, if the image was built on a host that cannot reach a registry. */
-  readonly fallbacks: FallbackImages;
-}
+export type RecordedState = Readonly<ReturnType<typeof readRecordedState>>;
 
-export function readRecordedState(allResources: readonly RecordedResource[]): RecordedState {
+export function readRecordedState(allResources: readonly RecordedResource[]) {
   // Pulumi hides resources that are pending deletion from a program.
   const resources = allResources.filter((resource) => !resource.delete).map(namedResource);
   const ofType = (type: string) =>
@@ -163,62 +98,89 @@ export function readRecordedState(allResources: readonly RecordedResource[]): Re
   }[];
   const hostContainer = hasType(hostContainerType) ? "container" : undefined;
   const hostAgentIn: HostAgentKind | undefined = hasType(hostAgentType) ? "process" : hostContainer;
+  const fallbacks: FallbackImages = {
+    builderImage: componentOutput(serfImageType, "standInBuilder"),
+    runtimeImage: componentOutput(serfImageType, "standInRuntime"),
+  };
   return {
+    /** The names of the project and the stack when it was deployed; undefined if nothing is deployed. */
     project: findLabel(projectLabel),
     stack,
+    /**
+     * The state identity in the labels of the deployed objects. If nothing is deployed, the provider's ID, which a
+     * Pulumi program cannot read from its state.
+     */
     identity,
+    /** Whether the state has the provider whose ID is its identity. */
     hasProvider: provider !== undefined,
+    /** Whether the state has more resources than Pulumi keeps for an empty stack. */
     hasResources: allResources.some(({ type }) => /^(docker|command):/.test(type)),
     hasServices: hasType(swarmOwnershipType),
     declared: declaredIn(allResources),
+    /** The Docker IDs of all deployed objects; see {@link idsIn}. */
     ids: new Set(allResources.flatMap(idsIn)),
+    /** All of the cluster's resources, with their secrets decoded, from which layers read what they recorded. */
     resources,
+    /** The names of the command resources. */
     commands: new Set(resources.flatMap(({ type, name }) => (type === commandType ? name : []))),
     containers: generations(containerType),
+    /** By container name. */
     containerIds: byName(containers, ({ id }) => id as string | undefined),
+    /** The names under which the containers' agents are members, by container name. */
     memberNames: byName(
       containers,
       (container) => labelIn(container, memberNameLabel) ?? String(container["name"]),
     ),
+    /** The hashes of the containers' descriptions, by container name. */
     specs: byName(containers, (container) => labelIn(container, specLabel)),
     networks: generations(networkType),
+    /** Volumes from an earlier state have an empty generation. */
     volumes: generations(
       volumeType,
       (outputs) => (labelIn(outputs, stateLabel) ?? identity) === identity,
     ),
+    /** By name and tag. A refresh drops a missing image, but not the command that built it, which must run again. */
     images: new Map([...builtImages, ...generations(imageType)]),
     addresses: addressesIn(containers),
+    /** The containers' Docker engines, by container name. The engine of a single-engine stack has no name. */
     engines: byName(containers, (container): Partial<NamedEngine> => {
       const name = labelIn(container, engineLabel);
       if (name === undefined) return { ...engineHost };
       return engineHosts.find((engine) => engine.name === name) ?? { name };
     }),
+    /** The resource names of the joiners that have a graceful-leave resource. */
     gracefulLeaves: new Set(resources.flatMap(({ name }) => leavingJoinerOf(name) ?? [])),
+    /** The Docker engine to which the stack was deployed; undefined if it was not deployed. */
     engineHost,
+    /** The Docker engines that have objects of the stack, if the stack has several. */
     engineHosts,
+    /** The names of the engines that pulled the stack's image: all but the first. */
     pulledOn: new Set(engineHosts.filter(hasPulled).map(({ name }) => name)),
     allocation: allocationIn(ofType),
     owner: findLabel(ownerLabel),
     backend: findLabel(backendLabel),
+    /** The tags that the last `up` declared, by member name. */
     tags: new Map(expected.map(({ name, tags }) => [name, tags])),
+    /** The generations of components. `cluster` covers the configurations and keys that the members share. */
     cluster: componentOutput(storageType, "generation"),
     processLimits: componentOutput(processLimitsType, "generation"),
     hostProcess: componentOutput(hostAgentType, "generation"),
     neighbourTable: componentOutput(neighbourTableType, "generation"),
+    /** The input of the convergence check for Swarm services; undefined if the members are not services. */
     formation: commandInputs(resources, /:Command::formation$/)[0] as
       SwarmFormationInput | undefined,
+    /** The registry credentials that are set on services, by resource name. */
     logins: new Map(
       resources
         .filter(({ type, outputs }) => type === serviceType && outputs["auth"])
         .map(({ name, outputs }) => [name, outputs["auth"]]),
     ),
+    /** `host:port` at which the host reaches the seed. */
     endpoint: componentOutput(seedType, "endpoint"),
     hostAgentIn,
     builder: componentOutput(serfImageType, "builder") as ImageBuilder | undefined,
-    fallbacks: {
-      builderImage: componentOutput(serfImageType, "standInBuilder"),
-      runtimeImage: componentOutput(serfImageType, "standInRuntime"),
-    },
+    /** The fallback base images, if the image was built on a host that cannot reach a registry. */
+    fallbacks,
   };
 }
 

@@ -82,12 +82,8 @@ export async function observeSwarm(
       );
       return { ...state, members, differences };
     };
-    return {
-      ...compared,
-      swarm,
-      views: await Promise.all(views.map(readViewState)),
-      error: undefined,
-    };
+    const states = await Promise.all(views.map(readViewState));
+    return { ...compared, swarm, views: states, error: undefined };
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
     const swarm = { services: [], tasks: [], nodes: [] };

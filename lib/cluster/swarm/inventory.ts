@@ -31,12 +31,8 @@ export async function objectsInSwarm(
 
 /** The labels of the ownership records of all Swarm service stacks; empty if the Docker engine is not a manager. */
 export async function listSwarmOwnershipRecords(engine: Engine): Promise<FoundLabels[]> {
-  const configurations = await objectsInSwarm(engine, { [projectLabel]: project }, [
-    "configuration",
-  ]);
-  return configurations
-    .map(({ labels }) => labels)
-    .filter((labels) => labels[ownerLabel] !== undefined);
+  const configs = await objectsInSwarm(engine, { [projectLabel]: project }, ["configuration"]);
+  return configs.map(({ labels }) => labels).filter((labels) => labels[ownerLabel] !== undefined);
 }
 
 export async function removeFromSwarm(
@@ -47,16 +43,10 @@ export async function removeFromSwarm(
   const services = objects.filter(({ kind }) => kind === "service");
   await removeSwarmObjects(engine, services);
   // A task that is still stopping keeps its secrets in use. If other services remain, their tasks keep running.
-  if (
-    services.length > 0 &&
-    (await listSwarmObjects(engine, "service", part.labels)).length === 0
-  ) {
-    await waitForRemoval(engine, part);
-  }
-  await removeSwarmObjects(
-    engine,
-    objects.filter(({ kind }) => kind !== "service"),
-  );
+  const hasOthers = async () => (await listSwarmObjects(engine, "service", part.labels)).length > 0;
+  if (services.length > 0 && !(await hasOthers())) await waitForRemoval(engine, part);
+  const files = objects.filter(({ kind }) => kind !== "service");
+  await removeSwarmObjects(engine, files);
 }
 
 export interface SwarmLoginInput {

@@ -60,20 +60,18 @@ export function planServices({
       ...(agent && { agent }),
     };
   };
-  const builtInService = (role: "seed" | "host") => ({
+  const builtInService = (role: "seed" | "host", replicas?: number): PlannedService => ({
     name: serviceName(prefix, role),
     group: role,
     role,
     image: imageChoice(settings, fallbacks),
     on: {},
+    replicas,
+    conduct: reloadableConfig(role),
   });
   return [
-    { ...builtInService("seed"), replicas: 1, conduct: reloadableConfig("seed") },
-    {
-      ...builtInService("host"),
-      replicas: undefined,
-      conduct: reloadableConfig("host"),
-    },
+    builtInService("seed", 1),
+    builtInService("host"),
     ...settings.groups
       .filter(({ count }) => count > 0)
       .map((group): PlannedService => {

@@ -70,7 +70,7 @@ test.each<[Case, { errors?: unknown[]; warnings?: unknown[] }]>([
 test("a new stack on a tunnel's address is told how to survive a reboot, unless the loopback interface has that address", async () => {
   const warnings = async (interfaces: object) =>
     (await check({ hasProxy: true, interfaces })).warnings;
-  const tunnel = { address, mac: "00:00:00:00:00:00", internal: false };
+  const tunnel = { address, family: "IPv4", mac: "00:00:00:00:00:00", internal: false };
   expect(await warnings({ wg0: [tunnel] })).toEqual(
     saying(/the tunnel wg0.*ExecStartPre=ip address replace 192.0.2.10\/32 dev lo/),
   );

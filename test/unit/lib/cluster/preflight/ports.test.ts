@@ -40,5 +40,5 @@ test.runIf(process.platform === "linux").each([
 
 test("a port that needs privileges is left to the engine", async () => {
   const refuse = () => Promise.resolve("EACCES");
-  expect(await tryPublishing([], "0.0.0.0", 80, refuse)).toBeUndefined();
+  expect(await tryPublishing([], "0.0.0.0", 80, "tcp", refuse)).toBeUndefined();
 });
