@@ -107,10 +107,13 @@ const topics: readonly Topic[] = [
     title: "Workloads",
     note: `These go under \`groups.NAME.workload\`, as do an [app's](#apps) ${sharedKeys.map(code).join(", ")}.`,
     usualChange: workloadSettings.image.change,
-    settings: [
-      ...Object.entries(workloadSettings).filter(([key]) => !sharedKeys.includes(key)),
-      ...within("templates.PATH", templateSettings),
-    ],
+    settings: Object.entries(workloadSettings).filter(([key]) => !sharedKeys.includes(key)),
+  },
+  {
+    title: "Templates",
+    note: "These go under a workload's `templates.PATH`.",
+    usualChange: templateSettings.source.change,
+    settings: Object.entries(templateSettings),
   },
   {
     title: "Apps",

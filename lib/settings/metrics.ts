@@ -1,6 +1,7 @@
 /** The setting `metrics`: where the seed's Prometheus endpoint is published. */
 import { isAddress } from "../docker/subnet.ts";
 import { loopback } from "./advertise.ts";
+import { replacesSeed } from "./values/effects.ts";
 import { json, optionalText, text, wholeNumber } from "./values/kinds.ts";
 
 /** The port in the seed's container. */
@@ -11,7 +12,6 @@ export interface Metrics {
   readonly port: number;
 }
 
-const change = "the seed's container is replaced";
 const portForm = wholeNumber(1, 65535);
 
 export const metricsSettings = {
@@ -19,14 +19,14 @@ export const metricsSettings = {
     ...portForm,
     description: `The host port that serves /metrics, for example ${metricsPort}`,
     meaning: "none; it is required",
-    change,
+    change: replacesSeed,
   }),
   address: text({
     description: "The host address on which the metrics are published, without authentication",
     default: loopback,
     allowed: "an IPv4 address of the host",
     parse: (received) => (isAddress(received) ? received : undefined),
-    change,
+    change: replacesSeed,
   }),
 };
 
@@ -35,7 +35,7 @@ export const metricsSetting = json<Metrics | undefined>("object", {
   description: "Prometheus metrics of the cluster, which the seed serves",
   meaning: "none",
   allowed: "a map with port and address",
-  change,
+  change: replacesSeed,
   read: (parent, key) => {
     const reader = parent.within(key, "a map with port and address");
     if (Object.keys(reader.values).length === 0) return undefined;

@@ -9,15 +9,12 @@ export function ttlSeconds(text: string): number | undefined {
   return count === undefined ? undefined : Number(count) * units[unit]!;
 }
 
-const changesOwnershipRecord = "the stack's ownership record is replaced; no member is affected";
-
 export const ownershipSettings = {
   owner: optionalText({
     description: "The owner of the stack, as shown by `npm run stacks`",
     meaning: "the user who first deployed the stack",
     allowed: "at most 64 letters, digits, spaces and characters of . _ @ + -",
     parse: matching(/^[\p{L}\p{N}][\p{L}\p{N} ._@+-]{0,63}$/u),
-    change: changesOwnershipRecord,
   }),
   ttl: optionalText({
     description:
@@ -25,6 +22,5 @@ export const ownershipSettings = {
     meaning: "never",
     allowed: "a whole number of minutes, hours or days, for example 90m, 8h or 3d",
     parse: (received) => (ttlSeconds(received) === undefined ? undefined : received),
-    change: changesOwnershipRecord,
   }),
 };

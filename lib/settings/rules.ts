@@ -16,13 +16,18 @@ import {
 } from "../naming/resourceTypes.ts";
 import { gossipKeyError, missingGossipKeyError } from "../serf/keyring.ts";
 import { hasInstances } from "./apps/app.ts";
-import { balancerGroup } from "./apps/groups.ts";
+import { balancedApps, balancerGroup } from "./apps/groups.ts";
+import { wantedPorts } from "./apps/ports.ts";
 import { appErrors } from "./apps/rules.ts";
 import { maxJoiners, defaultGroup } from "./groups.ts";
 import { secretSourceErrors } from "./localSources.ts";
+import { metricsPorts } from "./metrics.ts";
 import { afterErrors } from "./program/order.ts";
+import { publishedPorts } from "./program/publishedPorts.ts";
 import { tagErrors } from "./readGroups.ts";
+import { isMultiHost } from "./topologyRules.ts";
 import type { DeploymentFacts, Settings } from "./types.ts";
+import { claimErrors } from "./values/claims.ts";
 import { quote } from "./values/reader.ts";
 
 /** @param isLocal whether the engine is on this Linux host. */
@@ -86,9 +91,6 @@ export function contradictions(
       `dockerCertPath is ${quote(dockerCertPath)}, but dockerHost is ${quote(dockerHost ?? "")}, and only ` +
         "a tcp:// engine uses TLS; set dockerHost, or remove dockerCertPath",
     hostAgent &&
-      rpcPort === gossipPort &&
-      `rpcPort and gossipPort are both ${rpcPort}, but they must differ`,
-    hostAgent &&
       hostAgentIn === "container" &&
       rpcPort < 1024 &&
       `rpcPort is ${rpcPort}, but the host agent in a container cannot use ports below 1024; choose ` +
@@ -108,7 +110,32 @@ export function groupContradictions(settings: Settings, facts: DeploymentFacts):
     ...secretSourceErrors(settings, facts.secretFileIn),
     ...afterErrors(settings.groups),
     ...appErrors(settings, facts),
+    ...portErrors(settings),
   ];
+}
+
+/** The host ports of the balancer, the metrics, the apps and the workloads. */
+export function servicePorts(settings: Pick<Settings, "balancer" | "groups" | "metrics">) {
+  const { balancer, groups } = settings;
+  const balanced = balancer ? wantedPorts(balancer, balancedApps(groups)) : [];
+  const tcp = balanced.map((wanted) => ({ ...wanted, protocol: "tcp" }));
+  return [...tcp, ...metricsPorts(settings), ...publishedPorts(groups)];
+}
+
+function portErrors(settings: Settings): string[] {
+  const { gossipPort, rpcPort, hostAgent } = settings;
+  const ofAgents = [
+    { setting: "gossipPort", protocol: "tcp", port: gossipPort },
+    { setting: "gossipPort", protocol: "udp", port: gossipPort },
+    ...(hostAgent ? [{ setting: "rpcPort", protocol: "tcp", port: rpcPort }] : []),
+  ];
+  // The agents use host ports only on a single engine.
+  const ports = [...(isMultiHost(settings) ? [] : ofAgents), ...servicePorts(settings)];
+  const claims = ports.map(({ setting, protocol, port }) => ({
+    setting,
+    wanted: `${protocol.toUpperCase()} port ${port}`,
+  }));
+  return claimErrors(claims, "choose another port for one of them");
 }
 
 /** Why the host agent cannot be a process, as a part of a sentence. */

@@ -1,5 +1,5 @@
 import { clientEngine, engineAt, type Engines } from "../docker/engine.ts";
-import { type EngineHost, isLocalEngine } from "../docker/host.ts";
+import { isLocalEngine } from "../docker/host.ts";
 import { listedEngine } from "../docker/storedEngines.ts";
 import { byUsage } from "../output/advice.ts";
 import { advertiseErrors, withAdvertisedDefaults } from "./advertiseRules.ts";
@@ -13,14 +13,11 @@ import {
 import { withAutoPorts } from "./autoPorts.ts";
 import { unknownGroupErrors } from "./memberLists.ts";
 import { withEnvFiles } from "./program/envFiles.ts";
-import { balancedApps, balancerGroup, maxInstances } from "./apps/groups.ts";
-import { wantedPorts } from "./apps/ports.ts";
-import { publishedPorts } from "./program/publishedPorts.ts";
+import { balancerGroup, maxInstances } from "./apps/groups.ts";
 import type { EngineSetting } from "./engines.ts";
 import { defaultGroup } from "./groups.ts";
 import { groupHandlerErrors, parseHandlers } from "./handlers.ts";
-import { metricsPorts } from "./metrics.ts";
-import { contradictions, groupContradictions } from "./rules.ts";
+import { contradictions, groupContradictions, servicePorts } from "./rules.ts";
 import { table } from "./table.ts";
 import { withTemplateTexts } from "./program/templates.ts";
 import { topologyErrors } from "./topologyRules.ts";
@@ -161,11 +158,8 @@ function withConfiguredPorts(
   configured: Configured,
   taken: UsedAddresses = noUsedAddresses,
 ): UsedAddresses {
-  const { gossipPort, rpcPort, hostAgentPort, balancer, groups } = configured;
-  const balanced = balancer ? wantedPorts(balancer, balancedApps(groups)) : [];
-  const published = [...balanced, ...metricsPorts(configured), ...publishedPorts(groups)].map(
-    ({ port }) => port,
-  );
+  const { gossipPort, rpcPort, hostAgentPort } = configured;
+  const published = servicePorts(configured).map(({ port }) => port);
   const ports = [gossipPort, rpcPort, hostAgentPort, ...published];
   return mergeUsedAddresses(taken, {
     subnets: [],
@@ -185,21 +179,14 @@ export function configuredEngines(
   return readConfigured(values).engines;
 }
 
-/** The engine in a stack's configuration, if it is valid. It is needed before the configuration is validated. */
-function configuredEngine(values: Readonly<Record<string, string>>): EngineHost | undefined {
-  const configured = readConfigured(values);
-  const { engines, dockerHost: host, dockerCertPath: certPath } = configured;
-  return engines[0] ?? (host === undefined ? undefined : { host, certPath });
-}
-
 /**
  * The engines that a configuration selects. They are needed before it is validated, so invalid settings are ignored.
  *
  * @throws UserError if it selects none, and the docker client's is invalid.
  */
 export function selectEngines(values: Readonly<Record<string, string>>): Engines {
-  const [first, ...others] = configuredEngines(values).map(listedEngine);
+  const { engines, dockerHost: host, dockerCertPath: certPath } = readConfigured(values);
+  const [first, ...others] = engines.map(listedEngine);
   if (first !== undefined) return [first, ...others];
-  const address = configuredEngine(values);
-  return [address === undefined ? clientEngine() : engineAt(address, "dockerHost")];
+  return [host === undefined ? clientEngine() : engineAt({ host, certPath }, "dockerHost")];
 }

@@ -12,7 +12,7 @@ import { engineKeys, engineSettings, readEngines } from "./engines.ts";
 import { readEvents } from "./events.ts";
 import { maxJoiners } from "./groups.ts";
 import { handlerForm, isInProject } from "./handlers.ts";
-import { allContainers } from "./values/effects.ts";
+import { allContainers, replacesSeed } from "./values/effects.ts";
 import { imageSettings } from "./image.ts";
 import { ownershipSettings } from "./ownership.ts";
 import { limits, limitSettings } from "./limits.ts";
@@ -34,12 +34,11 @@ import {
 } from "./values/kinds.ts";
 import { type Form, matching } from "./values/reader.ts";
 
-const reloaded = "running agents reload the setting without a restart";
+const reloaded = "running agents reload it";
 const rotates = "the key is rotated without a restart";
 const hostAgentOnly = "the host agent is restarted";
-const seedOnly = "the seed's container is replaced";
 const movesToAnotherEngine =
-  "the stack moves to another Docker engine; destroy the stack first, unless the new engine is a manager of the same Swarm";
+  "destroy the stack first, unless the engine is the same, or manages the same Swarm";
 
 /** Adds `auto` to the allowed values, and makes it the default. */
 function orAuto<T>(
@@ -67,8 +66,7 @@ export const table = {
     description: "Named groups of joiners",
     allowed:
       "a map from names to count, tags, handlers, agent, workload, app, on, serfVersion, builderImage and runtimeImage",
-    change:
-      "a new count adds or removes joiners, and the first group removes the default ones; for other changes, see the individual settings",
+    change: "a new count adds or removes joiners, and the first group removes the default ones",
     read: readGroups,
   }),
   join: oneOf(["ip", "dns", "gateway"], {
@@ -88,7 +86,7 @@ export const table = {
       wholeNumber(1, 65535),
       `a free one from ${rangeOf(portPools.gossipPort)}, or with advertise the first of advertisePorts`,
     ),
-    change: seedOnly,
+    change: replacesSeed,
   }),
   publishAddress: text({
     description: "The host address on which the gossip port is published",
@@ -96,7 +94,7 @@ export const table = {
     meaning: `${loopback}, or the address in advertise`,
     allowed: "an IPv4 address of the host",
     parse: (received) => (isAddress(received) ? received : undefined),
-    change: `${seedOnly}; with advertise, all members are`,
+    change: `${replacesSeed}; with advertise, all members are`,
   }),
   ...advertiseSettings,
   hostAgent: flag(true, {
@@ -172,7 +170,7 @@ export const table = {
     argument: "Readonly<Record<string, string | boolean | SerfHandlerArgs>>",
     description: "Event handlers, in addition to the built-in load handler",
     allowed: "a map from scripts to the events that they handle",
-    change: "running agents reload the setting",
+    change: reloaded,
     // The allowed values depend on which scripts exist; see settings.ts.
     read: (reader, key) =>
       reader.textOf(key) === undefined ? {} : reader.within(key, handlerForm).values,
@@ -212,7 +210,7 @@ export const table = {
     argument: "SerfBalancerArgs",
     meaning: "none",
     allowed: "a map with port, address, tls and the other balancer settings",
-    change: "the balancer is added or removed; for other changes, see the individual settings",
+    change: "the balancer is added or removed",
     read: (reader, key) => parseBalancer(reader.readMap(key), reader.report),
   }),
   gossipKey: optionalText({

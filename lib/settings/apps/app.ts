@@ -10,7 +10,7 @@ import { argumentList } from "../program/commands.ts";
 import { containerOptionsSetting } from "./containerOptions.ts";
 import { mountSettings } from "./mounts.ts";
 import { absolutePath } from "../values/paths.ts";
-import { newInstances, successors } from "../values/effects.ts";
+import { newInstances, reloadsBalancer, successors } from "../values/effects.ts";
 
 const hostPattern =
   /^(?=.{1,253}$)(\*\.)?[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$/i;
@@ -27,8 +27,6 @@ const alias = {
 
 /** Where the health agent answers in an instance. */
 export const healthAgentPort = 29_746;
-
-const reloadsBalancer = "the balancer reloads without downtime";
 
 export const appSettings = {
   image: programSettings.image,
@@ -75,12 +73,12 @@ export const appSettings = {
     description: "Whether to strip the path prefix before forwarding requests to the app",
     change: reloadsBalancer,
   }),
-  haproxy: haproxyLines("requests to this app", reloadsBalancer),
+  haproxy: haproxyLines("requests to this app"),
   tcp: optionalText({
     ...hostPort,
     description: "The balancer's TCP port for a non-HTTP app",
     meaning: "none; then it speaks HTTP",
-    change: "the balancer's container is replaced, unless there are two balancers",
+    change: "the balancer is replaced, unless there are two",
   }),
   ports: programSettings.ports,
   internal: flag(false, {
@@ -126,7 +124,7 @@ export const appSettings = {
       "The name of an isolated network, shared only with the balancer and other apps that specify the same name",
     meaning: "the cluster's, with all members and apps",
     ...shortName,
-    change: `${newInstances}; a different network also replaces the balancer`,
+    change: "new instances start, and a new network replaces the balancer",
   }),
   limits: programSettings.limits,
   user: programSettings.user,

@@ -4,6 +4,7 @@ import { isIP } from "node:net";
 import type { ContainerLimits } from "../../docker/limits.ts";
 import { isAddress } from "../../docker/subnet.ts";
 import { hostPort } from "../allocate.ts";
+import { reloadsBalancer } from "../values/effects.ts";
 import {
   baseImage,
   flag,
@@ -16,10 +17,9 @@ import {
   type Values,
   wholeNumber,
 } from "../values/kinds.ts";
-import { SettingsReader } from "../values/reader.ts";
+import { matching, SettingsReader } from "../values/reader.ts";
 
-const changesContainer = "the balancer's container is replaced";
-const isReloaded = "the balancer reloads without downtime";
+const changesContainer = "the balancer is replaced";
 
 const ports = [1, 65535] as const;
 
@@ -48,18 +48,18 @@ export const balancerSettings = {
       description:
         "The number of balancers. Two balancers can be replaced without downtime, but use twice the memory",
       default: "1",
-      change: "the balancer's containers are replaced, and different containers publish its ports",
+      change: "the balancers are replaced, and other containers publish the ports",
     }),
   ),
   answerTimeout: integer([1, 86_400], {
     description: "Seconds to wait for an app's response, or for the next part of the response",
     default: "60",
-    change: isReloaded,
+    change: reloadsBalancer,
   }),
   idleTimeout: integer([1, 86_400], {
     description: "Seconds that a WebSocket or TCP connection may be idle",
     default: "3600",
-    change: isReloaded,
+    change: reloadsBalancer,
   }),
   maxConnections: integer([10, 100_000], {
     description:
@@ -93,15 +93,15 @@ export const balancerSettings = {
   }),
   maintenance: flag(false, {
     description: "Whether to respond to every request with a maintenance page and status 503",
-    change: isReloaded,
+    change: reloadsBalancer,
   }),
   accessLog: unlessDefault(
     flag(false, {
       description: "Whether the balancer logs each request",
-      change: isReloaded,
+      change: reloadsBalancer,
     }),
   ),
-  haproxy: haproxyLines("requests to all apps", isReloaded),
+  haproxy: haproxyLines("requests to all apps"),
 };
 
 interface RangesOptions {
@@ -117,7 +117,7 @@ function ranges({ acceptsHost = false, ...texts }: RangesOptions) {
     ...texts,
     argument: "readonly string[]",
     allowed: `a list of IPv4 addresses and ranges, ${example}`,
-    change: isReloaded,
+    change: reloadsBalancer,
     read: (reader, key) =>
       reader.readEach(key, `an IPv4 address or a range, ${example}`, (range) => {
         if (acceptsHost && range === dockerHostProxy) return range;
@@ -141,15 +141,15 @@ export const tlsSettings = {
     meaning: "none; then email must be set",
     allowed: "the name of an entry of secrets",
     parse: (received) => received,
-    change: isReloaded,
+    change: reloadsBalancer,
   }),
   email: optionalText({
     description:
       "The address for the certificate authority's emails. If set, certificates are ordered and renewed for all hosts that the certificate setting does not cover",
     meaning: "none; then no certificates are ordered",
     allowed: "an email address",
-    parse: (received) => (/^[^\s@]+@[^\s@]+$/.test(received) ? received : undefined),
-    change: "the balancer's container is replaced when the setting is added or removed",
+    parse: matching(/^[^\s@]+@[^\s@]+$/),
+    change: "adding or removing it replaces the balancer",
   }),
   directory: text({
     description: "The ACME server that issues the certificates",
@@ -157,18 +157,18 @@ export const tlsSettings = {
     allowed: "the URL of a directory, which begins with https://",
     parse: (received) =>
       received.startsWith("https://") && URL.canParse(received) ? received : undefined,
-    change: isReloaded,
+    change: reloadsBalancer,
   }),
   directoryRoot: optionalText({
     description: "The certificate authority that signed the ACME server's own certificate",
     meaning: "the publicly trusted authorities",
     allowed: "a certificate in PEM",
     parse: (received) => (isCertificate(received) ? received : undefined),
-    change: isReloaded,
+    change: reloadsBalancer,
   }),
   redirect: flag(true, {
     description: "Whether to redirect HTTP requests to HTTPS",
-    change: isReloaded,
+    change: reloadsBalancer,
   }),
 };
 
@@ -195,13 +195,13 @@ function unlessDefault<T>(setting: Setting<T>): Setting<T | undefined> {
 }
 
 /** Raw HAProxy configuration lines. HAProxy validates them; see `lib/apps/balancer/customLines.ts`. */
-export function haproxyLines(subject: string, change: string) {
+export function haproxyLines(subject: string) {
   return optionalText({
     description: `Custom HAProxy configuration lines for ${subject}`,
     meaning: "none",
     allowed: "lines that HAProxy accepts",
     parse: (received) => received,
-    change,
+    change: reloadsBalancer,
   });
 }
 

@@ -1,8 +1,8 @@
 /** Which app gets which requests. */
 import { assignment } from "../../output/advice.ts";
+import { claimErrors } from "../values/claims.ts";
 import type { BalancedApp } from "./balancedApps.ts";
-import type { Balancer } from "./balancer.ts";
-import { nonHttpPorts, wantedPorts } from "./ports.ts";
+import { nonHttpPorts } from "./ports.ts";
 
 /** The requests that an app gets for one of its host names. */
 export interface Route {
@@ -76,30 +76,22 @@ function candidates(apps: readonly BalancedApp[]) {
   return { chosen, silent: hasDefaultOrHost ? [] : http.filter((app) => !wantsHttp(app)) };
 }
 
-/** Errors for apps that claim the same requests, and for ports that are claimed twice. */
-export function routeErrors(balancer: Balancer, apps: readonly BalancedApp[]): string[] {
+/** Errors for apps that claim the same requests. */
+export function routeErrors(apps: readonly BalancedApp[]): string[] {
   const { chosen, silent } = candidates(apps);
-  const errors: string[] = [];
-  if (silent.length > 1) {
-    errors.push(
-      `${silent.map(({ group }) => `groups.${group}.app`).join(" and ")} have neither check, host nor path, so nothing says who gets ` +
-        `the requests from outside; ${siteAdvice(silent)}`,
-    );
-  }
-  const owners = new Map<string, string>();
-  const claim = (wanted: string, setting: string, advice: string) => {
-    const owner = owners.get(wanted);
-    if (owner === undefined) owners.set(wanted, setting);
-    else errors.push(`${owner} and ${setting} both want ${wanted}; ${advice}`);
-  };
-  for (const app of chosen) {
-    const advice = "give one of them another host or path, or make it internal";
-    for (const wanted of claimedRequests(app)) claim(wanted, `groups.${app.group}.app`, advice);
-  }
-  for (const { setting, port } of wantedPorts(balancer, apps)) {
-    claim(`port ${port}`, setting, "choose another port for one of them");
-  }
-  return errors;
+  const claims = chosen.flatMap((app) =>
+    claimedRequests(app).map((wanted) => ({ setting: `groups.${app.group}.app`, wanted })),
+  );
+  const conflicts = claimErrors(
+    claims,
+    "give one of them another host or path, or make it internal",
+  );
+  if (silent.length <= 1) return conflicts;
+  return [
+    `${silent.map(({ group }) => `groups.${group}.app`).join(" and ")} have neither check, host nor path, so nothing says who gets ` +
+      `the requests from outside; ${siteAdvice(silent)}`,
+    ...conflicts,
+  ];
 }
 
 /** A command for the wrong app would make a database the site, so there is one only if the ports leave no doubt. */

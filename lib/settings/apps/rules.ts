@@ -14,9 +14,6 @@ import type { BalancedApp } from "./balancedApps.ts";
 import type { BalancerTls } from "./balancer.ts";
 import { tmpfsWarnings, uploadErrors } from "./uploadRules.ts";
 import { type AppGroup, appTag, balancedApps, maxInstances } from "./groups.ts";
-import { metricsPorts } from "../metrics.ts";
-import { wantedPorts } from "./ports.ts";
-import { publishedPorts } from "../program/publishedPorts.ts";
 import { sameNameNotes, sharedVolumeErrors } from "./volumeRules.ts";
 import { certifiedHosts, hostsOf, internalApps, isWildcard, routeErrors } from "./routes.ts";
 
@@ -27,7 +24,6 @@ export function appErrors(settings: Settings, facts: DeploymentFacts): string[] 
   return [
     ...balancerErrors(settings),
     ...sharedVolumeErrors(groups),
-    ...appPortErrors(settings),
     ...aliasErrors(groups),
     names.length > 0 &&
       !facts.isSecret?.("secrets") &&
@@ -76,30 +72,14 @@ function balancerErrors(settings: Settings): string[] {
   const apps = balancedApps(groups);
   const topologyErrors = balancerTopologyErrors(balancer, settings);
   return [
-    ...routeErrors(balancer, apps),
+    ...routeErrors(apps),
     apps.length === 0 &&
       "balancer is set, but no group has an app with a port, to which it could send requests; add one, or " +
         unsetAdvice("balancer"),
-    ...portErrors(settings, apps),
     certificateError(settings),
     balancer.tls?.authority && topologyErrors.length === 0 && acmeError(balancer.tls, apps),
     ...topologyErrors,
   ].filter((error) => typeof error === "string");
-}
-
-/** Errors for balancer ports that collide with the cluster's own ports. */
-function portErrors(settings: Settings, apps: readonly BalancedApp[]): string[] {
-  // The cluster uses host ports only on a single engine.
-  if (isMultiHost(settings)) return [];
-  const { balancer, gossipPort, rpcPort, hostAgent } = settings;
-  const clusterPorts = new Map([[gossipPort, "gossipPort"]]);
-  if (hostAgent) clusterPorts.set(rpcPort, "rpcPort");
-  return wantedPorts(balancer!, apps)
-    .filter(({ port }) => clusterPorts.has(port))
-    .map(
-      ({ setting, port }) =>
-        `${clusterPorts.get(port)!} and ${setting} are both ${port}, but they must differ`,
-    );
 }
 
 /** Docker's DNS would answer a name that two groups have with both addresses. */
@@ -114,27 +94,6 @@ function aliasErrors(groups: readonly AppGroup[]): string[] {
         : [];
     }),
   );
-}
-
-/** Errors for `metrics` and entries of `ports` whose host port something else in the stack has. */
-function appPortErrors(settings: Settings): string[] {
-  const { groups, balancer, gossipPort, rpcPort, hostAgent } = settings;
-  const balanced = balancer ? wantedPorts(balancer, balancedApps(groups)) : [];
-  const owners = new Map([
-    [`TCP port ${gossipPort}`, "gossipPort"],
-    [`UDP port ${gossipPort}`, "gossipPort"],
-    ...(hostAgent ? [[`TCP port ${rpcPort}`, "rpcPort"] as const] : []),
-    ...balanced.map(({ port, setting }) => [`TCP port ${port}`, setting] as const),
-  ]);
-  const published = [...metricsPorts(settings), ...publishedPorts(groups)];
-  return published.flatMap(({ setting, protocol, port }) => {
-    const wanted = `${protocol.toUpperCase()} port ${port}`;
-    const owner = owners.get(wanted);
-    owners.set(wanted, setting);
-    return owner
-      ? `${owner} and ${setting} both want ${wanted}; choose another port for one of them`
-      : [];
-  });
 }
 
 /** The error if ACME is configured but cannot issue the certificates that the apps need. */

@@ -6,7 +6,7 @@ import type { LocalFiles } from "./fileRules.ts";
 import { limits } from "../limits.ts";
 import { portsSetting } from "./publishedPorts.ts";
 import { isSecretName, setSecret } from "../secrets.ts";
-import { newInstances } from "../values/effects.ts";
+import { newInstances, reloadsBalancer } from "../values/effects.ts";
 import { stringMap, texts } from "../values/strings.ts";
 import type { SecretSettings } from "./usedSecrets.ts";
 import {
@@ -79,7 +79,7 @@ export const programSettings = {
     meaning: "the port accepts connections",
     allowed: "a path that begins with /, without spaces",
     parse: matching(/^\/\S*$/),
-    change: "the balancer reloads without downtime",
+    change: reloadsBalancer,
   }),
   checkCommand: shellCommand({
     description: "A command that runs in the container, and exits with 0 when the app is healthy",

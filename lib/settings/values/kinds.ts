@@ -1,4 +1,5 @@
 /** The kinds of settings: how their values are read and described. */
+import { noEffect } from "./effects.ts";
 import { type Form, matching, type SettingsReader } from "./reader.ts";
 
 /** The definition of a setting. Its key is that of its entry in the table. */
@@ -36,7 +37,7 @@ type Text<T> = Described & Form<T> & Partial<Pick<Setting<T>, "argument">>;
 export function text<T>(setting: Text<T> & { default: string }): Setting<T> {
   return {
     argument: "string",
-    change: "no effect on a running cluster",
+    change: noEffect,
     ...setting,
     type: "string",
     read: (reader, key) => reader.read(key, setting.parse(setting.default)!, setting),
@@ -45,11 +46,7 @@ export function text<T>(setting: Text<T> & { default: string }): Setting<T> {
 
 export function optionalText<T>(setting: Text<T>): Setting<T | undefined> {
   return {
-    argument: "string",
-    change: "no effect on a running cluster",
-    ...setting,
-    type: "string",
-    default: "",
+    ...text({ ...setting, default: "" }),
     read: (reader, key) => reader.read<T | undefined>(key, undefined, setting),
   };
 }
@@ -84,12 +81,7 @@ export const truth = {
 };
 
 export function flag(fallback: boolean, setting: Described): Setting<boolean> {
-  return text({
-    ...setting,
-    default: String(fallback),
-    argument: "boolean",
-    ...truth,
-  });
+  return text({ ...setting, ...truth, default: String(fallback), argument: "boolean" });
 }
 
 /** An enumeration whose default is the first value. `reasons` explains why specific other values are rejected. */
@@ -113,12 +105,7 @@ export function json<T>(
   type: "object" | "array",
   setting: Described & Pick<Setting<T>, "allowed" | "argument" | "read">,
 ): Setting<T> {
-  return {
-    change: "no effect on a running cluster",
-    ...setting,
-    type,
-    default: type === "object" ? "{}" : "[]",
-  };
+  return { change: noEffect, ...setting, type, default: type === "object" ? "{}" : "[]" };
 }
 
 type Table = Readonly<Record<string, Setting<unknown>>>;

@@ -73,12 +73,23 @@ describe("settings that contradict each other", () => {
     const groups = JSON.stringify({ web: { count: 1, app: { image: "nginx:1", port: 80 } } });
     const balancer = (port: number) => ({ groups, balancer: JSON.stringify({ port }) });
     expect(settingsErrorsOf(balancer(7946))).toEqual([
-      "gossipPort and balancer.port are both 7946, but they must differ",
+      "gossipPort and balancer.port both want TCP port 7946; choose another port for one of them",
     ]);
     expect(settingsErrorsOf(balancer(7373))).toEqual([
-      "rpcPort and balancer.port are both 7373, but they must differ",
+      "rpcPort and balancer.port both want TCP port 7373; choose another port for one of them",
     ]);
     expect(settingsErrorsOf({ ...balancer(7373), hostAgent: "false" })).toEqual([]);
+  });
+
+  test("a TCP port of an app that the balancer takes itself", () => {
+    const group = (tcp: number) => ({ count: 1, app: { image: "db:1", port: 5432, tcp } });
+    const groups = JSON.stringify({ a: group(80), b: group(8404) });
+    expect(
+      settingsErrorsOf({ groups, balancer: JSON.stringify({ port: 80, stats: 8404 }) }),
+    ).toEqual([
+      expect.stringMatching(/^balancer.port and groups.a.app.tcp both want TCP port 80;/),
+      expect.stringMatching(/^balancer.stats and groups.b.app.tcp both want TCP port 8404;/),
+    ]);
   });
 
   test("a port that the agents' user cannot bind in a container", () => {
@@ -105,7 +116,7 @@ describe("settings that contradict each other", () => {
 
   test("two listeners on one port", () => {
     expect(settingsErrorsOf({ rpcPort: "7946" })[0]).toMatch(
-      /rpcPort and gossipPort are both 7946/,
+      /gossipPort and rpcPort both want TCP port 7946/,
     );
     expect(settingsErrorsOf({ rpcPort: "7946", hostAgent: "false" })).toEqual([]);
   });

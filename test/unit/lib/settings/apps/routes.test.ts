@@ -1,8 +1,5 @@
 import { expect, test } from "vitest";
 import { httpRoutes, internalApps, routeErrors } from "../../../../../lib/settings/apps/routes.ts";
-import { parseBalancer } from "../../../../../lib/settings/apps/balancer.ts";
-
-const balancer = parseBalancer({ port: 80, stats: 8404 }, () => undefined)!;
 
 test("a host name takes precedence over a path, and a long path over a short one", () => {
   const apps = [
@@ -41,7 +38,7 @@ test.each([
   const apps = [db, ...others.map((other, index) => ({ group: `other-${index}`, ...other }))];
   expect(httpRoutes(apps).some(({ app }) => app === db)).toBe(isPublic);
   expect(internalApps(apps)).toEqual(isPublic ? [] : [db]);
-  expect(routeErrors(balancer, apps)).toEqual([]);
+  expect(routeErrors(apps)).toEqual([]);
 });
 
 test("an internal app is checked, and gets no requests", () => {
@@ -51,7 +48,7 @@ test("an internal app is checked, and gets no requests", () => {
   ];
   expect(httpRoutes(apps).map(({ name }) => name)).toEqual(["web"]);
   expect(internalApps(apps)).toEqual([]);
-  expect(routeErrors(balancer, apps)).toEqual([]);
+  expect(routeErrors(apps)).toEqual([]);
 });
 
 test.each([
@@ -64,18 +61,8 @@ test.each([
         "set `check: /` in the one that serves the site, or `internal: true` in the others",
     ],
   ],
-  [
-    [
-      { group: "a", tcp: 80 },
-      { group: "b", tcp: 8404 },
-    ],
-    [
-      "balancer.port and groups.a.app.tcp both want port 80; choose another port for one of them",
-      "balancer.stats and groups.b.app.tcp both want port 8404; choose another port for one of them",
-    ],
-  ],
 ])("%j has the errors %j", (apps, errors) => {
-  expect(routeErrors(balancer, apps)).toEqual(errors);
+  expect(routeErrors(apps)).toEqual(errors);
 });
 
 test.each([
@@ -93,7 +80,7 @@ test.each([
   ],
 ])("two apps cannot have the requests %s", (wanted, apps) => {
   const both = apps.map((app, index) => ({ group: `app-${index}`, ...app }));
-  expect(routeErrors(balancer, both)).toEqual([
+  expect(routeErrors(both)).toEqual([
     `groups.app-0.app and groups.app-1.app both want the requests ${wanted}; give one of them another host or path, ` +
       "or make it internal",
   ]);
