@@ -53,7 +53,7 @@ export async function jobsOf(
 
 /** Warnings about a job: it cannot start, it missed a run, or its last run failed. */
 export function jobNotes(job: JobStatus): string[] {
-  const { group, missed, error, clock: scheduler = "clock" } = job;
+  const { group, missed, error, lastFailure: failure, clock: scheduler = "clock" } = job;
   if (error !== undefined) return [`${group} cannot start: ${error}`];
   const notes: string[] = [];
   if (missed !== undefined) {
@@ -61,7 +61,6 @@ export function jobNotes(job: JobStatus): string[] {
       `${group} did not run at ${minuteOf(missed)}; ${ownCommand("shell", `${scheduler} run ${group}`)} runs it now.`,
     );
   }
-  const failure = lastFailureOf(job);
   if (failure?.isLatest) {
     const outcome = failure.timedOut
       ? "was stopped by runTimeout"
@@ -71,26 +70,11 @@ export function jobNotes(job: JobStatus): string[] {
   return notes;
 }
 
-/** The scheduler of an older version reports only the exit code of the last run. */
-function lastFailureOf({
-  lastFailure,
-  isRunning,
-  exitCode,
-  started,
-  error,
-}: JobStatus): JobFailure | undefined {
-  const hasFailed = !isRunning && exitCode !== 0 && started !== undefined && error === undefined;
-  return (
-    lastFailure ?? (hasFailed ? { started, exitCode, timedOut: false, isLatest: true } : undefined)
-  );
-}
-
 export function jobRows(jobs: readonly JobStatus[]): string[][] {
   const describeOutcome = ({ timedOut, exitCode }: Pick<JobFailure, "timedOut" | "exitCode">) =>
     timedOut ? "timed out" : `exit code ${exitCode}`;
   const rows = jobs.map((job) => {
-    const { group, isRunning, started, ended, exitCode, next } = job;
-    const failure = lastFailureOf(job);
+    const { group, isRunning, started, ended, exitCode, next, lastFailure: failure } = job;
     const last = failure?.isLatest ? failure : { timedOut: false, exitCode };
     return [
       group,

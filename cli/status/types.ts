@@ -53,7 +53,7 @@ export interface Status extends Partial<OpenReleases> {
   readonly waiting: readonly BalancedServer[];
   /** The balancer's connections; undefined if there is no balancer, or it does not respond. */
   readonly connections?: OpenConnections | undefined;
-  /** The HTTPS certificates; undefined if the balancer does not respond or is an older version. */
+  /** The HTTPS certificates; undefined if the balancer does not respond. */
   readonly certificates?: readonly HostCertificate[] | undefined;
   /** What the next `up` would repair. */
   readonly faults: readonly DriftRow[];

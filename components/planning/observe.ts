@@ -20,6 +20,7 @@ import { onOneLine } from "../../lib/output/printable.ts";
 import { specLabel } from "../../lib/naming/labels.ts";
 import { recordFact } from "../../lib/review/facts.ts";
 import { defaultGroup } from "../../lib/settings/groups.ts";
+import { busyboxImageIn } from "../../lib/migrations/busyboxMembers.ts";
 
 /** @param advice a sentence appended to the error if the Docker engine is unreachable, which fails an `up`. */
 export async function isEngineReachable(engine: Engine, advice?: string): Promise<boolean> {
@@ -72,6 +73,8 @@ export async function observeContainers(
       return asRecorded(containerArgs(name, describeContainer(container), {}), outputsById.get(id));
     },
   });
+  // Their agents cannot be asked, which does not mean that they are down. All are replaced anyway.
+  if (busyboxImageIn(recorded.resources)) return { ...observed, drifted: new Map() };
   const { drifted = [], host } = observed;
   const hostDrift = host === undefined ? [] : [[host.name, host.drift] as const];
   for (const [name, edits] of [...drifted, ...hostDrift]) {

@@ -45,6 +45,7 @@ import {
   checkReplacements,
   refuse,
   warn,
+  checkUpgrade,
 } from "./checks/preflight.ts";
 import { reconcile, reserveAddresses, settleKilledRestore } from "./reconcile.ts";
 import { describeChange } from "./review.ts";
@@ -109,6 +110,7 @@ export async function planStack<Plan, Chosen extends Topology>(
     volumes,
   );
   const wanted = { ...members, services: await topology.planServices(members, layer) };
+  checkUpgrade(wanted);
 
   const observed = isReachable
     ? await reconcileAndObserve(cluster, wanted, choice, layer, topology, lock)

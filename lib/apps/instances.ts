@@ -155,10 +155,12 @@ export async function probeApp(
     const connection = await connectFrom(engine, from, address, port);
     if (path === undefined) return void connection.destroy();
     const request = `GET ${path} HTTP/1.1\r\nhost: ${host}\r\nconnection: close\r\n\r\n`;
-    const hasLine = (response: string) =>
+    const hasLine = (response: Buffer) =>
       response.includes("\n") || response.length > maxLineLength;
     const response = await requestThroughTunnel(connection, request, responseTimeout, hasLine);
-    return response === "" ? "does not answer" : statusFailure(response.split("\n")[0]!);
+    return response.length === 0
+      ? "does not answer"
+      : statusFailure(String(response).split("\n")[0]!);
   } catch (error) {
     return error instanceof ConnectionError
       ? `does not answer: ${error.message}`

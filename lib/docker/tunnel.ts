@@ -6,7 +6,6 @@ import type { Duplex } from "node:stream";
 import { memberProgram } from "../naming/names.ts";
 import type { Engine } from "./engine.ts";
 import { containerStream } from "./exec.ts";
-import { legacyTunnelCommand } from "./legacyTunnel.ts";
 
 export interface Tunnel {
   /** Ends as soon as either side closes the connection. */
@@ -46,26 +45,7 @@ export async function openTunnel(
   command: TunnelCommand,
   timeout = 10_000,
 ): Promise<Tunnel> {
-  try {
-    return await startTunnel(engine, container, [memberProgram, ...command], timeout);
-  } catch (error) {
-    if (!isProgramMissing((error as Error).message)) throw error;
-    return await startTunnel(engine, container, legacyTunnelCommand(command), timeout);
-  }
-}
-
-/** Docker reports this as the command's output, and other engines as an error. */
-function isProgramMissing(text: string): boolean {
-  return text.includes(memberProgram) && /no such file|not found/i.test(text);
-}
-
-async function startTunnel(
-  engine: Engine,
-  container: string,
-  command: readonly string[],
-  timeout: number,
-): Promise<Tunnel> {
-  const stream = await containerStream(engine, container, command, timeout);
+  const stream = await containerStream(engine, container, [memberProgram, ...command], timeout);
   const timer = setTimeout(
     () => stream.destroy(new ConnectionError("connection timed out")),
     timeout,
@@ -95,10 +75,8 @@ async function readHead(stream: Duplex): Promise<string> {
 
 /** Extracts only the reason, because the rest of the output may contain secrets. */
 function parseFailureReason(output: string): string {
-  if (isProgramMissing(output)) return `${memberProgram} was not found`;
-  const [, reason = "connection failed"] =
-    /^(?:tunnel: failed|nc|sh): (?:.*: )?(.+)$/m.exec(output) ?? [];
-  return reason.toLowerCase().replace(/^timed out$/, "connection timed out");
+  const [, reason = "connection failed"] = /^tunnel: failed: (?:.*: )?(.+)$/m.exec(output) ?? [];
+  return reason.toLowerCase();
 }
 
 /**
@@ -110,16 +88,16 @@ function parseFailureReason(output: string): string {
  */
 export async function requestThroughTunnel(
   stream: Duplex,
-  request: string,
+  request: string | Buffer,
   timeout: number,
-  isComplete: (response: string) => boolean = () => false,
-): Promise<string> {
+  isComplete: (response: Buffer) => boolean = () => false,
+): Promise<Buffer> {
   const timer = setTimeout(() => stream.push(null), timeout);
-  let response = "";
+  let response = Buffer.alloc(0);
   try {
     stream.write(request);
-    for await (const text of stream.setEncoding("utf8")) {
-      response += text as string;
+    for await (const chunk of stream) {
+      response = Buffer.concat([response, chunk as Buffer]);
       if (isComplete(response)) break;
     }
     return response;

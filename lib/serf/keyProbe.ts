@@ -6,7 +6,7 @@
  */
 import { type CipherGCMTypes, createDecipheriv } from "node:crypto";
 import type { Engine } from "../docker/engine.ts";
-import { ConnectionError, openTunnel } from "../docker/tunnel.ts";
+import { ConnectionError, openTunnel, requestThroughTunnel } from "../docker/tunnel.ts";
 
 const [unknownType, encryptedType] = [0xff, 10];
 
@@ -37,21 +37,10 @@ export async function probeKey(
     },
   );
   if (!tunnel) return undefined;
-  const { stream } = tunnel;
-  const timer = setTimeout(() => stream.push(null), answerTimeout);
-  let answer = Buffer.alloc(0);
-  try {
-    stream.write(Buffer.of(unknownType));
-    for await (const chunk of stream) {
-      answer = Buffer.concat([answer, chunk as Buffer]);
-      if (isEncryptedMessage(answer)) return (key) => decrypts(answer, key);
-      if (answer.length > maxLength) break;
-    }
-    return undefined;
-  } finally {
-    clearTimeout(timer);
-    stream.destroy();
-  }
+  const isComplete = (bytes: Buffer) => isEncryptedMessage(bytes) || bytes.length > maxLength;
+  const request = Buffer.of(unknownType);
+  const answer = await requestThroughTunnel(tunnel.stream, request, answerTimeout, isComplete);
+  return isEncryptedMessage(answer) ? (key) => decrypts(answer, key) : undefined;
 }
 
 function isEncryptedMessage(bytes: Buffer): boolean {

@@ -1,54 +1,39 @@
-/** The released versions, and the recordings of their public interfaces. */
+/** The last release, and the recording of its public interface. */
 import { mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { run } from "../../lib/system/run.ts";
 import { extractInterface } from "./extract.ts";
 
-export const releases = [
-  "18215ca",
-  "8a5b90c",
-  "bf534496",
-  "bf418d41",
-  "9ef7bd76",
-  "4d5701c6",
-  "96692624",
-  "9d8cba97",
-];
+/** The commit of the last release, which is the only one whose interface is promised. */
+export const release = "9d8cba97";
 
 const root = resolve(import.meta.dirname, "../..");
 
-export function recordingFile(commit: string): string {
-  return join(import.meta.dirname, "released", `${commit}.txt`);
-}
+export const recordingFile = join(import.meta.dirname, "released", `${release}.txt`);
 
-/** The releases whose `index.ts` must keep working. */
-export const releasesWithProgram = releases.slice(releases.indexOf("9ef7bd76"));
+export const programFile = join(import.meta.dirname, "released", `${release}.index.ts`);
 
-export function programFile(commit: string): string {
-  return join(import.meta.dirname, "released", `${commit}.index.ts`);
-}
-
-/** A release's `index.ts`, with imports that lead from {@link programFile} to today's components. */
-export async function extractProgram(commit: string): Promise<string> {
-  const source = await run("git", ["-C", root, "show", `${commit}:index.ts`]);
+/** The release's `index.ts`, with imports that lead from {@link programFile} to today's components. */
+export async function extractProgram(): Promise<string> {
+  const source = await run("git", ["-C", root, "show", `${release}:index.ts`]);
   return source.replaceAll('from "./', 'from "../../../');
 }
 
-export function readRecording(commit: string): string[] {
-  return readFileSync(recordingFile(commit), "utf8").trimEnd().split(/\r?\n/);
+export function readRecording(): string[] {
+  return readFileSync(recordingFile, "utf8").trimEnd().split(/\r?\n/);
 }
 
 /**
- * Extracts the interface from a release's own code.
+ * Extracts the interface from the release's own code.
  *
  * @throws CommandError if the repository's history lacks the commit, as in a shallow clone.
  */
-export async function extractRelease(commit: string): Promise<string[]> {
+export async function extractRelease(): Promise<string[]> {
   const folder = mkdtempSync(join(tmpdir(), "serf-release-"));
   try {
     const archive = join(folder, "release.tar");
-    await run("git", ["-C", root, "archive", `--output=${archive}`, commit]);
+    await run("git", ["-C", root, "archive", `--output=${archive}`, release]);
     await run("tar", ["-xf", archive, "-C", folder]);
     symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
     return await extractInterface(folder);

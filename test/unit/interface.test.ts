@@ -2,7 +2,7 @@ import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
 import { extractInterface } from "../interface/extract.ts";
-import { readRecording, releases } from "../interface/releases.ts";
+import { readRecording } from "../interface/releases.ts";
 import { temporaryFolder } from "./support/temporaryFolder.ts";
 
 // test/interface/README.md says what to do when this fails.
@@ -10,8 +10,11 @@ import { temporaryFolder } from "./support/temporaryFolder.ts";
 /** Milliseconds. The compiler reads the whole project. */
 const extractionTimeout = 300_000;
 
-function lostSince(commit: string, current: ReadonlySet<string>): string[] {
-  return readRecording(commit).filter((line) => !current.has(line));
+/** Recorded, but not in the release's manual, and so not promised. */
+const undocumented = ["json stacks [].hasExited: boolean"];
+
+function lostIn(current: ReadonlySet<string>): string[] {
+  return readRecording().filter((line) => !current.has(line) && !undocumented.includes(line));
 }
 
 describe("the public interface", () => {
@@ -21,8 +24,8 @@ describe("the public interface", () => {
     current = new Set(await extractInterface(resolve(".")));
   }, extractionTimeout);
 
-  test.each(releases)("has everything that %s released", (commit) => {
-    expect(lostSince(commit, current)).toEqual([]);
+  test("has everything of the last release", () => {
+    expect(lostIn(current)).toEqual([]);
   });
 });
 
@@ -87,6 +90,6 @@ test("a rename of each kind is noticed", { timeout: extractionTimeout }, async (
     writeFileSync(path, readFileSync(path, "utf8").replaceAll(before, after));
   }
   const renamed = new Set(await extractInterface(copy));
-  const lost = releases.flatMap((commit) => lostSince(commit, renamed));
+  const lost = lostIn(renamed);
   expect(renames.map(([line]) => line).filter((line) => !lost.includes(line))).toEqual([]);
 });

@@ -27,6 +27,7 @@ import type { Layer } from "../model/layer.ts";
 import { knownValue } from "../../runtime/outputValues.ts";
 import { pulumiCommand } from "../../runtime/pulumiInternals.ts";
 import { isRefreshOrDestroy, isUnitTest, qualifiedStackName } from "../../runtime/runMode.ts";
+import { unrollableErrors } from "../../../lib/migrations/busyboxMembers.ts";
 
 /** Refuses an empty passphrase on a CI runner, before any secret reaches the state or a plan. */
 export function checkPassphrase(): void {
@@ -52,6 +53,12 @@ export async function checkReplacements({ ownResources, provider }: Cluster): Pr
     isDeployed && providerUrn !== undefined && isReplaced(providerUrn) ? providerUrn : undefined,
   );
   if (error !== undefined) throw new pulumi.RunError(error);
+}
+
+/** Refuses an upgrade that could not obey `maxUnavailable`. */
+export function checkUpgrade({ settings, recorded, agents }: DesiredStack): void {
+  if (isRefreshOrDestroy()) return;
+  refuse(unrollableErrors(settings, recorded.resources, agents.seed.container.image));
 }
 
 /** Refuses what the docker client or the engines cannot do at all. It runs before `reconcile`, which needs both. */

@@ -2,9 +2,7 @@
 import { EngineError } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { execute } from "../../docker/exec.ts";
-import { configFolder } from "../../serf/config.ts";
 import { withoutCustomReasons } from "../reasonPhrases.ts";
-import { balancerConfigFile } from "./config.ts";
 
 /** The arguments and the result of each command. */
 interface Commands {
@@ -35,7 +33,7 @@ export type BalancerRequest<Command extends keyof Commands> = {
   readonly command: Command;
 } & Commands[Command][0];
 
-/** The balancer is still one of an earlier version. Up to 0.2 it answers no requests, and up to 0.6 it lacks its own volume. */
+/** The upgrade has not replaced the balancer yet, so it lacks `balancerctl` or its private volume. */
 export class OutdatedBalancerError extends EngineError {
   constructor(subject: string) {
     super(
@@ -75,32 +73,12 @@ export function isStopped(error: unknown): boolean {
 }
 
 export async function balancerStatus(engine: Engine, container: string): Promise<BalancerStatus> {
-  const status = await queryBalancer(engine, container, { command: "status" }).catch(
-    (error: unknown) => {
-      if (error instanceof OutdatedBalancerError) return outdatedStatus(engine, container);
-      throw error;
-    },
-  );
+  const status = await queryBalancer(engine, container, { command: "status" });
   const servers = status.servers?.map((server) => ({
     ...server,
     check: withoutCustomReasons(server.check),
   }));
   return { ...status, servers };
-}
-
-/** What an upgrade has to know: one outdated balancer serves while the other is replaced. Its servers stay unknown. */
-async function outdatedStatus(engine: Engine, container: string): Promise<BalancerStatus> {
-  const script = `
-    test -e ${configFolder}/${balancerConfigFile} && echo configured
-    test -e "$SERF_DATA/ports" && echo ready
-    balancer servers > /dev/null || echo silent`;
-  const facts = (await execute(engine, container, ["sh", "-c", script])).split("\n");
-  const isConfigured = facts.includes("configured");
-  return {
-    isConfigured,
-    isReady: facts.includes("ready"),
-    ...(isConfigured && facts.includes("silent") && { failure: "HAProxy does not answer" }),
-  };
 }
 
 /** Why one of several balancers is not accepting connections from the port proxies; undefined if it is. */
@@ -116,7 +94,7 @@ export interface BalancerStatus {
   readonly isReady: boolean;
   /** Why a configured HAProxy does not answer. Default: it does. */
   readonly failure?: string;
-  /** Missing if HAProxy does not answer or the balancer is outdated, like `connections`. */
+  /** Missing if HAProxy does not answer, like `connections`. */
   readonly servers?: readonly BalancedServer[] | undefined;
   /** Each app as a whole, with the requests that reached no instance. */
   readonly backends?: readonly Traffic[];

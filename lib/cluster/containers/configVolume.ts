@@ -97,7 +97,7 @@ const agentOnlyAccess = { owner: agentUser, mode: 0o440 };
 
 /**
  * The files that have to be written. A file is missing for a moment when the engine writes it, and a handler that runs
- * `serf` just then would have no token. Earlier versions wrote files with a mode that workloads cannot read.
+ * `serf` just then would have no token. A file with another mode is outdated too, since workloads cannot read it.
  */
 export function outdatedFiles(files: Files, entries: readonly ArchiveEntry[]): Files {
   const readable = entries.filter(({ mode = 0 }) => (mode & 0o777) === agentOnlyAccess.mode);

@@ -52,7 +52,7 @@ export async function provideEdition(
   if (found !== undefined) return found;
   const name = `${editionsFolder}/${randomBytes(6).toString("hex")}`;
   const files = readEdition(edition).map((file) => ({ ...file, path: `${name}/${file.path}` }));
-  // Nobody needs to list it, and a member of 0.5.0 would load every file that it can list whenever it is observed.
+  // Nobody needs to list it.
   const parent = { path: `${editionsFolder}/`, mode: 0o711 };
   await putFiles(engine, container, [parent, ...files], configFolder);
   return name;

@@ -6,7 +6,7 @@ import {
   checkOutReleased,
   installReleasedTools,
   installTimeout,
-  update,
+  updateWithImage,
 } from "../support/released.ts";
 import { projectWith } from "../support/stack.ts";
 import { BedStack, bedOf } from "./bedStack.ts";
@@ -31,7 +31,7 @@ describeUnless(whyHostsUnavailable(), "on two engines", () => {
       await project.succeed("pulumi", "stack", "init", stack);
       await logIn("first");
       await project.succeed("start", "--stack", stack);
-      await update(project);
+      updateWithImage(project);
     });
 
     /** The registry accepts any login. Containers on several engines have always used their providers' login. */
@@ -44,12 +44,13 @@ describeUnless(whyHostsUnavailable(), "on two engines", () => {
 
     const running = async () =>
       (await Promise.all(bed.engines.map((engine) => onBed.idsOn(engine)))).flat();
-    const outputs = () => project.succeed("pulumi", "stack", "output", "--json", "--stack", stack);
 
-    test("keeps its containers and outputs in an `up`", async () => {
-      const before = [await running(), await outputs()];
+    test("gets a new container for each member in the upgrade", async () => {
+      const before = await running();
       await project.succeed("start", "--stack", stack);
-      expect([await running(), await outputs()]).toEqual(before);
+      const after = await running();
+      expect(after).toHaveLength(before.length);
+      expect(after.filter((id) => before.includes(id))).toEqual([]);
     });
 
     test("keeps its containers when a joiner is added", async () => {

@@ -1,7 +1,7 @@
 import { docker } from "../../../support/docker.ts";
 import { containersWith } from "../../support/inspect.ts";
 import type { Project } from "../../support/project.ts";
-import { checkOutReleased, releasedWithApps, update } from "../../support/released.ts";
+import { checkOutReleased, releasedWithApps, updateWithImage } from "../../support/released.ts";
 
 /**
  * Two apps and a database, as the first version with apps deploys them.
@@ -43,7 +43,7 @@ export function appSite(project: Project, stack: string, port: number) {
     configure("Hello");
     await project.succeed("start", "--stack", stack);
     await inDatabase("echo first > /data/rows/table");
-    await update(project, releasedWithApps);
+    updateWithImage(project);
     writeDatabase();
   }
 

@@ -1,9 +1,9 @@
 import { beforeAll, expect, test } from "vitest";
 import { servedDuring } from "../../support/load.ts";
-import { containersOf } from "../../support/inspect.ts";
 import { installReleasedTools, installTimeout, releasedWithApps } from "../../support/released.ts";
 import { projectWith } from "../../support/stack.ts";
 import { appSite } from "./appSite.ts";
+import { appsOf } from "./upgrade.ts";
 
 // Two apps and a database deployed by the released version keep running with the current version. The tests run in
 // order.
@@ -25,15 +25,12 @@ beforeAll(() => installReleasedTools(releasedWithApps), installTimeout);
 
 beforeAll(site.startAsReleased);
 
-test("an `up` replaces only the balancer, and the site is back within seconds", async () => {
-  const before = await containersOf(stack);
+test("an `up` keeps the apps, and the site is back within seconds", async () => {
+  const before = await appsOf(stack);
   const start = () => project.succeed("start", "--stack", stack);
   const { longestGap } = await servedDuring(`http://127.0.0.1:${port}/`, 10_000, start);
   expect(longestGap).toBeLessThan(10_000);
-  const after = await containersOf(stack);
-  const balancer = `serf-${stack}-balancer-1`;
-  expect(after).toEqual({ ...before, [balancer]: after[balancer] });
-  expect(after[balancer]).not.toBe(before[balancer]);
+  expect(await appsOf(stack)).toEqual(before);
   expect(await startUnderLoad()).toEqual(["Hello from web-1", "Hello from web-2"]);
 });
 

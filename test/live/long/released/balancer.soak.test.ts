@@ -9,7 +9,7 @@ import {
   installReleasedTools,
   installTimeout,
   releasedWithApps,
-  update,
+  updateWithImage,
 } from "../../support/released.ts";
 import { projectWith } from "../../support/stack.ts";
 
@@ -51,7 +51,7 @@ afterAll(() => docker(["rm", "--force", own]));
 
 test("an `up` replaces it, and the site is back within seconds", async () => {
   await expect.poll(async () => (await fetch(url)).status, { timeout: 20_000 }).toBe(200);
-  await update(project, releasedWithApps);
+  updateWithImage(project);
   expect(await inMember("cat /etc/serf/config/balancer.pem")).toContain("PRIVATE KEY");
   const before = await containersOf(stack);
   const load = new Load(url);
@@ -59,9 +59,8 @@ test("an `up` replaces it, and the site is back within seconds", async () => {
   await start();
   await expect.poll(async () => (await fetch(url)).status, { timeout: 5000 }).toBe(200);
   expect((await load.end()).longestGap).toBeLessThan(5000);
-  const after = await containersOf(stack);
-  const replaced = Object.keys(before).filter((name) => before[name] !== after[name]);
-  expect(replaced).toEqual([`serf-${stack}-balancer-1`]);
+  const balancer = `serf-${stack}-balancer-1`;
+  expect((await containersOf(stack))[balancer]).not.toBe(before[balancer]);
   expect(await inMember("cat /etc/serf/config/balancer.pem")).toBe("");
   expect(await start()).toContain("unchanged");
 });

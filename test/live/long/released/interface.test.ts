@@ -5,19 +5,14 @@ import {
   extractRelease,
   programFile,
   readRecording,
-  releases,
-  releasesWithProgram,
 } from "../../../interface/releases.ts";
 
 // Needs the Git history, but no Docker engine.
 
-test.each(releases)("the recorded interface of %s is that of its code", async (commit) => {
-  expect(readRecording(commit)).toEqual(await extractRelease(commit));
+test("the recorded interface is that of the release's code", async () => {
+  expect(readRecording()).toEqual(await extractRelease());
 });
 
-test.each(releasesWithProgram)(
-  "the recorded index.ts of %s is that of its code",
-  async (commit) => {
-    expect(readFileSync(programFile(commit), "utf8")).toBe(await extractProgram(commit));
-  },
-);
+test("the recorded index.ts is that of the release's code", async () => {
+  expect(readFileSync(programFile, "utf8")).toBe(await extractProgram());
+});

@@ -1,11 +1,11 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { onOneEngine } from "../../quick/released/stacks.ts";
-import { containersOf, remainsOf } from "../../support/inspect.ts";
+import { containersOf, remainsOf, membersIn } from "../../support/inspect.ts";
 import {
   checkOutReleased,
   installReleasedTools,
   installTimeout,
-  update,
+  updateWithImage,
 } from "../../support/released.ts";
 import { projectWith } from "../../support/stack.ts";
 
@@ -13,7 +13,7 @@ import { projectWith } from "../../support/stack.ts";
 // previews a stack for each setting; here the independent settings share stacks. The tests run in order.
 
 const cases = [
-  ["e2e-released-ip", onOneEngine["released-groups"]],
+  ["e2e-released-ip", { ...onOneEngine["released-groups"], maxUnavailable: "all" }],
   ["e2e-released-dns", { ...onOneEngine["released-container"], join: "dns" }],
   ["e2e-released-gateway", { ...onOneEngine["released-data"], join: "gateway" }],
 ] as const;
@@ -26,7 +26,7 @@ describe.each(cases)("%s", (stack, config) => {
   beforeAll(async () => {
     await checkOutReleased(project);
     await project.succeed("start", "--stack", stack);
-    await update(project);
+    updateWithImage(project);
   });
 
   /** The IDs of the stack's containers, and the process of its host agent. */
@@ -34,15 +34,16 @@ describe.each(cases)("%s", (stack, config) => {
     containers: await containersOf(stack),
     hostAgent: project.hostAgentPid(stack),
   });
-  const outputs = () => project.succeed("pulumi", "stack", "output", "--json", "--stack", stack);
+  const members = async () =>
+    (await membersIn(`serf-${stack}-seed`)).toSorted((a, b) => a.name.localeCompare(b.name));
 
-  test("keeps its members and outputs in an `up`", async () => {
-    const before = [await running(), await outputs()];
+  test("keeps its members' names, addresses and tags in the upgrade", async () => {
+    const before = await members();
     await project.succeed("start", "--stack", stack);
-    expect([await running(), await outputs()]).toEqual(before);
+    expect(await members()).toEqual(before);
   });
 
-  test("keeps them when a joiner is added, and when the key rotates", async () => {
+  test("keeps its containers when a joiner is added, and when the key rotates", async () => {
     const before = await running();
     const joiner = `serf-${stack}-joiner-${config.joiners + 1}`;
     project.configure(stack, { ...config, joiners: config.joiners + 1 });

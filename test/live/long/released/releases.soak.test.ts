@@ -2,16 +2,17 @@ import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { servedDuring } from "../../support/load.ts";
 import { atOnce } from "../../support/plainPulumi.ts";
-import { containersOf, containersWith, remainsOf } from "../../support/inspect.ts";
+import { containersWith, remainsOf } from "../../support/inspect.ts";
 import {
   checkOutReleased,
   installReleasedTools,
   installTimeout,
   releasedWithReleases,
-  update,
+  updateWithImage,
 } from "../../support/released.ts";
 import { projectWith } from "../../support/stack.ts";
 import { groups, Site } from "../plainPulumi/site.ts";
+import { appsOf } from "./upgrade.ts";
 
 // A site of format 3, whose last release has failed, keeps running with the current code. The tests run in order.
 
@@ -31,19 +32,17 @@ beforeAll(async () => {
   await project.succeed("start", "--stack", stack);
   site.declare({ web: "bad", db: "1" });
   await project.refuse("start", "--stack", stack);
-  await update(project, releasedWithReleases);
+  updateWithImage(project);
   writeImages();
   await site.pulumi.select();
 });
 
 test("the upgrade replaces the balancer, which serves what was released; what was rejected stays rejected", async () => {
-  const before = await containersOf(stack);
+  const before = await appsOf(stack);
   for (let round = 0; round < 3; round++) await site.pulumi.fail("up", "--refresh", ...atOnce);
   expect(await site.answers()).toEqual(good);
   expect(await site.liveBadContainers()).toEqual([]);
-  const after = await containersOf(stack);
-  const replaced = Object.keys(before).filter((name) => before[name] !== after[name]);
-  expect(replaced).toEqual([`serf-${stack}-balancer-1`]);
+  expect(await appsOf(stack)).toEqual(before);
 });
 
 test("the next release gives the groups their stable addresses, and the data stays", async () => {

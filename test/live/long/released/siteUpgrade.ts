@@ -6,7 +6,7 @@ import { pause } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { ask } from "../../support/ask.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
-import { containersOf, fieldOf, membersIn, remainsOf } from "../../support/inspect.ts";
+import { containersOf, membersIn, remainsOf } from "../../support/inspect.ts";
 import {
   checkOutReleased,
   installReleasedTools,
@@ -48,7 +48,7 @@ async function failuresDuring(work: () => Promise<unknown>): Promise<Failure[]> 
 }
 
 /** The tests run in order. */
-export function testSiteUpgrade(commit: string, { replacesPortProxy = false } = {}): void {
+export function testSiteUpgrade(commit: string): void {
   beforeAll(() => installReleasedTools(commit), installTimeout);
 
   const project = projectWith({ [stack]: config }, { isUp: false, timeout: 850_000 });
@@ -57,9 +57,6 @@ export function testSiteUpgrade(commit: string, { replacesPortProxy = false } = 
 
   beforeAll(async () => {
     await checkOutReleased(project, commit);
-    // With HAProxy 3.2, the port proxy of 0.2.0 fails requests itself, which would hide a moment without a balancer.
-    const released = "components/apps/images/balancer/port.cfg";
-    project.write(released, project.read(released).replace("leastconn", "roundrobin"));
     await command("start");
     await inApp(stack, "echo rows > /data/table");
     updateWithImage(project);
@@ -72,28 +69,20 @@ export function testSiteUpgrade(commit: string, { replacesPortProxy = false } = 
     expect(review).toContain("6 members are replaced; at most 1 of 6 is down at a time");
     expect(review).toContain("replaces every member once");
     expect(review).toContain("The proxy of web is replaced");
-    expect(review.includes("The ports of the balancers are reopened")).toBe(replacesPortProxy);
+    expect(review).not.toContain("The ports of the balancers are reopened");
   });
 
   test("gets new members one at a time, and keeps its app, data, key and addresses", async () => {
     const [before, containers] = [await keptOf(stack), await containersOf(stack)];
     let output = "";
     const failures = await failuresDuring(async () => (output = await command("start")));
-    // Only the replacement of the port proxy, which follows that of the balancers, may fail requests.
-    const startOf = async (name: string) => Date.parse(await fieldOf(name, "State.StartedAt"));
-    const [lastBalancer, reopened] = [
-      await startOf(`serf-${stack}-balancer-2`),
-      await startOf(portProxy),
-    ];
-    const isAllowed = ({ time }: Failure) =>
-      replacesPortProxy && time > lastBalancer && Math.abs(time - reopened) < 10_000;
-    expect(failures.filter((failure) => !isAllowed(failure))).toEqual([]);
+    expect(failures).toEqual([]);
     expectRollingUpgrade(output, 6);
     expect(await keptOf(stack)).toEqual(before);
     const after = await containersOf(stack);
     for (const name of [seed, `serf-${stack}-web-proxy`])
       expect(after[name]).not.toBe(containers[name]);
-    expect(after[portProxy] !== containers[portProxy]).toBe(replacesPortProxy);
+    expect(after[portProxy]).toBe(containers[portProxy]);
     for (const name of ["web", "my_web"]) {
       expect(await docker(["exec", seed, "wget", "-qO-", `http://${name}:8000`])).toContain(
         "web-1",

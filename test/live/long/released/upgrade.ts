@@ -35,3 +35,8 @@ export function expectRollingUpgrade(output: string, members: number): void {
   for (let count = 1; count <= members; count++)
     expect(output).toContain(`${count} of ${members} members have been replaced`);
 }
+
+/** The containers of a stack's apps, which no upgrade replaces. */
+export async function appsOf(stack: string): Promise<string[]> {
+  return (await containersWith(stack, { role: "app" })).toSorted();
+}

@@ -170,7 +170,7 @@ test("custom server options apply to the instances of a later release", async ()
   expect(await processes()).toContain(before.split(" ")[0]);
   const connection = await connectFrom(clientEngine(), bed.balancer, "127.0.0.1", 8405);
   const command = `get weight web/web-2:${sites[1]!.host}:8080\n`;
-  expect(await requestThroughTunnel(connection, command, 5000)).toContain("7 (initial 7)");
+  expect(String(await requestThroughTunnel(connection, command, 5000))).toContain("7 (initial 7)");
 });
 
 test("a custom agent-check decides about the instances of a later release too", async () => {

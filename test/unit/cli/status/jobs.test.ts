@@ -26,7 +26,8 @@ test("a job is shown with its last run and its next one", () => {
 });
 
 test("a run that was missed or failed is named", () => {
-  const job = { ...good, exitCode: 3, missed: "2026-12-31T03:00:00+01:00" };
+  const lastFailure = { started: good.started!, exitCode: 3, timedOut: false, isLatest: true };
+  const job = { ...good, exitCode: 3, lastFailure, missed: "2026-12-31T03:00:00+01:00" };
   const status = { ...noStatus, jobs: [job] };
   expect(isHealthy(status)).toBe(false);
   const screen = formatStatus("dev", status);

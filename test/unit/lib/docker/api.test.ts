@@ -8,7 +8,6 @@ import { query } from "../../../../lib/docker/api.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { containerStream, execute } from "../../../../lib/docker/exec.ts";
 import { demultiplex } from "../../../../lib/docker/frames.ts";
-import { memberProgram } from "../../../../lib/naming/names.ts";
 import { openInContainer, openWithFiles } from "../../../../lib/serf/open.ts";
 import { FakeAgent } from "../../support/fakeAgent.ts";
 import { EngineServer } from "../../support/engineServer.ts";
@@ -187,15 +186,10 @@ describe("containerStream", () => {
     agent.stop();
   });
 
-  test("falls back to BusyBox in the container of an earlier version", async () => {
-    const outputs = [
-      `OCI runtime exec failed: exec: "${memberProgram}": stat ${memberProgram}: no such file or directory`,
-      "nc: can't connect to remote host (127.0.0.1): Connection refused",
-    ];
-    onUpgrade((socket) => socket.end(frame(1, Buffer.from(`${outputs.shift()!}\n`))));
+  test("reports only the reason why the program could not connect", async () => {
+    const output = "token secret\ntunnel: failed: dial tcp 127.0.0.1:7373: connection refused\n";
+    onUpgrade((socket) => socket.end(frame(1, Buffer.from(output))));
     await expect(openInContainer(clientEngine(), "c")).rejects.toThrow(/^connection refused$/);
-    const programs = fake.asked.flatMap(({ body }) => /"Cmd":\["([^"]+)"/.exec(body)?.[1] ?? []);
-    expect(programs).toEqual([memberProgram, "sh"]);
   });
 
   test("does not wait for a token for ever", async () => {

@@ -3,6 +3,7 @@ import {
   queryBalancer,
   balancerStatus,
   whyNotReady,
+  OutdatedBalancerError,
 } from "../../../../../lib/apps/balancer/control.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 
@@ -40,11 +41,7 @@ test("a balancer that is not ready says why", async () => {
 test.each([
   'OCI runtime exec failed: exec: "balancerctl": executable file not found in $PATH: unknown',
   "executable file `balancerctl` not found in $PATH: No such file or directory",
-])("an outdated balancer is ready if it has its marker: %s", async (reason) => {
+])("a balancer without the control program is outdated: %s", async (reason) => {
   fails(reason);
-  run.mockReturnValueOnce("configured\nready\n");
-  expect(await whyNotReady(engine, "one")).toBeUndefined();
-  fails(reason);
-  run.mockReturnValueOnce("configured\nsilent\n");
-  expect(await whyNotReady(engine, "one")).toContain("HAProxy");
+  await expect(balancerStatus(engine, "one")).rejects.toThrow(OutdatedBalancerError);
 });
