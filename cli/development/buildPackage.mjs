@@ -1,15 +1,7 @@
 // Compiles the package's public modules into `dist`. npm runs this script before packing, and after cloning the
 // repository for an install from git.
 import { execFileSync } from "node:child_process";
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 const compiler = join("node_modules", "typescript-native", "bin", "tsc");
@@ -20,9 +12,6 @@ if (existsSync(compiler)) {
   if (!process.argv.includes("--no-types")) writeTypes();
   // Comments are a sixth of the package. The types keep theirs, which are the documentation of the arguments.
   compile("--noCheck", "--types", "", "--declaration", "false", "--removeComments");
-  for (const file of readdirSync("dist", { recursive: true, encoding: "utf8" })) {
-    if (file.endsWith(".js")) removeIndentation(join("dist", file));
-  }
   for (const file of ["PulumiPolicy.yaml", "package.json", "config/default.json"]) {
     cpSync(join("policy", file), join("dist", "policy", file));
   }
@@ -46,16 +35,4 @@ function writeTypes() {
     const types = text.replace(/(from "\.[^"]*)\.ts"/g, '$1.js"');
     writeFileSync(join("dist", "types", `${name}.d.ts`), types);
   }
-}
-
-/**
- * Makes the package smaller, and keeps the line numbers in stack traces.
- *
- * @param {string} file stays as it is if a template literal may span lines, since its spaces are content.
- */
-function removeIndentation(file) {
-  const text = readFileSync(file, "utf8");
-  const lines = text.replace(/\\./g, "").split("\n");
-  if (lines.some((line) => line.split("`").length % 2 === 0)) return;
-  writeFileSync(file, text.replace(/^ +/gm, ""));
 }
