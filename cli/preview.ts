@@ -8,7 +8,7 @@ import {
   markdownReview,
   textReview,
 } from "../lib/review/markdown.ts";
-import { failedOnlyByPolicy, refusal, parsePreview, reasonOf } from "../lib/review/preview.ts";
+import { failedOnlyByPolicy, refusal } from "../lib/review/preview.ts";
 import { deployCommands } from "./commandLines/deploy.ts";
 import { pulumiTools, pulumiWithImages } from "./setup/toolchain.ts";
 import { print } from "../lib/output/printable.ts";
@@ -16,7 +16,7 @@ import { behindBaseCautions } from "./preview/behindBase.ts";
 import { runBuildCheck } from "./preview/buildCheck/run.ts";
 import { addOrigin, clearPlan, originOf, refuseRunnerEngine } from "./start/plan.ts";
 import {
-  previewWithPolicies,
+  previewForReview,
   outputFile,
   policyEnvironment,
   policyFlags,
@@ -62,34 +62,31 @@ async function preview(
   await refuseLargeConfig(stack, env);
   // A stack that does not exist is previewed in a scratch backend, so that it is not created.
   const backend = exists ? env : await scratchBackend(stack, env);
-  const variables = { ...backend, ...(offline && { [offlineVariable]: "true" }) };
-  const flags = plan === undefined ? [] : ["--save-plan", plan.file];
+  const variables = policyEnvironment({
+    ...backend,
+    ...(offline && { [offlineVariable]: "true" }),
+  });
+  const flags = [...policyFlags(stack), ...(plan ? ["--save-plan", plan.file] : [])];
   if (plan !== undefined && !offline) flags.push(...(await planRefreshOptions(invocation)));
   if (!summary && markdown === undefined) {
-    const args = ["preview", ...policyFlags(stack), ...flags, "--stack", stack];
-    const code = await pulumi(args, policyEnvironment(variables));
+    const code = await pulumi(["preview", ...flags, "--stack", stack], variables);
     if (code === 0) await plan?.complete();
     return code;
   }
   const target = { ...invocation, env: variables };
-  const { isWhole, output, stderr, violations, facts } = await previewWithPolicies(
-    target,
-    ...flags,
-  );
-  const parsed = parsePreview(output);
-  if (parsed === undefined || !(isWhole || failedOnlyByPolicy(parsed, violations))) {
-    throw new UserError(reasonOf(parsed, stderr || output));
-  }
-  const reviewed = { ...parsed, facts };
-  const { isUnderMaintenance } = settings;
-  // The setting may be `all`, which is not a number.
-  const maxUnavailable = Number(settings.value("maxUnavailable")) || undefined;
-  const cautions = await behindBaseCautions(target);
-  const reviewOptions = { stack, maxUnavailable, isUnderMaintenance, violations, cautions };
+  const reviewed = await previewForReview(target, flags);
+  if (reviewed.error !== undefined && !failedOnlyByPolicy(reviewed))
+    throw new UserError(reviewed.error);
+  const reviewOptions = {
+    stack,
+    maxUnavailable: settings.maxUnavailable,
+    isUnderMaintenance: settings.balancer?.maintenance,
+    cautions: await behindBaseCautions(target),
+  } as const;
   await writeReview(markdownReview(reviewed, reviewOptions));
   isReviewed = true;
   if (summary) print(textReview(reviewed, reviewOptions));
-  const refusalMessage = refusal(violations);
+  const refusalMessage = refusal(reviewed);
   if (refusalMessage !== "") throw new UserError(refusalMessage.trim());
   await plan?.complete();
   return 0;

@@ -13,9 +13,12 @@ import {
   refuseLarge,
   refuseMisplaced,
   refuseUnprotected,
+  removeForeignSalts,
 } from "./stack/configuring.ts";
 import { pulumi, withInput } from "./stack/stack.ts";
 import { printNote } from "../lib/output/printable.ts";
+import { parseArguments } from "./stack/pulumiArguments.ts";
+import { keepingStackFile } from "./stack/salt.ts";
 
 /** Pulumi's options that change what a command does, and whether each takes a value. */
 const significantOptions = {
@@ -43,6 +46,10 @@ await main(async () => {
   await refuseMisplaced(args, env);
   await refuseLarge(args, env);
   for (const warning of secretArgumentWarnings(args)) printNote(`warning: ${warning}`);
+  const { created, "copy-config-from": source } = parseArguments(args);
+  // The workflows create a stack this way, and then save a plan.
+  if (created && !source) return await keepingStackFile(created, env, () => pulumi(args, env));
+  await removeForeignSalts(env);
   await createToConfigure(args, env);
   if (!process.stdin.isTTY && takesValueFromInput(args)) {
     const value = await buffer(process.stdin);

@@ -42,9 +42,8 @@ await command(
           ({ length }) => length,
         ),
       );
-      const profile = target.settings.value("profile") ?? "lan";
       return await runQuery(target.engine, rpc, query, addressees, {
-        deliveryTime: queryTime((await rpc.members()).length, profile),
+        deliveryTime: queryTime((await rpc.members()).length, target.settings.profile),
         onRecord: (record) => (options.json ? printJson(record) : printAnswer(record, width)),
       });
     });

@@ -40,7 +40,7 @@ await command(
     );
     if (manifest.group !== group && !manifest.volumes.some(({ name }) => isNamedAfter(group, name)))
       throw otherGroup;
-    if (settings.value("swarm") === "services") {
+    if (settings.swarm === "services") {
       throw new UserError(
         `Stack ${stack} has swarm: services, where groups have no volumes, so nothing was restored.`,
       );
@@ -58,7 +58,7 @@ await command(
     });
     const target = await invocation.withTools();
     await requireOwnCluster(target, "Nothing was restored");
-    const owner = settings.value("owner") ?? currentUser();
+    const owner = settings.owner ?? currentUser();
     const origin = originLabels({ owner, backend: backendName(target.env), ttl: undefined });
     // Without a state's identity, like the volumes that an earlier state has left: the next `up` adopts them.
     const labels = { ...labelsOf(project, stack), ...origin };

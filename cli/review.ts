@@ -16,13 +16,13 @@ import {
   readProjectConfig,
   readWrittenConfig,
 } from "../lib/settings/writtenConfig.ts";
+import { readText } from "../lib/system/localFiles.ts";
 import { deployCommands } from "./commandLines/deploy.ts";
 import { writeStackFile } from "./import/importedStack.ts";
 import { reviewWriter } from "./preview/preview.ts";
 import { command } from "./stack/arguments.ts";
-import { readIfExists } from "./stack/salt.ts";
+import { defaultStack } from "./stack/selection.ts";
 import type { Stack } from "./stack/state.ts";
-import { defaultStack } from "./stack/workspace.ts";
 import { startStack } from "./start/start.ts";
 
 const header = "# A review stack. The command `review` overwrites this file; do not commit it.\n";
@@ -83,7 +83,7 @@ function withoutProjectEngine(): Record<string, string> {
 function refuseOtherStack({ stack, resources }: Stack): void {
   const has = (label: string) => resources.some(({ outputs = {} }) => labelIn(outputs, label));
   const isPermanent = has(ownerLabel) && !has(ttlLabel);
-  if (!isPermanent && (readIfExists(stackFileOf(stack)) ?? header).includes(header)) return;
+  if (!isPermanent && (readText(stackFileOf(stack)) ?? header).includes(header)) return;
   throw new UserError(
     `Stack ${stack} exists, and is not a review stack; name a new one, for example with --stack pr-12.`,
   );

@@ -15,11 +15,11 @@ import { firstAnswer } from "../lib/system/run.ts";
 import { keyringPath } from "../lib/serf/config.ts";
 import { newKey } from "../lib/serf/keyring.ts";
 import { readAgentFile } from "../lib/serf/open.ts";
+import { replaceFile } from "../lib/system/writtenFiles.ts";
 import { serfCommands } from "./commandLines/cluster.ts";
-import { refuseOtherChanges } from "./rotateKey/otherChanges.ts";
+import { hasPendingKeyChange } from "./rotateKey/otherChanges.ts";
 import { command } from "./stack/arguments.ts";
-import { recover, unfinishedMark } from "./stack/recovery.ts";
-import { replaceFile, withoutSalts } from "./stack/salt.ts";
+import { recover } from "./stack/recovery.ts";
 import { refuseLargeConfig } from "./stack/settings.ts";
 import { runPulumi } from "./stack/stack.ts";
 import { notUpError, ownerOf, readState, refuseUnusable, type Stack } from "./stack/state.ts";
@@ -29,18 +29,16 @@ await command(serfCommands.rotateKey, async (initial) => {
   const { stack, settings, resources } = initial;
   // Any backend but the embedded one keeps the record of a stack that was stopped.
   if (!readRecordedState(resources).hasResources) throw notUpError(stack);
-  if (settings.value("encryptGossip") === "false") {
+  if (!settings.encryptGossip) {
     throw new UserError("encryptGossip is false, so the stack has no key to rotate.");
   }
   const target = await initial.withTools();
   await refuseLargeConfig(stack, target.env);
   await recover(target);
-  await refuseOtherChanges(target);
-  // A rotation needs a converged cluster, which a failed `up` may not have left.
-  if (existsSync(unfinishedMark(stack))) {
+  // The members have to agree on a key before the next rotation.
+  if (await hasPendingKeyChange(target)) {
     const code = await bringUp(target);
     if (code !== 0) return code;
-    // The failed `up` may have been in the middle of a rotation, which is complete now.
     const updated = { ...target, ...(await readState(stack, target.env)) };
     refuseUnusable(updated);
     const [previousKey, currentKey] = [initial, updated].map(
@@ -92,14 +90,12 @@ async function deployKey(target: Stack, key: string): Promise<number> {
     readRecordedState(state.resources).declared.keyRotation;
   let hasBegun: () => Promise<boolean>;
   if (settings.isSet("gossipKey")) {
-    const setKey = () => runPulumi([...setArgs, "--secret", "gossipKey"], env, { input: key });
-    await withoutSalts(setKey, env);
+    await runPulumi([...setArgs, "--secret", "gossipKey"], env, { input: key });
     print(`${file} has a new gossipKey.`);
     hasBegun = () => mayHaveKey(target, key);
   } else {
     // The file may predate the last rotation, and reusing that rotation's number would not request a new key.
-    const next =
-      Math.max(Number(settings.value("keyRotation") ?? 0), rotationIn({ resources })) + 1;
+    const next = Math.max(settings.keyRotation, rotationIn({ resources })) + 1;
     await runPulumi([...setArgs, "keyRotation", String(next)], env);
     print(`${file} has keyRotation: ${next}, which requests a new key.`);
     hasBegun = async () => {

@@ -44,7 +44,7 @@ await command(
     const meter = new RateMeter();
     const read = (current: CommandStack) => readStatus(current, countsOthers, meter);
     const show = (status: Status, { stack, settings }: CommandStack) =>
-      formatStatus(stack, status, settings.isUnderMaintenance);
+      formatStatus(stack, status, settings.balancer?.maintenance);
     if (watch) {
       return await showLive(async () => {
         const current = await target.readAgain();
@@ -160,7 +160,7 @@ async function keepPageUpdated(
   }
 
   function stateOf(result: Status | Error) {
-    const next = pageState(stack, prefix, result, target.settings.isUnderMaintenance);
+    const next = pageState(stack, prefix, result, target.settings.balancer?.maintenance);
     return { ...next, siteUrl: siteUrlOf(target, next.status) };
   }
 

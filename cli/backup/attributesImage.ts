@@ -7,7 +7,6 @@ import type { Stack } from "../stack/state.ts";
 export async function attributesImage(engine: Engine, target: Stack): Promise<string> {
   return await provideAttributesImage(
     engine,
-    async () =>
-      target.settings.value("builderImage") ?? (await toolchain(engine)).env["SERF_BUILDER_IMAGE"],
+    async () => target.settings.builderImage ?? (await toolchain(engine)).env["SERF_BUILDER_IMAGE"],
   );
 }

@@ -120,11 +120,9 @@ async function findFailures(
   replacement: Replacement,
   started: readonly FoundContainer[],
 ): Promise<string[]> {
-  const { groups } = target.settings;
-  const convergenceTimeout = Number(target.settings.value("convergenceTimeout") ?? 60);
   const members = started.filter(hasWorkload);
   try {
-    await awaitWorkloads(members, readyTimeouts({ groups, convergenceTimeout }));
+    await awaitWorkloads(members, readyTimeouts(target.settings));
   } catch (error) {
     return [(error as Error).message];
   }

@@ -26,20 +26,15 @@ import {
 } from "../../lib/cluster/swarm/members.ts";
 import { runningAgentContainers } from "../../lib/docker/found.ts";
 import { UserError } from "../../lib/system/errors.ts";
-import { CommandError } from "../../lib/system/run.ts";
 import { offlineVariable } from "../../lib/cluster/preflight/offline.ts";
 import { labelledResources } from "../../lib/cluster/state/ownResources.ts";
 import {
-  actionOf,
   changedProperties,
-  isResource,
-  parsePreview,
   partsOf,
-  type Preview,
   type PreviewStep,
-  reasonOf,
+  changesResource,
 } from "../../lib/review/preview.ts";
-import { previewJson } from "../preview/preview.ts";
+import { runPreview } from "../preview/preview.ts";
 import type { Stack } from "../stack/state.ts";
 
 export interface DriftRow {
@@ -258,13 +253,8 @@ function serviceRows({ refused, pending }: SwarmComparison): DriftRow[] {
 export async function plannedChanges({ stack, env }: Stack, refreshFlags: readonly string[]) {
   const isRefreshed = refreshFlags.length > 0;
   const variables = isRefreshed ? env : { ...env, [offlineVariable]: "true" };
-  const output = await previewJson({ stack, env: variables }, ...refreshFlags).catch(
-    (error: unknown) => {
-      if (!(error instanceof CommandError)) throw error;
-      throw new UserError(reasonOf(parsePreview(error.stdout), error.stderr || error.message));
-    },
-  );
-  const { steps = [] } = JSON.parse(output) as Preview;
+  const { steps = [], error } = await runPreview({ stack, env: variables }, refreshFlags);
+  if (error !== undefined) throw new UserError(error);
   return changesIn(
     isInOtherProgram() ? ownSteps(steps, stack) : steps,
     isRefreshed ? "different on the engine, or in the state" : "as the last `up` left it",
@@ -282,14 +272,12 @@ export function ownSteps(steps: readonly PreviewStep[], cluster: string): Previe
 
 /** The resources that a preview would change. Components are left out: their resources are listed. */
 export function changesIn(steps: readonly PreviewStep[], found: string): DriftRow[] {
-  return steps.filter(isResource).flatMap((step) => {
-    const action = actionOf(step);
-    if (action === undefined || action === "same") return [];
+  return steps.filter(changesResource).map((step) => {
     const { type, name } = partsOf(step.urn);
-    const isNew = action === "create";
+    const isNew = step.op === "create";
     const properties = isNew ? [] : changedProperties(step);
     const reasons = properties.length === 0 ? "" : `: ${properties.join(", ")}`;
     const what = `${type.replace(/^.*:/, "")} ${name}`;
-    return configurationRow(what, `to be ${action}d${reasons}`, isNew ? "missing" : found);
+    return configurationRow(what, `to be ${step.op}d${reasons}`, isNew ? "missing" : found);
   });
 }

@@ -7,11 +7,9 @@ import { compareSwarm } from "../../lib/cluster/swarm/members.ts";
 import { agentsAmong } from "../../lib/docker/found.ts";
 import { listContainers } from "../../lib/docker/inventory.ts";
 import { readSwarm } from "../../lib/docker/swarm.ts";
-import { parseJson } from "../../lib/system/json.ts";
 import { groupLabel, labelsOf, taskLabel } from "../../lib/naming/labels.ts";
 import { namesOf, withoutSuffix } from "../../lib/naming/names.ts";
 import { rpcPort } from "../../lib/serf/config.ts";
-import { isGuestName } from "../../lib/serf/guests.ts";
 import { compareNames } from "../../lib/serf/members.ts";
 import type { Agent } from "../stack/agents.ts";
 import { currentProject, type Stack } from "../stack/state.ts";
@@ -39,8 +37,7 @@ export async function findRecipients(target: Stack, agent: Agent): Promise<Recip
   const relay = containers.find(
     ({ isRunning, addresses = {} }) => isRunning && hostNetwork in addresses,
   );
-  const guests = [parseJson(settings.value("guests") ?? "")].flat().filter(isGuestName);
-  const inSerf = ownMembers(members, agent.all, guests)
+  const inSerf = ownMembers(members, agent.all, settings.guests)
     .filter(({ name, status }) => name.startsWith(`${prefix}-`) && /alive|failed/.test(status))
     .map(memberNameOf);
   // An advertised stack's state has the names without their suffix.

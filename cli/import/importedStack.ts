@@ -1,11 +1,10 @@
 /** Writes and validates the file of an imported stack or a review stack. */
-import { mkdir, rm, writeFile } from "node:fs/promises";
+import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { Document, isScalar, parse, visit } from "yaml";
 import type { ImportedStack } from "../../lib/apps/compose/convert.ts";
 import { isMap, parseJson } from "../../lib/system/json.ts";
-import { ownFolder } from "../../lib/pulumi/ownFolder.ts";
 import { stackFileOf, readYaml } from "../../lib/pulumi/projectFiles.ts";
 import { project } from "../../lib/naming/names.ts";
 import { buildContext } from "../../lib/serf/image.ts";
@@ -14,9 +13,10 @@ import { localFileFacts } from "../../lib/settings/localSources.ts";
 import { parseSettings, SettingsError } from "../../lib/settings/settings.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import { asText } from "../../lib/settings/values/reader.ts";
-import { replaceFile, withoutSalts } from "../stack/salt.ts";
+import { replaceFile, withTemporaryFolder } from "../../lib/system/writtenFiles.ts";
+import { createStack } from "../stack/selection.ts";
 import { readSettings, scratchBackend } from "../stack/settings.ts";
-import { createStack, runPulumi } from "../stack/stack.ts";
+import { runPulumi } from "../stack/stack.ts";
 import type { Stack } from "../stack/state.ts";
 
 /** The part of a stack's file that Pulumi writes: the encrypted secrets, and how they are encrypted. */
@@ -74,20 +74,15 @@ async function encrypt(
   secrets: ReadonlyMap<string, string>,
 ): Promise<EncryptedPart> {
   if (!exists) await createStack(stack, env);
-  const file = join(ownFolder, `import.${process.pid}.yaml`);
-  await writeFile(file, "");
-  try {
+  return await withTemporaryFolder(async (folder) => {
+    const file = join(folder, "secrets.yaml");
+    await writeFile(file, "");
     for (const [name, input] of secrets) {
       const set = ["config", "set", "--secret", "--raw", "--path", `secrets["${name}"]`];
-      await withoutSalts(
-        () => runPulumi([...set, "--config-file", file, "--stack", stack], env, { input }),
-        env,
-      );
+      await runPulumi([...set, "--config-file", file, "--stack", stack], env, { input });
     }
     return parse(readYaml(file)) as EncryptedPart;
-  } finally {
-    await rm(file, { force: true });
-  }
+  });
 }
 
 /**
@@ -101,9 +96,9 @@ export async function findChanges(
 ): Promise<string[]> {
   const current = await readSettings(stack, env);
   return [
-    ...describeChanges("importedFrom", current.value("importedFrom"), settings["importedFrom"]),
+    ...describeChanges("importedFrom", current.textOf("importedFrom"), settings["importedFrom"]),
     ...["groups", "balancer"].flatMap((key) =>
-      describeChanges(key, parseJson(current.value(key) ?? "{}"), settings[key] ?? {}),
+      describeChanges(key, parseJson(current.textOf(key) ?? "{}"), settings[key] ?? {}),
     ),
   ];
 }

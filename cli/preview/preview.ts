@@ -1,6 +1,5 @@
-import { statSync, existsSync } from "node:fs";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { existsSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { join, dirname } from "node:path";
 import { pathToFileURL } from "node:url";
 import { UserError } from "../../lib/system/errors.ts";
@@ -8,54 +7,59 @@ import { isInstalled, ownPath } from "../../lib/pulumi/packageFolder.ts";
 import { CommandError } from "../../lib/system/run.ts";
 import { isInOtherProgram } from "../../lib/pulumi/usage.ts";
 import { factsVariable, parseFacts } from "../../lib/review/facts.ts";
-import { violationsIn } from "../../lib/review/preview.ts";
+import { violationsIn, parsePreview, type Preview, reasonOf } from "../../lib/review/preview.ts";
+import { readText, sizeOf } from "../../lib/system/localFiles.ts";
+import { withTemporaryFolder } from "../../lib/system/writtenFiles.ts";
 import { resolveUserPath } from "../stack/arguments.ts";
-import { withoutSalts } from "../stack/salt.ts";
+import { withConfigCopy } from "../stack/salt.ts";
 import { runPulumi } from "../stack/stack.ts";
 import type { Stack } from "../stack/state.ts";
 
-/** Runs a preview. Returns its output, its standard error on failure, and the program's facts. */
-export async function previewWithFacts(
+/** Runs `pulumi preview --json`. In another program, previews the program's selected stack. */
+export async function runPreview(
   { stack, env }: Pick<Stack, "stack" | "env">,
-  ...options: readonly string[]
-) {
-  const [result, facts] = await withOutputFile((file) =>
-    previewJson({ stack, env: { ...env, [factsVariable]: file } }, "--show-sames", ...options).then(
-      (output) => ({ isWhole: true, output, stderr: "" }),
-      (error: unknown) => {
-        if (!(error instanceof CommandError)) throw error;
-        return { isWhole: false, output: error.stdout, stderr: error.stderr };
-      },
-    ),
-  );
-  return { ...result, facts: parseFacts(facts) };
-}
-
-/** Like {@link previewWithFacts}, with the policies and their violations. */
-export async function previewWithPolicies({ stack, env }: Stack, ...options: readonly string[]) {
-  // Violations appear only in the event log, and --event-log requires this variable. Pulumi's Automation API uses both.
-  const target = { stack, env: { ...policyEnvironment(env), PULUMI_DEBUG_COMMANDS: "true" } };
-  const [result, log] = await withOutputFile((file) =>
-    previewWithFacts(target, ...policyFlags(stack), "--event-log", file, ...options),
-  );
-  return { ...result, violations: violationsIn(log) };
-}
-
-/** Returns the result of the work, and what it has written into a temporary file. */
-async function withOutputFile<T>(work: (file: string) => Promise<T>): Promise<[T, string]> {
-  const folder = await mkdtemp(join(tmpdir(), "serf-preview-"));
-  const file = join(folder, "output.json");
+  options: readonly string[],
+): Promise<Preview> {
+  // The preview inspects a Docker engine and a cluster, which may be slow.
+  const run = (more: readonly string[]) =>
+    runPulumi(["preview", "--json", ...options, ...more], env, { timeout: 600_000 });
   try {
-    return [await work(file), await readFile(file, "utf8").catch(() => "")];
-  } finally {
-    await rm(folder, { recursive: true, force: true });
+    const output = isInOtherProgram()
+      ? await run([])
+      : await withConfigCopy(stack, env, (copy) => run([...copy, "--stack", stack]));
+    return parsePreview(output) ?? { error: output };
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+    const preview = parsePreview(error.stdout);
+    return { ...preview, error: reasonOf(preview, error.stderr || error.stdout || error.message) };
   }
+}
+
+/** A preview with all that a review needs: the unchanged resources, the program's facts, and the policies' violations. */
+export function previewForReview(
+  { stack, env }: Stack,
+  options: readonly string[],
+): Promise<Preview> {
+  return withTemporaryFolder(async (folder) => {
+    const [facts, log] = [join(folder, "facts"), join(folder, "events")];
+    // Violations appear only in the event log, and --event-log requires this variable. Pulumi's Automation API uses both.
+    const target = {
+      stack,
+      env: { ...env, [factsVariable]: facts, PULUMI_DEBUG_COMMANDS: "true" },
+    };
+    return {
+      ...(await runPreview(target, ["--show-sames", "--event-log", log, ...options])),
+      facts: parseFacts(readText(facts) ?? ""),
+      violations: violationsIn(readText(log) ?? ""),
+    };
+  });
 }
 
 /** Resolves an option's output path. Validates the path early, because the file is written after a long preview. */
 export function outputFile(option: string, typed: string): string {
   const file = resolveUserPath(typed);
-  const isInvalid = typed.trim() === "" || isFolder(file) || !isFolder(dirname(file));
+  const isInvalid =
+    typed.trim() === "" || sizeOf(file) === "folder" || sizeOf(dirname(file)) !== "folder";
   if (!isInvalid) return file;
   throw new UserError(`--${option} must be a file in a folder that exists, but is "${typed}".`);
 }
@@ -70,10 +74,6 @@ export function reviewWriter(markdown: string | undefined): (text: string) => Pr
         `--markdown is "${file}", which cannot be written: ${(error as Error).message}`,
       );
     });
-}
-
-function isFolder(path: string): boolean {
-  return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
 
 function policyPack(): string {
@@ -95,16 +95,4 @@ export function policyFlags(stack: string): string[] {
   const settings = files.find((file) => existsSync(file));
   const flags = ["--policy-pack", pack];
   return settings === undefined ? flags : [...flags, "--policy-pack-config", settings];
-}
-
-/** Runs `pulumi preview --json`. In another program, previews the program's selected stack. */
-export function previewJson(
-  { stack, env }: Pick<Stack, "stack" | "env">,
-  ...options: readonly string[]
-): Promise<string> {
-  const args = ["preview", "--json", ...options];
-  // The preview inspects a Docker engine and a cluster, which may be slow.
-  const limit = { timeout: 600_000 };
-  if (isInOtherProgram()) return runPulumi(args, env, limit);
-  return withoutSalts(() => runPulumi([...args, "--stack", stack], env, limit), env);
 }

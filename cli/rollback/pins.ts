@@ -8,7 +8,7 @@ import { UserError } from "../../lib/system/errors.ts";
 import { stackFileOf, readYaml } from "../../lib/pulumi/projectFiles.ts";
 import { project } from "../../lib/naming/names.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
-import { replaceFile } from "../stack/salt.ts";
+import { replaceFile } from "../../lib/system/writtenFiles.ts";
 import type { Stack } from "../stack/state.ts";
 
 export interface Pins {

@@ -19,8 +19,8 @@ import { rejectOptionsConsumedByNpm } from "../setup/npmOptions.ts";
 import { findCluster } from "./clusters.ts";
 import { enginesOf, imageNeeds, namesEngineOrImages, pulumiEnvironment } from "./engineOfStack.ts";
 import { refuseEmptyPassphrase } from "./passphrase.ts";
-import { followSelection, knownStacksHint } from "./selection.ts";
-import { refuseLargeConfig, StackSettings } from "./settings.ts";
+import { defaultStack, followSelection, knownStacksHint } from "./selection.ts";
+import { refuseLargeConfig, stackSettings } from "./settings.ts";
 import {
   noState,
   readProgramState,
@@ -29,7 +29,6 @@ import {
   refuseWrongPassphrase,
   type Stack,
 } from "./state.ts";
-import { defaultStack } from "./workspace.ts";
 
 export interface Arguments<Own = Options> {
   /** The short name. */
@@ -142,9 +141,7 @@ async function explainingFailure(
 async function loadProgramCluster(stack: string, line: CommandLine): Promise<CommandStack> {
   const state = line.state === undefined ? noState : await readProgramState(stack);
   const listed = readRecordedState(state.resources).engineHosts;
-  const settings = new StackSettings({
-    [`${project}:engines`]: { value: JSON.stringify(listed) },
-  });
+  const settings = stackSettings({ [`${project}:engines`]: { value: JSON.stringify(listed) } });
   const engine = clientEngine();
   const engines = enginesFrom(settings.engines, engine);
   const target = { ...state, stack, env: process.env, settings, engine, engines };

@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { parseJson } from "../../lib/system/json.ts";
 import { ownFolder } from "../../lib/pulumi/ownFolder.ts";
 import { stackFileOf } from "../../lib/pulumi/projectFiles.ts";
-import { readIfExists, replaceFile } from "./salt.ts";
+import { readText } from "../../lib/system/localFiles.ts";
+import { replaceFile } from "../../lib/system/writtenFiles.ts";
 import { hasEmbeddedBackend } from "./stateFiles.ts";
 
 const cacheFile = join(ownFolder, "config-cache.json");
@@ -17,7 +18,7 @@ export async function cachedConfig<T>(
   // Otherwise Pulumi may take values from elsewhere than the two files.
   if (!hasEmbeddedBackend(env) || env["PULUMI_OPTION_CONFIG_FILE"]) return await read();
   const hash = hashFiles(stack);
-  const cache = parseJson(readIfExists(cacheFile) ?? "") as { hash: string; values: T } | undefined;
+  const cache = parseJson(readText(cacheFile) ?? "") as { hash: string; values: T } | undefined;
   if (cache?.hash === hash) return cache.values;
   const values = await read();
   // A file may have been edited meanwhile, and a full disk must not fail a command that only reads.
@@ -27,6 +28,6 @@ export async function cachedConfig<T>(
 }
 
 function hashFiles(stack: string): string {
-  const texts = ["Pulumi.yaml", stackFileOf(stack)].map(readIfExists);
+  const texts = ["Pulumi.yaml", stackFileOf(stack)].map(readText);
   return createHash("sha256").update(JSON.stringify(texts)).digest("hex");
 }

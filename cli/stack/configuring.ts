@@ -11,18 +11,25 @@ import { stackFileOf, configFiles } from "../../lib/pulumi/projectFiles.ts";
 import { SettingsError } from "../../lib/settings/settings.ts";
 import { respellingsIn, stackFileErrors } from "../../lib/settings/stackFile.ts";
 import { passphraseSource, refuseEmptyPassphrase } from "./passphrase.ts";
+import { parseArguments } from "./pulumiArguments.ts";
 import { hasForeignSalt, removeSalt } from "./salt.ts";
+import { createStack } from "./selection.ts";
 import { mayBeTooLarge, refuseLargeConfig } from "./settings.ts";
-import { createStack, isNoStack, runPulumi } from "./stack.ts";
+import { isNoStack, runPulumi } from "./stack.ts";
 
 /** Plain Pulumi reads and rewrites a stack's file when it creates the stack, before the program can check anything. */
 export async function prepareForPlainPulumi(env: NodeJS.ProcessEnv): Promise<void> {
-  // A passphrase of the user's may be shared, and then another clone's salt works.
-  const isGenerated = passphraseSource(env) === resolve(ownFolder, "passphrase");
   for (const file of configFiles()) {
     for (const { message } of respellingsIn(decodedText(file) ?? ""))
       printNote(`warning: In ${file}, ${message} before Pulumi rewrites the file.`);
-    if (!isGenerated || !hasForeignSalt(file, env)) continue;
+  }
+  await removeForeignSalts(env);
+}
+
+export async function removeForeignSalts(env: NodeJS.ProcessEnv): Promise<void> {
+  // A passphrase of the user's may be shared, and then another clone's salt works.
+  if (passphraseSource(env) !== resolve(ownFolder, "passphrase")) return;
+  for (const file of configFiles().filter((file) => hasForeignSalt(file, env))) {
     await removeSalt(file);
     printNote(`Removed another state's encryptionsalt from ${file}, which has no secrets.`);
   }
@@ -34,12 +41,12 @@ export async function createToConfigure(
   env: NodeJS.ProcessEnv,
 ): Promise<void> {
   if (args[0] !== "config") return;
-  // `config cp` has two stacks. Its destination is not selected, or the next plain `up` would deploy that one.
-  const { stack: source, dest } = parse(args);
+  // `config cp` has two stacks.
+  const { stack: source, dest } = parseArguments(args);
   for (const stack of [source, dest]) {
     if (typeof stack !== "string" || !existsSync(stackFileOf(stack))) continue;
     await runPulumi(["stack", "tag", "ls", "--stack", stack], env).catch(async (error: unknown) => {
-      if (isNoStack(error)) await createStack(stack, env, stack !== dest);
+      if (isNoStack(error)) await createStack(stack, env);
     });
   }
 }
@@ -63,7 +70,7 @@ export async function refuseMisplaced(
 
 /** Refuses to run the program with a configuration that is too large. All other commands work, and can shrink it. */
 export async function refuseLarge(args: readonly string[], env: NodeJS.ProcessEnv): Promise<void> {
-  const { command, help, "config-file": otherFile, cwd } = parse(args);
+  const { command, help, "config-file": otherFile, cwd } = parseArguments(args);
   const runsProgram = /^(up|preview) /.test(command) && (help ?? otherFile ?? cwd) === undefined;
   if (runsProgram && configFiles().some(mayBeTooLarge))
     await refuseLargeConfig(await stackOf(args, env), env);
@@ -74,44 +81,23 @@ export async function refuseUnprotected(
   args: readonly string[],
   env: NodeJS.ProcessEnv,
 ): Promise<void> {
-  const { command, key: name, "secrets-provider": provider = "passphrase" } = parse(args);
+  const { command, created, "secrets-provider": provider = "passphrase" } = parseArguments(args);
   const hasOtherProvider = !["passphrase", "default"].includes(String(provider));
   if (!lacksPassphraseOnCi(env) || hasOtherProvider || command === "stack change-secrets-provider")
     return;
-  const named = /^stack (init|select)$/.test(command) ? name : undefined;
-  refuseEmptyPassphrase(named ?? (await stackOf(args, env)), env);
+  refuseEmptyPassphrase(created ?? (await stackOf(args, env)), env);
 }
 
 /** The stack that the arguments name, or else the selected one; empty if there is none. */
 async function stackOf(args: readonly string[], env: NodeJS.ProcessEnv): Promise<string> {
   const selected = () => runPulumi(["stack", "--show-name"], env).catch(() => "");
-  return parse(args).stack ?? (await selected()).trim();
+  return parseArguments(args).stack ?? (await selected()).trim();
 }
 
 /** The setting that the command sets or removes. */
 export function overwrittenSetting(args: readonly string[]): string | undefined {
-  const { command, key } = parse(args);
+  const { command, key } = parseArguments(args);
   return ["config set", "config rm"].includes(command) ? key?.replace(/^serf:/, "") : undefined;
-}
-
-/** Parses the Pulumi arguments that matter to this project. */
-export function parse(args: readonly string[]) {
-  const options = {
-    stack: { type: "string", short: "s" },
-    dest: { type: "string", short: "d" },
-    // The options of `config set` that take a value, which could be mistaken for a key.
-    "config-file": { type: "string" },
-    cwd: { type: "string", short: "C" },
-    type: { type: "string" },
-    color: { type: "string" },
-    "secrets-provider": { type: "string" },
-    secret: { type: "boolean" },
-    help: { type: "boolean", short: "h" },
-  } as const;
-  const { positionals, values } = parseArgs({ args: [...args], options, strict: false });
-  const [group = "", command = "", key, value] = positionals;
-  const stack = typeof values.stack === "string" ? values.stack : undefined;
-  return { ...values, stack, command: `${group} ${command}`, key, value };
 }
 
 /**
@@ -119,7 +105,7 @@ export function parse(args: readonly string[]) {
  * them. The warnings never contain the secrets.
  */
 export function secretArgumentWarnings(args: readonly string[]): string[] {
-  const { stack } = parse(args);
+  const { stack } = parseArguments(args);
   const stackFlag = stack === undefined ? "" : ` --stack ${stack}`;
   const pathFlag = args.includes("--path") ? " --path" : "";
   return secretsAmong(args).map(
@@ -131,7 +117,7 @@ export function secretArgumentWarnings(args: readonly string[]): string[] {
 
 /** The keys of the secrets whose values are arguments. */
 function secretsAmong(args: readonly string[]): string[] {
-  const { command, key, value, secret } = parse(args);
+  const { command, key, value, secret } = parseArguments(args);
   if (command === "config set") {
     return secret === true && key !== undefined && value !== undefined ? [key] : [];
   }
@@ -155,7 +141,7 @@ function secretsInJson(text: string): string[] {
 }
 
 export function takesValueFromInput(args: readonly string[]): boolean {
-  const { command, key, value, help } = parse(args);
+  const { command, key, value, help } = parseArguments(args);
   return command === "config set" && key !== undefined && value === undefined && help !== true;
 }
 

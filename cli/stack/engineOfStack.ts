@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import { clientEngine, engineAt, pingEngine } from "../../lib/docker/engine.ts";
-import { isMap, parseJson } from "../../lib/system/json.ts";
 import { isInOtherProgram } from "../../lib/pulumi/usage.ts";
 import { labelsOf, stateLabel } from "../../lib/naming/labels.ts";
 import { project, namesOf } from "../../lib/naming/names.ts";
@@ -84,10 +83,8 @@ export function namesEngineOrImages(stack: string): boolean {
 
 /** Setup must not pull from Docker Hub what the settings take from a mirror. */
 export function imageNeeds(settings: StackSettings, bringsUp: boolean): ImageNeeds {
-  const balancer = parseJson(settings.value("balancer") ?? "");
-  const hasOwnHaproxy = isMap(balancer) && Boolean(balancer["image"]);
   return {
-    haproxy: bringsUp && settings.hasBalancer && !hasOwnHaproxy,
+    haproxy: bringsUp && settings.balancer !== undefined && !settings.balancer.image,
     replaced: replacedImages((key) => settings.isSet(key)),
   };
 }
@@ -100,13 +97,13 @@ export function replacedImages(isSet: (key: "builderImage" | "runtimeImage") => 
 }
 
 function configuredEngine(settings: StackSettings): EngineHost | undefined {
-  const host = settings.value("dockerHost");
+  const host = settings.textOf("dockerHost");
   if (host === undefined) return undefined;
   const address = parseEngineHost(host);
   if (address === undefined) {
     throw new UserError(`dockerHost must be ${allowedEngineHosts}, but is "${host}".`);
   }
-  return { host: formatEngineHost(address), certPath: settings.value("dockerCertPath") };
+  return { host: formatEngineHost(address), certPath: settings.dockerCertPath };
 }
 
 /** Warns on standard error if the displayed cluster belongs to somebody else's stack of the same name. */

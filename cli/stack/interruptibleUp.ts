@@ -1,9 +1,7 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { interruptionVariable, requestInterruption } from "../../lib/system/interruption.ts";
 import { printNote } from "../../lib/output/printable.ts";
 import { summarizeNames } from "../../lib/serf/members.ts";
+import { withTemporaryFolder } from "../../lib/system/writtenFiles.ts";
 import { defaultOutput, type ProgramOutput, pulumi } from "./stack.ts";
 
 /**
@@ -15,24 +13,23 @@ export async function interruptibleUp(
   env: NodeJS.ProcessEnv,
   { stdio, ...output }: ProgramOutput = defaultOutput(),
 ): Promise<number> {
-  const folder = await mkdtemp(join(tmpdir(), "serf-up-"));
-  let isFirst = true;
-  const signalled = () => {
-    const underWay = isFirst ? requestInterruption(folder) : [];
-    isFirst = false;
-    if (underWay.length === 0) return false;
-    printNote(`\nFinishing ${summarizeNames(underWay)} first. Press Ctrl-C again to stop at once.`);
-    return true;
-  };
   const [, stdout = "inherit", stderr = "inherit"] = Array.isArray(stdio) ? stdio : [];
   const hasColors = stdout === "inherit" && process.stdout.isTTY && process.stdout.hasColors();
-  try {
-    return await pulumi(
+  return await withTemporaryFolder((folder) => {
+    let isFirst = true;
+    const signalled = () => {
+      const underWay = isFirst ? requestInterruption(folder) : [];
+      isFirst = false;
+      if (underWay.length === 0) return false;
+      printNote(
+        `\nFinishing ${summarizeNames(underWay)} first. Press Ctrl-C again to stop at once.`,
+      );
+      return true;
+    };
+    return pulumi(
       [...args, ...(hasColors ? ["--color", "always"] : [])],
       { ...env, [interruptionVariable]: folder },
       { ...output, stdio: ["ignore", stdout, stderr], signalled },
     );
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
 }

@@ -1,32 +1,17 @@
 /** Cleans up after an interrupted run, so that the next one can work. */
 import { existsSync, readFileSync } from "node:fs";
-import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { project } from "../../lib/naming/names.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { print } from "../../lib/output/printable.ts";
-import { withOrganization } from "../../lib/pulumi/organization.ts";
 import { ownFolder } from "../../lib/pulumi/ownFolder.ts";
 import { pause } from "../../lib/system/run.ts";
 import { startTimeOf } from "../../lib/system/startTime.mjs";
+import { selectedStack } from "./selection.ts";
 import { runPulumi } from "./stack.ts";
 import { editDeployment, type Stack } from "./state.ts";
 import { hasEmbeddedBackend, removeCopies } from "./stateFiles.ts";
-import { keepingSelection } from "./workspace.ts";
-
-/** A file that exists while an `up` is running. If the `up` fails or is killed, the file stays. */
-export function unfinishedMark(stack: string): string {
-  return join(ownFolder, "unfinished", withOrganization(stack).replace("/", "."));
-}
-
-export async function begin(stack: string): Promise<void> {
-  await mkdir(join(ownFolder, "unfinished"), { recursive: true });
-  await writeFile(unfinishedMark(stack), "");
-}
-
-export async function finish(stack: string): Promise<void> {
-  await rm(unfinishedMark(stack), { force: true });
-}
 
 /**
  * Releases the lock of a run that died, and clears its pending operations: the program detects leftovers itself, and
@@ -50,8 +35,11 @@ export async function forget({ stack, env }: Stack): Promise<boolean> {
   if (!hasEmbeddedBackend(env)) return false;
   // --force is needed because a rejected `up` leaves Pulumi's own resources, such as the provider.
   const flags = ["--yes", "--preserve-config", "--force"];
-  const remove = () => runPulumi(["stack", "rm", ...flags, "--stack", stack], env);
-  await keepingSelection(stack, env, remove);
+  const selected = await selectedStack(env).catch(() => undefined);
+  await runPulumi(["stack", "rm", ...flags, "--stack", stack], env);
+  // Pulumi drops the selection, whichever stack it removes.
+  if (selected !== undefined && selected !== stack)
+    await runPulumi(["stack", "select", selected], env);
   await removeCopies(stack);
   return true;
 }

@@ -5,9 +5,30 @@ import { parseStackName, withOrganization, withoutProject } from "../../lib/pulu
 import { printNote } from "../../lib/output/printable.ts";
 import { configFiles, stackFileOf, stackOfFile } from "../../lib/pulumi/projectFiles.ts";
 import { isStackName } from "../../lib/naming/names.ts";
+import { requirePassphrase } from "./passphrase.ts";
 import { ask } from "./question.ts";
+import { keepingStackFile } from "./salt.ts";
+import { reasonIn, runPulumi } from "./stack.ts";
 import { listStacks, type Stack } from "./state.ts";
-import { defaultStack, hasTerminal, userSelections } from "./workspace.ts";
+import { mayHaveOtherStacks } from "./stateFiles.ts";
+
+export const defaultStack = "dev";
+
+/** The stack that is selected in Pulumi, with its organization; undefined for the default stack, or if there is none. */
+export async function selectedStack(env: NodeJS.ProcessEnv): Promise<string | undefined> {
+  if (!mayHaveOtherStacks(defaultStack, env)) return undefined;
+  const { name = defaultStack } = (await listStacks(env)).find(({ current }) => current) ?? {};
+  return withoutProject(name) === defaultStack ? undefined : withoutProject(name);
+}
+
+/** Selects only the default stack, and only if no other is selected: the commands take any other for the user's choice. */
+export async function createStack(stack: string, env: NodeJS.ProcessEnv): Promise<void> {
+  requirePassphrase(env);
+  const isDefault = withOrganization(stack) === defaultStack;
+  const selects = isDefault && (await selectedStack(env).catch(() => "unknown")) === undefined;
+  const args = ["stack", "init", stack, ...(selects ? [] : ["--no-select"])];
+  await keepingStackFile(stack, env, () => runPulumi(args, env));
+}
 
 /**
  * The stack that the user has selected in Pulumi, if the command is to use it instead of the default.
@@ -18,21 +39,22 @@ export async function followSelection(
   env: NodeJS.ProcessEnv,
   change: string | undefined,
 ): Promise<string | undefined> {
-  const [recorded] = await userSelections(env);
-  if (recorded === undefined) return undefined;
-  // Only Pulumi knows whether the selection is for this backend, and whether that stack still exists. It lists no stack
-  // while any state is damaged.
-  const stacks = await listStacks(env).catch(() => [{ name: recorded, current: true }]);
-  const selected = withoutProject(stacks.find(({ current }) => current)?.name ?? defaultStack);
-  if (selected === defaultStack) return undefined;
+  const advice = "Name the stack with --stack NAME.";
+  // Pulumi lists no stack while any state is damaged.
+  const selected = await selectedStack(env).catch((error: unknown) => {
+    throw new UserError(
+      `Pulumi cannot tell which stack is selected: ${reasonIn(error)}\n${advice}`,
+    );
+  });
+  if (selected === undefined) return undefined;
   const { name } = parseStackName(selected);
   // Only the organization differs from the default. Another organization's dev is never what the user means.
   const isDefault = name === defaultStack;
-  const advice = "Name the stack with --stack NAME.";
   if (!isStackName(name))
     throw new UserError(`This command cannot use the selected stack, ${selected}. ${advice}`);
   if (isDefault || change === undefined) printNote(`Using the selected stack, ${selected}.`);
-  else if (!hasTerminal())
+  // Standard output does not count, since it may be piped to another program.
+  else if (!process.stdin.isTTY || !process.stderr.isTTY)
     throw new UserError(
       `Pulumi has stack ${selected} selected, and without a terminal nobody can confirm that. ${advice}`,
     );

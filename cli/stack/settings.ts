@@ -3,75 +3,53 @@ import { statSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import type { EngineHost, NamedEngine } from "../../lib/docker/host.ts";
+import type { EngineHost } from "../../lib/docker/host.ts";
 import { project } from "../../lib/naming/names.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { ownFolder } from "../../lib/pulumi/ownFolder.ts";
 import { stackFileOf } from "../../lib/pulumi/projectFiles.ts";
-import type { AppGroup } from "../../lib/settings/apps/groups.ts";
 import { configSizeError } from "../../lib/settings/configSize.ts";
 import { maxExecBytes } from "../../lib/settings/program/program.ts";
 import { providerEngine, providerEngineKeys } from "../../lib/settings/providerEngine.ts";
-import { readGroups } from "../../lib/settings/readGroups.ts";
-import { configuredEngines, SettingsError } from "../../lib/settings/settings.ts";
+import { SettingsError, readConfigured } from "../../lib/settings/settings.ts";
 import { stackFileErrors } from "../../lib/settings/stackFile.ts";
-import { SettingsReader } from "../../lib/settings/values/reader.ts";
+import { table } from "../../lib/settings/table.ts";
+import type { Configured } from "../../lib/settings/types.ts";
+import { replaceFile } from "../../lib/system/writtenFiles.ts";
 import { cachedConfig } from "./configCache.ts";
-import { needsSalt, replaceFile } from "./salt.ts";
+import { saltIn } from "./salt.ts";
 import { failedWith, isNoStack, reasonIn, runPulumi } from "./stack.ts";
 
-export class StackSettings {
-  readonly #values: ConfigValues;
-
-  constructor(values: ConfigValues) {
-    this.#values = values;
-  }
-
-  /** A setting's value; undefined when it is not set or empty, which Pulumi does not distinguish. */
-  value(key: string): string | undefined {
-    return this.#values[`${project}:${key}`]?.value || undefined;
-  }
-
-  /** The settings with the engine in `docker:context` or `docker:host`, where the Pulumi program uses those. */
-  async withProviderEngine(
-    readDeployed: () => Promise<EngineHost | undefined>,
-  ): Promise<StackSettings> {
-    const { values } = await providerEngine((key) => this.#values[key]?.value, readDeployed);
-    const added = Object.entries(values).map(
-      ([key, value]) => [`${project}:${key}`, { value }] as const,
-    );
-    return new StackSettings({ ...this.#values, ...Object.fromEntries(added) });
-  }
-
+/** The settings as the table reads them. An invalid one has its default, and the Pulumi program reports it. */
+export interface StackSettings extends Configured {
+  /** A setting as it is written; undefined when it is not set or empty, which Pulumi does not distinguish. */
+  readonly textOf: (key: string) => string | undefined;
   /** Whether a setting is set, as plain text or as a secret. */
-  isSet(key: string): boolean {
-    return this.#values[`${project}:${key}`]?.secret === true || this.value(key) !== undefined;
-  }
+  readonly isSet: (key: keyof Configured) => boolean;
+  /** The settings with the engine in `docker:context` or `docker:host`, where the Pulumi program uses those. */
+  readonly withProviderEngine: (
+    readDeployed: () => Promise<EngineHost | undefined>,
+  ) => Promise<StackSettings>;
+}
 
-  /** Whether the cluster has a balancer; without one, Pulumi's value is the default, an empty map. */
-  get hasBalancer(): boolean {
-    return ![undefined, "{}"].includes(this.value("balancer"));
-  }
-
-  /** Whether the balancer answers every request with its maintenance page. The Pulumi program reports invalid values. */
-  get isUnderMaintenance(): boolean {
-    return /"maintenance": ?"?true\b/.test(this.value("balancer") ?? "");
-  }
-
-  /** The valid entries of the setting `engines`. */
-  get engines(): readonly NamedEngine[] {
-    return configuredEngines({ engines: this.value("engines") ?? "" });
-  }
-
-  /** The configured groups. An invalid setting has its default; the Pulumi program reports it. */
-  get groups(): readonly AppGroup[] {
-    return readGroups(new SettingsReader({ groups: this.value("groups") }), "groups");
-  }
-
-  /** Whether a switch is on. An invalid value counts as on, the safe side; the Pulumi program reports it. */
-  wants(key: "protect" | "retainData"): boolean {
-    return (this.value(key) ?? "false") !== "false";
-  }
+export function stackSettings(values: ConfigValues): StackSettings {
+  const textOf = (key: string) => values[`${project}:${key}`]?.value || undefined;
+  // An invalid value of these counts as on, which is the safe side.
+  const mayBeOn = (key: string) => (textOf(key) ?? "false") !== "false";
+  return {
+    ...readConfigured(Object.fromEntries(Object.keys(table).map((key) => [key, textOf(key)]))),
+    protect: mayBeOn("protect"),
+    retainData: mayBeOn("retainData"),
+    textOf,
+    isSet: (key) => values[`${project}:${key}`]?.secret === true || textOf(key) !== undefined,
+    async withProviderEngine(readDeployed) {
+      const engine = await providerEngine((key) => values[key]?.value, readDeployed);
+      const added = Object.entries(engine.values).map(
+        ([key, value]) => [`${project}:${key}`, { value }] as const,
+      );
+      return stackSettings({ ...values, ...Object.fromEntries(added) });
+    },
+  };
 }
 
 /** The output of `pulumi config --json`. A secret has a value only with `--show-secrets`. */
@@ -90,9 +68,7 @@ export async function readSettings(stack: string, env: NodeJS.ProcessEnv): Promi
   if (errors.length > 0) throw new SettingsError(errors);
   const values = await cachedConfig(stack, env, () => readConfig(stack, env));
   const hasRequiredSecret = requiredKeys.some((key) => values[key]?.secret);
-  return new StackSettings(
-    hasRequiredSecret ? await readConfig(stack, env, "--show-secrets") : values,
-  );
+  return stackSettings(hasRequiredSecret ? await readConfig(stack, env, "--show-secrets") : values);
 }
 
 /** Refuses a configuration with which Pulumi cannot start the program. */
@@ -155,5 +131,5 @@ export async function scratchBackend(
     if (!failedWith(error, /already exists/)) throw error;
   });
   // Encrypted values need the user's passphrase. Without them, Pulumi uses the scratch state's salt.
-  return needsSalt(stackFileOf(stack)) ? backend : ownPassphrase;
+  return saltIn(stackFileOf(stack))?.isNeeded ? backend : ownPassphrase;
 }

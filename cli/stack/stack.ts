@@ -7,10 +7,9 @@ import { inOrganization } from "../../lib/pulumi/organization.ts";
 import { retry } from "../../lib/system/poll.ts";
 import { printNote } from "../../lib/output/printable.ts";
 import { CommandError, run, type RunOptions } from "../../lib/system/run.ts";
-import { requirePassphrase } from "./passphrase.ts";
-import { withoutSalts } from "./salt.ts";
+import { parseArguments } from "./pulumiArguments.ts";
+import { withConfigCopy } from "./salt.ts";
 import { removeEmptyAttributes } from "./stateFiles.ts";
-import { keepingSelection } from "./workspace.ts";
 
 export type ProgramOutput = Pick<
   NonNullable<Parameters<typeof foreground>[2]>,
@@ -35,10 +34,15 @@ export async function pulumi(
   };
   // In a session of its own, Pulumi survives the terminal. An editor needs the terminal's session.
   const options = { ...output, env, detached: !args.includes("edit"), started, signalled };
-  const code = await withoutSalts(() => foreground("pulumi", forBackend(args, env), options), env);
+  const run = (more: readonly string[]) =>
+    foreground("pulumi", forBackend([...args, ...more], env), options);
   const isUpdate = ["up", "destroy", "refresh"].includes(args[0] ?? "");
+  const { stack, "config-file": otherFile, cwd } = parseArguments(args);
+  const usesStackFile = stack !== undefined && (otherFile ?? cwd) === undefined;
+  const takesCopy = usesStackFile && (isUpdate || args[0] === "preview");
+  const code = await (takesCopy ? withConfigCopy(stack, env, run) : run([]));
   if (!isUpdate || !interruption.signal.aborted) return code;
-  if (code === 128 + constants.signals.SIGINT) await releaseLockOf(pid!, args, env);
+  if (stack && code === 128 + constants.signals.SIGINT) await releaseLockOf(pid!, stack, env);
   if (code !== 0) return code;
   // If Pulumi is interrupted while it deletes resources, it skips the remaining ones and reports success.
   printNote(
@@ -52,13 +56,8 @@ export async function pulumi(
  * No command lists the locks, but the error of one that needs the lock does. Renaming a stack to its own name always fails.
  * Source: `renameStack` and `checkForLock` in https://github.com/pulumi/pulumi/tree/v3.281.0/pkg/backend/diy
  */
-async function releaseLockOf(
-  pid: number,
-  args: readonly string[],
-  env: NodeJS.ProcessEnv,
-): Promise<void> {
-  if (hasOrganizations(env) || !args.includes("--stack")) return;
-  const stack = args[args.indexOf("--stack") + 1]!;
+async function releaseLockOf(pid: number, stack: string, env: NodeJS.ProcessEnv): Promise<void> {
+  if (hasOrganizations(env)) return;
   const reason = await runPulumi(["stack", "rename", stack, "--stack", stack], env).catch(reasonIn);
   if (reason.includes("locked by 1 lock") && reason.includes(`@${hostname()} (pid ${pid})`))
     await runPulumi(["cancel", "--yes", "--stack", stack], env);
@@ -127,18 +126,6 @@ export function parallelism(env: NodeJS.ProcessEnv): string[] {
   return env["PULUMI_PARALLEL"] ? [] : ["--parallel", "32"];
 }
 
-/** @param select whether later Pulumi commands without `--stack` use this stack. */
-export async function createStack(
-  stack: string,
-  env: NodeJS.ProcessEnv,
-  select = true,
-): Promise<void> {
-  requirePassphrase(env);
-  const flags = select ? [] : ["--no-select"];
-  const create = () => withoutSalts(() => runPulumi(["stack", "init", stack, ...flags], env), env);
-  await (select ? keepingSelection(stack, env, create) : create());
-}
-
 export function isNoStack(error: unknown): boolean {
   return failedWith(error, /no stack named .* found/);
 }
@@ -148,10 +135,7 @@ export function failedWith(error: unknown, message: RegExp): boolean {
   return error instanceof CommandError && message.test(error.stderr);
 }
 
-/**
- * Runs Pulumi and returns its output. Errors are a {@link CommandError}. Wrap calls that may write the passphrase's salt in
- * {@link withoutSalts}.
- */
+/** Runs Pulumi and returns its output. Errors are a {@link CommandError}. */
 export async function runPulumi(
   args: readonly string[],
   env: NodeJS.ProcessEnv,

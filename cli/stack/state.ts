@@ -1,6 +1,4 @@
 /** Reads a stack's state through Pulumi. If that fails, says why and what the user can do. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isDataVolume } from "../../lib/cluster/observe/leftovers.ts";
 import { labelledResources } from "../../lib/cluster/state/ownResources.ts";
@@ -21,7 +19,9 @@ import type { Owner } from "../../lib/naming/labels.ts";
 import { namePart, namesFromLabels, project, volumesOn } from "../../lib/naming/names.ts";
 import { type RecordedResource, volumeType } from "../../lib/naming/resourceTypes.ts";
 import { privateVolumeOf } from "../../lib/naming/volumes.ts";
+import { withTemporaryFolder } from "../../lib/system/writtenFiles.ts";
 import { exposedStateError, passphraseError, passphraseSource } from "./passphrase.ts";
+import { keepingStackFile } from "./salt.ts";
 import { readSettings, type StackSettings } from "./settings.ts";
 import { isNoStack, reasonIn, runPulumi } from "./stack.ts";
 import { hasEmbeddedBackend, intactDeployment, newestBackup, stateFile } from "./stateFiles.ts";
@@ -123,14 +123,10 @@ function stateOf({ resources = [], pending_operations: pending = [] }: Deploymen
  * @returns Pulumi's error; empty if there is none.
  */
 async function tryPassphrase(stack: string, env: NodeJS.ProcessEnv): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "serf-passphrase-"));
-  const file = ["--config-file", join(folder, "config.yaml")];
-  return await runPulumi(
-    ["config", "set", "--secret", "any:key", "value", ...file, "--stack", stack],
-    env,
-  )
-    .then(() => "", reasonIn)
-    .finally(() => rm(folder, { recursive: true, force: true }));
+  const set = ["config", "set", "--secret", "any:key", "value", "--stack", stack];
+  return await withTemporaryFolder((folder) =>
+    runPulumi([...set, "--config-file", join(folder, "config.yaml")], env).then(() => "", reasonIn),
+  );
 }
 
 export async function refuseWrongPassphrase({ stack, env }: ConfiguredStack): Promise<void> {
@@ -212,7 +208,8 @@ export async function editDeployment(
   const exported = JSON.parse(printed) as { readonly deployment: Deployment };
   const deployment = { ...exported.deployment, ...edit(exported.deployment) };
   const input = JSON.stringify({ ...exported, deployment });
-  await runPulumi(["stack", "import", "--stack", stack], env, { input });
+  const args = ["stack", "import", "--stack", stack];
+  await keepingStackFile(stack, env, () => runPulumi(args, env, { input }));
 }
 
 /**
@@ -253,7 +250,7 @@ export function keptVolumes(
   const { labels } = ownerOf(target);
   const holdsData = (volume: string) => isDataVolume(labels, volume);
   const retainsData =
-    settings.wants("retainData") ||
+    settings.retainData ||
     resources.some(
       ({ type, retainOnDelete, id = "" }) =>
         type === volumeType && retainOnDelete && !holdsData(id),

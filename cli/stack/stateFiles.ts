@@ -28,6 +28,15 @@ export function stateFile(stack: string, folder = stateFolder): string {
   return ["", ".gz", ".zst"].map((extension) => plain + extension).find(existsSync) ?? plain;
 }
 
+/** False only if the backend certainly has no other stack, which spares most commands a run of Pulumi. */
+export function mayHaveOtherStacks(stack: string, env: NodeJS.ProcessEnv): boolean {
+  if (!hasEmbeddedBackend(env)) return true;
+  const folder = dirname(stateFile(stack));
+  return (
+    existsSync(folder) && readdirSync(folder).some((name) => !name.startsWith(`${stack}.json`))
+  );
+}
+
 /** A stack's state in a file backend, empty if it has none. Undefined for other backends, and if it cannot be read. */
 export function localStateText(stack: string, env: NodeJS.ProcessEnv): string | undefined {
   const [, path] = /^file:\/\/([^?]*)/.exec(backendUrl(env)) ?? [];

@@ -13,7 +13,6 @@ import { project } from "../../lib/naming/names.ts";
 import { formatMembers } from "../../lib/serf/members.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { withAutoPorts } from "../../lib/settings/autoPorts.ts";
-import { readConfigured } from "../../lib/settings/settings.ts";
 import { throughAgent } from "../stack/agents.ts";
 import { queryContainers } from "../drift/health.ts";
 import { announceMissedLeaves } from "./removedMembers.ts";
@@ -41,16 +40,12 @@ export async function afterUp(target: Stack, onUp?: UpListener): Promise<void> {
  * @returns lines with the ports that were chosen, and with the site's address if the stack has a balancer.
  */
 async function finishSite({ stack, env, settings, engines }: Stack): Promise<string[]> {
-  const configured = readConfigured({
-    balancer: settings.value("balancer"),
-    groups: settings.value("groups"),
-  });
-  const hasAutoPorts = Object.keys(withAutoPorts(configured, stack).autoPorts).length > 0;
+  const hasAutoPorts = Object.keys(withAutoPorts(settings, stack).autoPorts).length > 0;
   const { resources, stateError } = hasAutoPorts ? await readState(stack, env, false) : noState;
   if (stateError !== undefined) throw new UserError(stateError);
   const { autoPorts = {} } = readRecordedState(resources).allocation;
   const lines = Object.entries(autoPorts).map(([key, port]) => `${key} is published on ${port}`);
-  const { balancer } = withAutoPorts(configured, stack, autoPorts);
+  const { balancer } = withAutoPorts(settings, stack, autoPorts);
   if (balancer === undefined) return lines;
   const labels = { ...labelsOf(project, stack), [groupLabel]: balancerGroup };
   const containers = await listOnEach(engines, (engine) => listContainers(engine, labels));

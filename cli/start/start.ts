@@ -1,8 +1,8 @@
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import type { UpListener } from "./afterUp.ts";
 import type { CommandStack } from "../stack/arguments.ts";
-import { finish, forget, recover } from "../stack/recovery.ts";
-import { createStack } from "../stack/stack.ts";
+import { forget, recover } from "../stack/recovery.ts";
+import { createStack } from "../stack/selection.ts";
 import { readState } from "../stack/state.ts";
 import { bringUp } from "./up.ts";
 
@@ -20,9 +20,6 @@ export async function startStack(
   if (code === 0 || exists) return code;
   const newState = await readState(stack, target.env, false);
   // A first start that was rejected created nothing, so remove the empty stack instead of requiring `npm stop`.
-  if (newState.exists && !readRecordedState(newState.resources).hasResources) {
-    await forget(target);
-    await finish(stack);
-  }
+  if (newState.exists && !readRecordedState(newState.resources).hasResources) await forget(target);
   return code;
 }

@@ -16,20 +16,15 @@ import {
 } from "../../lib/naming/resourceTypes.ts";
 import { afterUp, type UpListener } from "./afterUp.ts";
 import { applyPlan } from "./plan.ts";
-import { begin, finish } from "../stack/recovery.ts";
 import { interruptibleUp } from "../stack/interruptibleUp.ts";
 import { deploy, deployArguments } from "../stack/stack.ts";
 import { editDeployment, type Stack } from "../stack/state.ts";
 
 /** @param plan the file of a saved plan that constrains the update. */
 export async function bringUp(target: Stack, plan?: string, onUp?: UpListener): Promise<number> {
-  const { stack } = target;
-  await begin(stack);
   const code = await (plan === undefined ? deployUp(target) : deployPlan(target, plan));
-  if (code !== 0) return code;
-  await finish(stack);
-  await afterUp(target, onUp);
-  return 0;
+  if (code === 0) await afterUp(target, onUp);
+  return code;
 }
 
 async function deployPlan(target: Stack, plan: string): Promise<number> {

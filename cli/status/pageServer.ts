@@ -137,7 +137,7 @@ export function pageState(
   stack: string,
   prefix: string,
   result: Status | Error,
-  isUnderMaintenance: boolean,
+  isUnderMaintenance = false,
 ): Omit<PageState, "events"> {
   if (result instanceof Error) {
     const [title = "", ...lines] = printable(result.message).split(/\n+/);

@@ -46,7 +46,7 @@ export async function readStatus(
   if (topology.isComplete) {
     const status = await statusOf(await topology.inspect(), topology, meter);
     const volumes = await topology.listVolumes();
-    const unretired = await findUnretired(target.engines, target.settings.value("importedFrom"));
+    const unretired = await findUnretired(target.engines, target.settings.importedFrom);
     const failed = status.otherMembers?.filter((member) => member.status === "failed") ?? [];
     return {
       ...status,

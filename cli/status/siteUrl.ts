@@ -2,7 +2,6 @@ import { balancerAddress } from "../../lib/apps/balancer/address.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { withAutoPorts } from "../../lib/settings/autoPorts.ts";
-import { readConfigured } from "../../lib/settings/settings.ts";
 import type { Stack } from "../stack/state.ts";
 import type { Status } from "./types.ts";
 
@@ -11,7 +10,6 @@ export function siteUrlOf(target: Stack, { members }: Status): string | undefine
   const { stack, settings, resources, engines } = target;
   const member = members.find(({ group }) => group === balancerGroup);
   const { address } = engines.find(({ name }) => name === member?.host) ?? engines[0];
-  const configured = readConfigured({ balancer: settings.value("balancer") });
   const { autoPorts } = readRecordedState(resources).allocation;
-  return member && balancerAddress(withAutoPorts(configured, stack, autoPorts), address.host)?.url;
+  return member && balancerAddress(withAutoPorts(settings, stack, autoPorts), address.host)?.url;
 }

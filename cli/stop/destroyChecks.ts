@@ -44,7 +44,7 @@ export async function refuseGuests(
 
 /** Refuses to destroy a protected stack. The state counts as well: the configuration may be in another clone. */
 export function refuseProtected({ stack, settings, resources }: Stack): void {
-  const isSet = settings.wants("protect");
+  const isSet = settings.protect;
   const isRecorded = resources.some(({ protect = false }) => protect);
   if (!isRecorded && !(isSet && readRecordedState(resources).hasResources)) return;
   const steps = [

@@ -94,7 +94,7 @@ export async function removeLost(
     ]),
     ...agents.map(({ pid }) => `The host agent runs as process ${pid}.`),
   ].join("\n");
-  if (settings.wants("protect")) {
+  if (settings.protect) {
     print(summary);
     throw new UserError(
       `Stack ${stack} is protected, and nothing was removed. To remove it, set serf:protect to false in ` +

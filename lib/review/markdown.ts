@@ -10,17 +10,17 @@ import { eventNote, verdictOf } from "./effects.ts";
 import { changedSettings, factsOf } from "./facts.ts";
 import {
   policySentences,
-  type PolicyViolation,
   refusal,
   type Action,
   type Preview,
-  reasonOf,
   actionOf,
   changedProperties,
   isResource,
   partsOf,
   type PreviewStep,
   warningsOf,
+  changesResource,
+  reasonOf,
 } from "./preview.ts";
 import { programChanges, removedDataWarnings } from "./programs.ts";
 import { serviceSummary } from "./services.ts";
@@ -28,12 +28,10 @@ import { memberSummary, withHeading } from "./verdict.ts";
 
 interface ReviewedStack {
   readonly stack: string;
-  /** How many containers a change may take down at once; undefined: all. Services have their own limit. */
-  readonly maxUnavailable: number | undefined;
+  /** How many containers a change may take down at once. Services have their own limit. Default: all. */
+  readonly maxUnavailable?: number | "all" | undefined;
   /** Whether the balancer answers every request with its maintenance page. Default: no. */
-  readonly isUnderMaintenance?: boolean;
-  /** Policy violations. Default: none. */
-  readonly violations?: readonly PolicyViolation[];
+  readonly isUnderMaintenance?: boolean | undefined;
   /** Sentences about what the preview itself cannot show. They precede the other cautions. Default: none. */
   readonly cautions?: readonly string[];
 }
@@ -75,11 +73,11 @@ export function textReview(preview: Preview, reviewed: ReviewedStack): string {
 }
 
 export function failedReview(preview: Preview | undefined, output: string, stack: string): string {
-  const reason = reasonOf(preview, output).slice(0, maxCharacters / 2);
+  const reason = reasonOf(preview, output);
   return [
     `### Stack \`${stack}\``,
     "**The preview failed, so nothing is known of what an `up` would change.**",
-    codeBlock(reason, "text"),
+    codeBlock(reason.slice(0, maxCharacters / 2), "text"),
     `Fix that, then run ${ownCommand("preview", `--stack ${stack}`)} to see the change.\n`,
   ].join("\n\n");
 }
@@ -105,11 +103,12 @@ const maxValueLength = 80;
 
 function reviewOf(
   preview: Preview,
-  { maxUnavailable, isUnderMaintenance, violations = [], cautions = [] }: ReviewedStack,
+  { maxUnavailable, isUnderMaintenance, cautions = [] }: ReviewedStack,
 ) {
-  const { steps = [] } = preview;
+  const { steps = [], violations = [] } = preview;
   const settings = changedSettings(preview);
-  const summary = serviceSummary(steps, settings) ?? memberSummary(preview, maxUnavailable);
+  const limit = maxUnavailable === "all" ? undefined : maxUnavailable;
+  const summary = serviceSummary(steps, settings) ?? memberSummary(preview, limit);
   const siteSteps = stepsSinceRelease(preview);
   const refused = policySentences(violations.filter(({ isMandatory }) => isMandatory));
   const advised = policySentences(violations.filter(({ isMandatory }) => !isMandatory));
@@ -124,7 +123,7 @@ function reviewOf(
   );
   const tables = [summary.table, withHeading(["setting", "before", "after"], settingRows)];
   return {
-    verdict: refusal(violations) + verdict,
+    verdict: refusal(preview) + verdict,
     warnings: [
       ...cautions,
       ...refused,
@@ -168,9 +167,8 @@ function countsOf(steps: readonly PreviewStep[]): string {
 
 /** A line for each change, with the property values that are short and not secret. */
 function linesOf(steps: readonly PreviewStep[]): string[] {
-  return steps.filter(isResource).flatMap((step) => {
-    const action = actionOf(step) ?? "same";
-    if (action === "same") return [];
+  return steps.filter(changesResource).flatMap((step) => {
+    const action = actionOf(step)!;
     const { type, name } = partsOf(step.urn);
     const head = `${actions[action][1]} ${action} ${type.replace(/^.*:/, "")} ${name}`;
     if (action === "create" || action === "delete") return [head];

@@ -4,13 +4,12 @@ import { stepsSinceRelease } from "./apps.ts";
 import { changedSettings } from "./facts.ts";
 import { changedScripts, memberChanges } from "./members.ts";
 import {
-  actionOf,
   changedPaths,
-  isResource,
   isUsersResource,
   partsOf,
   type Preview,
   type PreviewStep,
+  changesResource,
 } from "./preview.ts";
 
 const keySettings = ["gossipKey", "keyRotation"];
@@ -18,7 +17,7 @@ const keySettings = ["gossipKey", "keyRotation"];
 /** Whether the preview has more than a new key, or the rest of an interrupted rotation. The repair of a member is more. */
 export function hasOtherChanges(preview: Preview): boolean {
   const steps = stepsSinceRelease(preview);
-  const changed = steps.filter((step) => isResource(step) && (actionOf(step) ?? "same") !== "same");
+  const changed = steps.filter(changesResource);
   const rotates = changed.some(writesKey);
   return (
     changedSettings(preview).some(({ setting }) => !keySettings.includes(setting)) ||

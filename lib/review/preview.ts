@@ -21,6 +21,10 @@ export interface Preview {
   readonly diagnostics?: readonly { readonly message?: string; readonly severity?: string }[];
   /** Not from Pulumi, but from the program. Default: none. */
   readonly facts?: readonly Fact[];
+  /** From Pulumi's event log. Default: none. */
+  readonly violations?: readonly PolicyViolation[];
+  /** Why the preview has failed. Default: it has not. */
+  readonly error?: string;
 }
 
 /** Parses the command's output, skipping any text before the JSON. Undefined if the output has no preview. */
@@ -103,6 +107,10 @@ export function isResource({ urn }: PreviewStep): boolean {
   return !/^(pulumi|serf):/.test(partsOf(urn).type);
 }
 
+export function changesResource(step: PreviewStep): boolean {
+  return isResource(step) && (actionOf(step) ?? "same") !== "same";
+}
+
 /** The only resources of a cluster that belong to none of its components. */
 const looseResource =
   /::(command:local:Command::(cleanup|departure(-.+)?)|[^:]+:[^:]+:RemoteImage::image-.+)$/;
@@ -183,22 +191,17 @@ export function violationsIn(log: string): PolicyViolation[] {
 }
 
 /** The start of a verdict on a change that policies refuse; empty if none does. */
-export function refusal(violations: readonly PolicyViolation[]): string {
+export function refusal({ violations = [] }: Preview): string {
   const policies = violations.filter(({ isMandatory }) => isMandatory).map(({ policy }) => policy);
   return policies.length === 0 ? "" : `Refused by policy: ${[...new Set(policies)].join(", ")}. `;
 }
 
 /** Whether a preview failed only because of policy violations, so that it can still be reviewed. */
-export function failedOnlyByPolicy(
-  { diagnostics = [] }: Preview,
-  violations: readonly PolicyViolation[],
-): boolean {
-  const errors = diagnostics.filter(({ severity }) => severity === "error");
+export function failedOnlyByPolicy(preview: Preview): boolean {
+  const errors = preview.diagnostics?.filter(({ severity }) => severity === "error");
   // For a policy violation, the preview itself has no other error message.
-  return (
-    refusal(violations) !== "" &&
-    errors.every(({ message }) => message?.trim() === "error: preview failed")
-  );
+  const hasOtherError = errors?.some(({ message }) => message?.trim() !== "error: preview failed");
+  return preview.steps !== undefined && refusal(preview) !== "" && !hasOtherError;
 }
 
 /** Resources beyond this number are counted instead of named. */

@@ -1,7 +1,7 @@
 /** Runs a command on a stack that the test describes, without reading it through Pulumi. */
 import { vi } from "vitest";
 import type * as commandLines from "../../cli/stack/arguments.ts";
-import { StackSettings } from "../../cli/stack/settings.ts";
+import { stackSettings } from "../../cli/stack/settings.ts";
 import type { Stack } from "../../cli/stack/state.ts";
 import type { Engines } from "../../lib/docker/engine.ts";
 
@@ -39,7 +39,7 @@ export function stackWith({
         { value: typeof value === "string" ? value : JSON.stringify(value) },
       ] as const,
   );
-  const settings = new StackSettings(Object.fromEntries(values));
+  const settings = stackSettings(Object.fromEntries(values));
   const env = { PULUMI_BACKEND_URL: "file:///state" };
   return { stack, env, settings, resources, exists, engines, engine: engines[0] };
 }

@@ -2,7 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { StackSettings } from "../../cli/stack/settings.ts";
+import { stackSettings } from "../../cli/stack/settings.ts";
 import { stackCluster } from "../../components/runtime/cluster.ts";
 import { withProviderEngine } from "../../components/planning/engine/providerEngine.ts";
 import { deployedEngine } from "../../lib/cluster/state/recorded.ts";
@@ -149,10 +149,10 @@ describe("docker:host and docker:context", () => {
     expect(warn.mock.calls).toEqual(warning ? [[expect.stringContaining(warning)]] : []);
 
     const printed = Object.entries(config).map(([key, value]) => [key, { value }] as const);
-    const settings = await new StackSettings(Object.fromEntries(printed)).withProviderEngine(() =>
+    const settings = await stackSettings(Object.fromEntries(printed)).withProviderEngine(() =>
       Promise.resolve(deployedEngine(state)),
     );
-    expect(keys.map((key) => settings.value(key))).toEqual([host, certPath]);
+    expect(keys.map((key) => settings.textOf(key))).toEqual([host, certPath]);
   });
 
   const valuesFor = async (context: string) => {

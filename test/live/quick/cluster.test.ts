@@ -1,4 +1,3 @@
-import { readdirSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import type { StoredConvergenceInput } from "../../../lib/cluster/membership/convergence.ts";
 import { run } from "../../../lib/system/run.ts";
@@ -160,7 +159,6 @@ test("stop leaves nothing: no container, network, volume, image, process, file, 
   expect(await remainsOf(stack)).toEqual([]);
   expect(await hostAgent.isGone(agentId)).toBe(true);
   expect(await project.succeed("pulumi", "stack", "ls", "--json")).not.toContain('"e2e"');
-  expect(readdirSync(project.path(".serf", "unfinished"))).toEqual([]);
   expect(await project.succeed("stop", "--stack", stack)).toContain(
     "Stack e2e does not exist here; there is nothing to remove.",
   );

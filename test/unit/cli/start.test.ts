@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { invoke } from "../../support/invoke.ts";
 import "../../../cli/start.ts";
-import { begin, finish, forget } from "../../../cli/stack/recovery.ts";
+import { forget } from "../../../cli/stack/recovery.ts";
 import { deploy, runPulumi } from "../../../cli/stack/stack.ts";
 import { resources } from "../support/deployed.ts";
 import { FakeEngine } from "../support/fakeEngine.ts";
@@ -20,10 +20,8 @@ afterEach(() => vi.restoreAllMocks());
 
 const start = (exists: boolean) => invoke("start", [], { engines: [new FakeEngine()], exists });
 
-test("an `up` that fails is no success, and stays marked as unfinished", async () => {
+test("an `up` that fails is no success", async () => {
   expect(await start(true)).toBe(255);
-  expect(begin).toHaveBeenCalledBefore(vi.mocked(deploy));
-  expect(finish).not.toHaveBeenCalled();
   expect(forget).not.toHaveBeenCalled();
 });
 

@@ -84,6 +84,7 @@ test("a stopped member stops it, until `start` has repaired that", async () => {
 test("a key that is requested, but not deployed, is no other change", async () => {
   await command("pulumi", "config", "set", "keyRotation", "5");
   await expectOnlyNewKey();
+  expect(project.read(file)).toMatch(/keyRotation: "?5/);
 });
 
 test("a reverted keyRotation generates a key that the stack has not had", async () => {

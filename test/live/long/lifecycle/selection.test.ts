@@ -19,11 +19,24 @@ function inTerminal(command: string): Promise<string> {
 test("another clone's salt keeps no script from creating a stack, and stays in the file", async () => {
   const text = `${project.read(file)}encryptionsalt: v1:AAAAAAAAAAA=:v1:AAAAAAAAAAAAAAAA:${"A".repeat(30)}==\n`;
   project.write(file, text);
-  expect(await project.succeed("pulumi", "config", "get", "joiners", "-s", stack)).toBe("1\n");
+  await project.succeed("pulumi", "stack", "init", stack, "--no-select");
+  await project.succeed("preview", "--offline", "-s", stack);
+  await project.succeed("preview", "--offline", "--summary", "-s", stack);
   expect(project.read(file)).toBe(text);
 });
 
+test("a secret that is set gets this clone's salt", async () => {
+  const set = ["config", "set", "--secret", "--path", "secrets.token", "value"];
+  await project.succeed("pulumi", ...set, "-s", stack);
+  expect(project.read(file)).toMatch(/^encryptionsalt: v1:(?!AAAA)/m);
+  await project.succeed("preview", "--offline", "-s", stack);
+});
+
 test("only the user's own selection is followed, and needs a terminal for a change", async () => {
+  project.configure(`${stack}-3`, { joiners: 1 });
+  const text = project.read(`Pulumi.${stack}-3.yaml`);
+  await project.succeed("pulumi", "config", "-s", `${stack}-3`);
+  expect(project.read(`Pulumi.${stack}-3.yaml`)).toBe(text);
   expect(await inTerminal("members.ts")).not.toContain("selected");
   await project.succeed("pulumi", "stack", "select", stack);
   expect(await inTerminal("members.ts")).toContain(`No container of stack ${stack}`);

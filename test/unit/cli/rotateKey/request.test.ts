@@ -4,14 +4,14 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { invoke } from "../../../support/invoke.ts";
 import "../../../../cli/rotateKey.ts";
-import { previewWithFacts } from "../../../../cli/preview/preview.ts";
-import { unfinishedMark } from "../../../../cli/stack/recovery.ts";
+import { previewForReview } from "../../../../cli/preview/preview.ts";
 import { runPulumi } from "../../../../cli/stack/stack.ts";
 import { readState } from "../../../../cli/stack/state.ts";
 import { bringUp, planRefreshOptions } from "../../../../cli/start/up.ts";
 import { stackFileOf } from "../../../../lib/pulumi/projectFiles.ts";
 import { gossipKeyError } from "../../../../lib/serf/keyring.ts";
 import { clusterSecretsType } from "../../../../lib/naming/resourceTypes.ts";
+import { parsePreview } from "../../../../lib/review/preview.ts";
 import { labels } from "../../support/cluster.ts";
 import { resources } from "../../support/deployed.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
@@ -22,10 +22,6 @@ vi.mock(import("../../../../cli/stack/recovery.ts"));
 vi.mock(import("../../../../cli/stack/stack.ts"));
 vi.mock(import("../../../../cli/start/up.ts"));
 vi.mock(import("../../../../cli/preview/preview.ts"));
-vi.mock(import("../../../../cli/stack/salt.ts"), async (original) => ({
-  ...(await original()),
-  withoutSalts: <T>(work: () => Promise<T>) => work(),
-}));
 vi.mock(import("../../../../cli/stack/state.ts"), async (original) => ({
   ...(await original()),
   readState: vi.fn(),
@@ -48,16 +44,18 @@ beforeEach(() => {
     return Promise.resolve("");
   });
   vi.spyOn(console, "log").mockImplementation((line: string) => printed.push(line));
-  vi.mocked(unfinishedMark).mockReturnValue("/nonexistent");
   vi.mocked(bringUp).mockResolvedValue(0);
   vi.mocked(planRefreshOptions).mockResolvedValue([]);
   previewIs("none");
 });
 
 /** @param name a recorded preview. */
-function previewIs(name: string, isWhole = true): void {
+function previewIs(name: string, error?: string): void {
   const output = readFileSync(`test/unit/lib/review/previews/${name}.json`, "utf8");
-  vi.mocked(previewWithFacts).mockResolvedValue({ isWhole, output, stderr: "", facts: [] });
+  vi.mocked(previewForReview).mockResolvedValue({
+    ...parsePreview(output),
+    ...(error && { error }),
+  });
 }
 
 afterEach(() => vi.restoreAllMocks());
@@ -138,8 +136,9 @@ test("no key is requested while a running member is cut off", async () => {
   expect(runPulumi).not.toHaveBeenCalled();
 });
 
-test("no further key is requested while a failed `up` cannot be completed", async () => {
-  vi.mocked(unfinishedMark).mockReturnValue(import.meta.filename);
+test("no further key is requested while an earlier change of the key cannot be completed", async () => {
+  const urn = "urn:pulumi:test::serf::serf:cluster:Storage$command:local:Command::storage";
+  vi.mocked(previewForReview).mockResolvedValue({ steps: [{ op: "update", urn }] });
   vi.mocked(bringUp).mockResolvedValue(255);
   expect(await rotateKey({})).toBe(255);
   expect(runPulumi).not.toHaveBeenCalled();
@@ -150,22 +149,18 @@ test("a stack without encryption is refused", async () => {
   expect(bringUp).not.toHaveBeenCalled();
 });
 
-test.each([
-  ["a finished", "/nonexistent"],
-  ["a failed", import.meta.filename],
-])("after %s `up`, other changes are named, and nothing is changed", async (_, mark) => {
-  vi.mocked(unfinishedMark).mockReturnValue(mark);
+test("other changes are named, and nothing is changed", async () => {
   previewIs("grow");
   await expect(rotateKey({})).rejects.toThrow(
-    /members? joins?[^]*git stash[^]*npm start -- --stack test/,
+    /members? joins?[^]*git stash.*by hand.*\.env[^]*npm start -- --stack test/,
   );
   expect(existsSync(file)).toBe(false);
   expect(bringUp).not.toHaveBeenCalled();
 });
 
 test("a failed preview does not count as one without changes", async () => {
-  previewIs("fault", false);
-  await expect(rotateKey({})).rejects.toThrow("the preview has failed");
+  previewIs("fault", "no engine");
+  await expect(rotateKey({})).rejects.toThrow("the preview has failed: no engine");
   expect(existsSync(file)).toBe(false);
   expect(bringUp).not.toHaveBeenCalled();
 });

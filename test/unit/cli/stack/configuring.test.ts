@@ -2,10 +2,10 @@ import { expect, test } from "vitest";
 import {
   flagsFor,
   overwrittenSetting,
-  parse,
   secretArgumentWarnings,
   takesValueFromInput,
 } from "../../../../cli/stack/configuring.ts";
+import { parseArguments } from "../../../../cli/stack/pulumiArguments.ts";
 import { errorsIn } from "../../../../lib/settings/stackFile.ts";
 
 test.each([
@@ -14,7 +14,7 @@ test.each([
   ["-s edge preview --diff", "edge"],
   ["stack ls", undefined],
 ])("the stack in `%s`", (command, stack) => {
-  expect(parse(command.split(" ")).stack).toBe(stack);
+  expect(parseArguments(command.split(" ")).stack).toBe(stack);
 });
 
 test.each([

@@ -6,7 +6,7 @@ import {
   namesEngineOrImages,
   pulumiEnvironment,
 } from "../../../../cli/stack/engineOfStack.ts";
-import { StackSettings } from "../../../../cli/stack/settings.ts";
+import { stackSettings } from "../../../../cli/stack/settings.ts";
 import { parallelism } from "../../../../cli/stack/stack.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
@@ -15,7 +15,7 @@ async function pulumiFor(settings: Readonly<Record<string, string>>, inherited =
   const values = Object.entries(settings).map(
     ([key, value]) => [`serf:${key}`, { value, secret: false }] as const,
   );
-  const engines = await enginesOf("dev", new StackSettings(Object.fromEntries(values)));
+  const engines = await enginesOf("dev", stackSettings(Object.fromEntries(values)));
   const env = pulumiEnvironment(inherited, engines);
   return { options: parallelism(env), env };
 }
@@ -58,7 +58,7 @@ test("the engine that a stack's file names is found without Pulumi", () => {
 test("setup pulls no base image that the settings take from a mirror", () => {
   const needs = (values: Record<string, string>) =>
     imageNeeds(
-      new StackSettings(
+      stackSettings(
         Object.fromEntries(
           Object.entries(values).map(([key, value]) => [`serf:${key}`, { value }]),
         ),

@@ -1,77 +1,120 @@
-import { readFileSync, readlinkSync, statSync, symlinkSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { expect, test } from "vitest";
-import { replaceFile, unsalted } from "../../../../cli/stack/salt.ts";
+import { existsSync, rmSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { prepareForPlainPulumi } from "../../../../cli/stack/configuring.ts";
+import { keepingStackFile, withConfigCopy } from "../../../../cli/stack/salt.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
-const salt = "encryptionsalt: v1:abc:v1:def:ghi==\n";
+const [foreign, own] = ["encryptionsalt: v1:a+b=:v1:c:d\n", "encryptionsalt: v1:e/f=:v1:g:h\n"];
+const plain = "config:\n  serf:joiners: 3 # three\n";
+const secret = "config:\n  serf:gossipKey:\n    secure: v1:abc\n";
+const folder = process.cwd();
+const read = () => readFileSync("Pulumi.dev.yaml", "utf8");
+const write = (text: string) => writeFileSync("Pulumi.dev.yaml", text);
+let env: NodeJS.ProcessEnv;
+let notes: string[];
 
-test("a file that only got the salt and was reformatted is restored byte for byte", () => {
-  const before =
-    "# ours\nbase: &base { joiners: 1 }\nconfig:\n  <<: *base\n  tags: { zone:   north }\n  serf:protect: true\n";
-  const now =
-    '# ours\nconfig:\n  serf:joiners: "1"\n  serf:protect: "true"\n  serf:tags:\n    zone: north\n';
-  expect(unsalted(before, now + salt)).toBe(before);
+beforeEach(() => {
+  process.chdir(temporaryFolder());
+  mkdirSync("state/.pulumi/stacks/serf", { recursive: true });
+  writeFileSync("state/.pulumi/stacks/serf/dev.json", '{"salt":"v1:e/f=:v1:g:h"}');
+  env = {
+    PULUMI_BACKEND_URL: `file://${resolve("state")}`,
+    PULUMI_CONFIG_PASSPHRASE_FILE: resolve(".serf/passphrase"),
+  };
+  notes = [];
+  vi.spyOn(console, "error").mockImplementation((line: string) => notes.push(line));
+});
+
+afterEach(() => {
+  process.chdir(folder);
+  vi.restoreAllMocks();
+});
+
+const rewritten = `config:\n  serf:joiners: "3"\n${own}`;
+
+/** Returns the file as Pulumi sees it in an `up`. */
+function up(effect?: (file: string) => void): Promise<string> {
+  return withConfigCopy("dev", env, ([, file = "Pulumi.dev.yaml"]) =>
+    Promise.resolve(readFileSync(file, "utf8")).finally(() => effect?.(file)),
+  );
+}
+
+/** Returns the file as Pulumi sees it when it creates the stack. */
+function init(effect?: () => void): Promise<string> {
+  return keepingStackFile("dev", env, () => Promise.resolve(read()).finally(effect));
+}
+
+test.each(["", foreign])(
+  "the file with %j is never touched by an `up`, and is restored after an `init`",
+  async (salt) => {
+    write(plain + salt);
+    const rewrite = (file: string) => {
+      writeFileSync(file, rewritten);
+      expect(read()).toBe(plain + salt);
+    };
+    expect(await up(rewrite)).toBe(plain);
+    expect(await init(() => write(rewritten))).toBe(plain);
+    expect(read()).toBe(plain + salt);
+    await init();
+    expect(read()).toBe(plain + salt);
+  },
+);
+
+test("a stack without a file gets none", async () => {
+  rmSync("Pulumi.dev.yaml", { force: true });
+  expect(await up((file) => writeFileSync(file, own))).toBe("");
+  await keepingStackFile("dev", env, () => Promise.resolve(own).then(write));
+  expect(existsSync("Pulumi.dev.yaml")).toBe(false);
 });
 
 test.each([
-  ["joiners: 0x2", 'joiners: "2"'],
-  ["joiners: ~", 'joiners: ""'],
-  ["gossipPort: 2_5102", 'gossipPort: "25102"'],
-  ["keyRotation: 017", 'keyRotation: "15"'],
-  ["keyRotation: 0b10", 'keyRotation: "2"'],
-  ["serfVersion: 2020-01-02", "serfVersion: 2020-01-02 00:00:00 +0000 UTC"],
-  ["tags: { a: 1.10, b: 1_0.5, c: 0o17, d: ~ }", "tags: {a: 1.1, b: 10.5, c: 15, d: null}"],
-  ["tags: { a: 2020-1-1 }", "tags: {a: '2020-01-01 00:00:00 +0000 UTC'}"],
-  ["tags: { a: 2020-01-01T10:11:12Z }", "tags: {a: '2020-01-01 10:11:12 +0000 UTC'}"],
-  ["tags: { a: 2020-01-01 10:11:12.5 }", "tags: {a: '2020-01-01 10:11:12.5 +0000 UTC'}"],
-  ["tags: { a: 2020-01-01T10:11:12+02:00 }", "tags: {a: '2020-01-01 10:11:12 +0200 +0200'}"],
-])("%s, which Pulumi writes as %s, is restored", (own, written) => {
-  const before = `config:\n  serf:${own}\n`;
-  expect(unsalted(before, `config:\n  serf:${written}\n${salt}`)).toBe(before);
-});
-
-test("a value that was quoted meanwhile stays quoted", () => {
-  const now = 'config:\n  serf:tags: { a: "2020-01-01", b: "2_0" }\n';
-  const before = "config:\n  serf:tags: { a: 2020-01-01, b: 2_0 }\n";
-  expect(unsalted(before, now + salt)).toBe(now);
-});
-
-test("a setting that was changed meanwhile is kept", () => {
-  const now = 'config:\n  serf:joiners: "2"\n';
-  expect(unsalted("config:\n  serf:joiners: 1\n", now + salt)).toBe(now);
+  ["a secret", secret + own],
+  ["a secret within a list", `${own}config:\n  serf:tags: { a: [{ "secure": "v1:abc" }] }\n`],
+  ["a folded secret", `config:\n  a:\n    secure: >-\n      v1:abc\n${own}`],
+  ["the key of another provider", `${plain}secretsprovider: awskms://a\nencryptedkey: b\n`],
+])("%s that is written during an `init` stays", async (_, text) => {
+  write(plain + foreign);
+  await init(() => write(text));
+  expect(read()).toBe(text);
 });
 
 test.each([
-  ["a value", "config:\n  serf:gossipKey:\n    secure: v1:abc\n"],
-  ["a value within others", "config:\n  serf:tags: { a: [{ secure: v1:abc }] }\n"],
-])("the salt is kept when %s is encrypted", (_, now) => {
-  expect(unsalted("config: {}\n", salt + now)).toBe(salt + now);
+  ["another secrets provider", "secretsprovider: awskms://a\n", {}],
+  ["Pulumi Cloud", "", { PULUMI_BACKEND_URL: "https://cloud.example" }],
+  ["a file of the user's choice", "", { PULUMI_OPTION_CONFIG_FILE: "other.yaml" }],
+])("with %s an `up` gets no copy", async (_, line, variables) => {
+  write(plain + line);
+  const options = await withConfigCopy("dev", { ...env, ...variables }, (given) =>
+    Promise.resolve(given),
+  );
+  expect(options).toEqual([]);
 });
 
-test("a salt that was there before is kept", () => {
-  const now = `config: {}\n${salt}`;
-  expect(unsalted(salt, now)).toBe(now);
+test.each([
+  ["protects a secret", secret + foreign, {}],
+  ["is the state's own", plain + own, {}],
+  ["belongs to a shared backend", plain + foreign, { PULUMI_BACKEND_URL: "s3://states" }],
+])("a salt that %s is neither hidden nor removed", async (_, text, variables) => {
+  Object.assign(env, variables);
+  write(text);
+  await prepareForPlainPulumi(env);
+  expect([await up(), await init(), notes]).toEqual([text, text, []]);
 });
 
-test("a file that was created only for the salt is deleted", () => {
-  expect(unsalted(undefined, salt)).toBeUndefined();
-  expect(unsalted("", salt)).toBe("");
+test("for plain Pulumi the salt is removed, unless the passphrase may be shared", async () => {
+  write(plain + foreign);
+  await prepareForPlainPulumi({ ...env, PULUMI_CONFIG_PASSPHRASE: "ours" });
+  expect(read()).toBe(plain + foreign);
+  await prepareForPlainPulumi(env);
+  expect(read()).toBe(plain);
+  expect(notes.join()).toContain("encryptionsalt from Pulumi.dev.yaml");
 });
 
-test("files without a salt, and files that cannot be parsed, are not changed", () => {
-  expect(unsalted(undefined, "config: {}\n")).toBe("config: {}\n");
-  const broken = `config: {\n${salt}`;
-  expect(unsalted("config: {}\n", broken)).toBe(broken);
-});
-
-test("a file that is a symbolic link stays one, and its target keeps its permissions", async () => {
-  const folder = temporaryFolder();
-  const [link, target] = [join(folder, "Pulumi.dev.yaml"), join(folder, "shared.yaml")];
-  writeFileSync(target, "old", { mode: 0o600 });
-  symlinkSync("shared.yaml", link);
-  await replaceFile(link, "new");
-  expect(readlinkSync(link)).toBe("shared.yaml");
-  expect(readFileSync(target, "utf8")).toBe("new");
-  expect(statSync(target).mode & 0o777).toBe(0o600);
+test("values that plain Pulumi would rewrite get a warning", async () => {
+  write('config:\n  serf:tags: { umask: 0022, mode: "0644" }\n');
+  await prepareForPlainPulumi(env);
+  expect(notes).toEqual([
+    "warning: In Pulumi.dev.yaml, tags.umask has 0022, which YAML turns into 18; quote it before Pulumi rewrites the file.",
+  ]);
 });

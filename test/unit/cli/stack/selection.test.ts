@@ -1,18 +1,20 @@
-import { createHash } from "node:crypto";
-import { mkdirSync, realpathSync, utimesSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { commandsByTopic } from "../../../../cli/commandLines/help.ts";
 import { command } from "../../../../cli/stack/arguments.ts";
 import { ask } from "../../../../cli/stack/question.ts";
-import { unfinishedMark } from "../../../../cli/stack/recovery.ts";
+import { forget } from "../../../../cli/stack/recovery.ts";
+import { createStack, selectedStack } from "../../../../cli/stack/selection.ts";
 import { runPulumi } from "../../../../cli/stack/stack.ts";
-import { keepingSelection, userSelections } from "../../../../cli/stack/workspace.ts";
+import type { Stack } from "../../../../cli/stack/state.ts";
 import { UserError } from "../../../../lib/system/errors.ts";
 import { commandStackVariable } from "../../../../lib/pulumi/organization.ts";
 import { CommandError } from "../../../../lib/system/run.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
-const env = vi.hoisted(() => ({ PULUMI_HOME: "home", PULUMI_BACKEND_URL: "" }));
+const env = vi.hoisted(() => ({ PULUMI_BACKEND_URL: "" }));
 
 vi.mock(import("../../../../cli/stack/question.ts"));
 vi.mock(import("../../../../cli/stack/stack.ts"), async (original) => ({
@@ -30,18 +32,13 @@ vi.mock(import("../../../../cli/setup/main.ts"), () => ({
 const { argv, stdin, stderr } = process;
 const [folder, terminals] = [process.cwd(), [stdin.isTTY, stderr.isTTY]] as const;
 let notes: string[];
-let pulumi: { listed: string[]; selected?: string; selections: number; isPassphraseWrong?: true };
+let pulumi: { listed: string[]; selected?: string; isPassphraseWrong?: true };
 
 beforeEach(() => {
   process.chdir(temporaryFolder());
-  for (const path of [".serf", "home/workspaces"]) mkdirSync(path, { recursive: true });
+  mkdirSync(".serf/state/.pulumi/stacks/serf", { recursive: true });
   for (const file of ["Pulumi.yaml", "Pulumi.dev.yaml"]) writeFileSync(file, "{}");
-  [notes, pulumi, stdin.isTTY, stderr.isTTY] = [
-    [],
-    { listed: ["staging", "demo"], selections: 0 },
-    true,
-    true,
-  ];
+  [notes, pulumi, stdin.isTTY, stderr.isTTY] = [[], { listed: ["staging", "demo"] }, true, true];
   env.PULUMI_BACKEND_URL = "file:///a";
   vi.resetAllMocks();
   vi.stubEnv(commandStackVariable, undefined);
@@ -50,6 +47,9 @@ beforeEach(() => {
   vi.mocked(runPulumi).mockImplementation((args) => {
     if (pulumi.isPassphraseWrong && args.some((arg) => /^--(show-secrets|secret)$/.test(arg)))
       return Promise.reject(new CommandError("pulumi", "", "incorrect passphrase", new Error()));
+    if (args[1] === "init") pulumi.listed.push(args[2]!);
+    if (/^(init|select)$/.test(args[1]!) && !args.includes("--no-select")) select(args[2]!);
+    if (args[1] === "rm") delete pulumi.selected;
     const stacks = pulumi.listed.map((name) => ({ name, current: name === pulumi.selected }));
     return Promise.resolve(JSON.stringify(args[1] === "ls" ? stacks : {}));
   });
@@ -64,16 +64,13 @@ afterEach(() => {
 });
 
 function select(stack: string): void {
-  const hash = createHash("sha1").update(realpathSync("Pulumi.yaml")).digest("hex");
-  const file = `home/workspaces/serf-${hash}-workspace.json`;
-  const fullName = (stack.includes("/") ? stack : `organization/${stack}`).replace("/", "/serf/");
-  writeFileSync(file, JSON.stringify({ stacks: { "file:///a": fullName } }));
-  utimesSync(file, 0, ++pulumi.selections);
   pulumi.selected = stack;
 }
 
-const createByScript = (stack: string) =>
-  keepingSelection(stack, env, () => Promise.resolve(stack).then(select));
+function useEmbeddedBackend(...states: string[]): void {
+  env.PULUMI_BACKEND_URL = pathToFileURL(resolve(".serf/state")).href;
+  for (const name of states) writeFileSync(`.serf/state/.pulumi/stacks/serf/${name}.json`, "{}");
+}
 
 /** The stack on which a command line works. */
 async function stackOf(typed: string, work = () => Promise.resolve(0)): Promise<string> {
@@ -112,10 +109,21 @@ test.each([
   expect(await stackOf(typed)).toBe("staging");
 });
 
-test("the selection also counts if Pulumi cannot list the stacks", async () => {
+test("if Pulumi cannot list the stacks, the command does not fall back to dev", async () => {
   select("staging");
-  vi.mocked(runPulumi).mockRejectedValueOnce(new Error("another state is damaged"));
-  expect(await stackOf("status")).toBe("staging");
+  vi.mocked(runPulumi).mockRejectedValueOnce(
+    new CommandError("pulumi", "", "damaged", new Error()),
+  );
+  await expect(stackOf("stop")).rejects.toThrow(/selected: damaged\n.*--stack NAME/);
+});
+
+test("Pulumi is not asked while the embedded backend has only dev", async () => {
+  useEmbeddedBackend("dev");
+  expect(await selectedStack(env)).toBeUndefined();
+  expect(runPulumi).not.toHaveBeenCalled();
+  useEmbeddedBackend("dev.2", "staging");
+  select("staging");
+  expect(await selectedStack(env)).toBe("staging");
 });
 
 test("without a terminal the selected stack is read, and no stack is changed", async () => {
@@ -135,16 +143,28 @@ test.each([
 });
 
 test("a stack that a script has created counts only once the user selects it", async () => {
-  await createByScript("demo");
+  await createStack("demo", env);
   expect([await stackOf("status"), notes]).toEqual(["dev", []]);
   select("demo");
   expect(await stackOf("status")).toBe("demo");
 });
 
-test("in a terminal, the user's selection outlasts the creation of another stack", async () => {
+test("a new dev is selected, unless another stack is", async () => {
+  await createStack("dev", env);
+  expect(pulumi.selected).toBe("dev");
   select("staging");
-  await createByScript("demo");
-  expect(await userSelections(env)).toEqual(["staging"]);
+  await createStack("dev", env);
+  expect(pulumi.selected).toBe("staging");
+});
+
+test("the selection outlasts the removal of another stack, but not its own", async () => {
+  useEmbeddedBackend("staging", "demo");
+  const remove = (stack: string) => forget({ stack, env } as unknown as Stack);
+  select("staging");
+  await remove("demo");
+  expect(pulumi.selected).toBe("staging");
+  await remove("staging");
+  expect(pulumi.selected).toBeUndefined();
 });
 
 describe("with Pulumi Cloud", () => {
@@ -153,10 +173,10 @@ describe("with Pulumi Cloud", () => {
     pulumi.listed = ["dev", "acme/dev", "acme/prod"];
   });
 
-  /** The stack with its organization, and the file that marks its unfinished `up`. */
+  /** The stack with its organization. */
   async function targetOf(typed: string) {
-    const stack = await stackOf(typed);
-    return [process.env[commandStackVariable], unfinishedMark(stack)];
+    await stackOf(typed);
+    return process.env[commandStackVariable];
   }
 
   test.each([true, false])(
@@ -164,9 +184,9 @@ describe("with Pulumi Cloud", () => {
     async (isTTY) => {
       select("acme/dev");
       stdin.isTTY = isTTY;
-      expect(await targetOf("stop")).toEqual(["acme/dev", ".serf/unfinished/acme.dev"]);
+      expect(await targetOf("stop")).toBe("acme/dev");
       expect(notes).toEqual(["Using the selected stack, acme/dev."]);
-      expect(await targetOf("stop --stack dev")).toEqual(["dev", ".serf/unfinished/dev"]);
+      expect(await targetOf("stop --stack dev")).toBe("dev");
     },
   );
 
@@ -174,13 +194,13 @@ describe("with Pulumi Cloud", () => {
     select("acme/prod");
     await expect(stackOf("start")).rejects.toThrow("Nothing was changed.");
     vi.mocked(ask).mockResolvedValue(true);
-    expect(await targetOf("start")).toContain("acme/prod");
+    expect(await targetOf("start")).toBe("acme/prod");
   });
 
   test("the selection outlasts the creation of the default organization's dev", async () => {
     select("acme/dev");
-    await createByScript("dev");
-    expect(await userSelections(env)).toEqual(["acme/dev"]);
+    await createStack("dev", env);
+    expect(pulumi.selected).toBe("acme/dev");
   });
 });
 

@@ -18,8 +18,6 @@ vi.mock("../../../../cli/stack/stack.ts", async (original) => ({
   },
 }));
 
-vi.mock("../../../../cli/stack/recovery.ts", () => ({ begin: () => Promise.resolve() }));
-
 let engine: FakeEngine;
 
 beforeEach(() => {

@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { StackSettings } from "../../../../cli/stack/settings.ts";
+import { stackSettings } from "../../../../cli/stack/settings.ts";
 import type { Stack } from "../../../../cli/stack/state.ts";
 import { readStatus } from "../../../../cli/status/readStatus.ts";
 import { onlyEngine } from "../../support/engines.ts";
@@ -44,7 +44,7 @@ test("the balancers' reports are merged, and a balancer that serves nothing is n
   expect(
     await readStatus({
       resources: [],
-      settings: new StackSettings({}),
+      settings: stackSettings({}),
       engine: onlyEngine,
       engines: [onlyEngine],
     } as unknown as Stack),

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from "vitest";
-import { StackSettings } from "../../../../cli/stack/settings.ts";
+import { stackSettings } from "../../../../cli/stack/settings.ts";
 import { noState } from "../../../../cli/stack/state.ts";
 import { refuseOtherEngine } from "../../../../cli/stop/destroyChecks.ts";
 import { networkType, type Outputs } from "../../../../lib/naming/resourceTypes.ts";
@@ -24,7 +24,7 @@ function check(outputs: Outputs, present: string, backend = "file:///states", is
   engine.networks = [{ id: present, name: "serf-dev", labels: {} }];
   const provider = { urn: urn(providerType, "default-engine"), type: providerType, outputs };
   const env = { PULUMI_BACKEND_URL: backend };
-  const [resources, settings] = [[provider, network], new StackSettings({})];
+  const [resources, settings] = [[provider, network], stackSettings({})];
   return refuseOtherEngine(
     { ...noState, engine, engines: [engine], stack: "dev", env, settings, resources },
     isSure,

@@ -183,12 +183,9 @@ describe("whatever others write", () => {
                 changes: [{ setting: "a", before: text.slice(0, 5), after: "b" }],
               },
             ],
-          },
-          {
-            stack: "dev",
-            maxUnavailable: 1,
             violations: [{ policy: "p", isMandatory: true, resource: "r", message: text }],
           },
+          { stack: "dev", maxUnavailable: 1 },
         ),
       "the drift of a container": (found) =>
         describeEdits([{ what: "user", expected: "a", found }]),

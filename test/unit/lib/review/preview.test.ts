@@ -69,16 +69,17 @@ test("a policy that reports only its description is shown with that description"
 
 test("a refusal names each policy once, and advisory policies refuse nothing", () => {
   const violations = [mandatory("a", "x", "one"), mandatory("a", "y", "two"), mandatory("b", "z")];
-  expect(refusal(violations)).toBe("Refused by policy: a, b. ");
-  expect(refusal([advisory("a", "x")])).toBe("");
+  expect(refusal({ violations })).toBe("Refused by policy: a, b. ");
+  expect(refusal({ violations: [advisory("a", "x")] })).toBe("");
 });
 
 test("a preview that also failed for another reason is not a review", () => {
   const { preview, violations } = refused;
-  expect(failedOnlyByPolicy(preview, violations)).toBe(true);
+  expect(failedOnlyByPolicy({ ...preview, violations })).toBe(true);
   const diagnostics = [...preview.diagnostics, { severity: "error", message: "no engine" }];
-  expect(failedOnlyByPolicy({ ...preview, diagnostics }, violations)).toBe(false);
-  expect(failedOnlyByPolicy(preview, [advisory("a", "x")])).toBe(false);
+  expect(failedOnlyByPolicy({ ...preview, diagnostics, violations })).toBe(false);
+  expect(failedOnlyByPolicy({ ...preview, violations: [advisory("a", "x")] })).toBe(false);
+  expect(failedOnlyByPolicy({ violations })).toBe(false);
 });
 
 test("a violation shared by several resources is reported once", () => {
@@ -95,17 +96,17 @@ describe("a review", () => {
     mandatory("not-privileged", "privileged must be false, but is true.", "joiner-4"),
     advisory("neighbour-table", "The table has 1024."),
   ];
-  const of = { stack: "cap", maxUnavailable: undefined, violations };
+  const of = { stack: "cap", maxUnavailable: undefined };
 
   test("begins with what policies refuse, and lists what they advise", () => {
-    expect(textReview(grow, of)).toMatch(
+    expect(textReview({ ...grow, violations }, of)).toMatch(
       new RegExp(
         "^Refused by policy: not-privileged. 2 members join, no other member is touched.\n" +
           "CAUTION: not-privileged \\(joiner-4\\): privileged must be false, but is true.\n" +
           "Advised by policy: neighbour-table: The table has 1024.\n",
       ),
     );
-    const review = markdownReview(grow, of);
+    const review = markdownReview({ ...grow, violations }, of);
     expect(review).toContain("**Refused by policy: not-privileged. 2 members join,");
     expect(review).toContain("> [!CAUTION]\n> not-privileged (joiner-4): privileged must be false");
     expect(review).toContain("\n\nAdvised by policy: neighbour-table: The table has 1024.\n\n");
@@ -115,7 +116,7 @@ describe("a review", () => {
     const many = Array.from({ length: 2000 }, (_, index) =>
       mandatory("a", `ports is ${"x".repeat(100)}${index}.`, `joiner-${index}`),
     );
-    const review = markdownReview(grow, { ...of, violations: many });
+    const review = markdownReview({ ...grow, violations: many }, of);
     expect(review.length).toBeLessThanOrEqual(maxCharacters);
     expect(review).toContain("and 1980 more");
   });

@@ -2,10 +2,10 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { onTestFinished, vi } from "vitest";
+import { hasPendingKeyChange } from "../../../../cli/rotateKey/otherChanges.ts";
 import { invoke } from "../../../support/invoke.ts";
 import "../../../../cli/forget.ts";
 import "../../../../cli/rotateKey.ts";
-import { unfinishedMark } from "../../../../cli/stack/recovery.ts";
 import { runPulumi } from "../../../../cli/stack/stack.ts";
 import { readState } from "../../../../cli/stack/state.ts";
 import { bringUp } from "../../../../cli/start/up.ts";
@@ -37,10 +37,6 @@ vi.mock(import("../../../../cli/stack/state.ts"), async (original) => ({
   ...(await original()),
   readState: vi.fn(),
 }));
-vi.mock(import("../../../../cli/stack/salt.ts"), async (original) => ({
-  ...(await original()),
-  withoutSalts: <T>(work: () => Promise<T>) => work(),
-}));
 vi.mock(import("../../../../lib/pulumi/projectFiles.ts"), async (original) => ({
   ...(await original()),
   stackFileOf: vi.fn(),
@@ -62,7 +58,8 @@ export class Stack {
   readonly machine: Machine;
   /** The key in the state. */
   recordedKey = "";
-  isUnfinished = false;
+  /** All keys that the state has had. */
+  readonly deployedKeys = new Set<string>();
   /** Runs between the preflight and the first resource. */
   afterPreflight: () => void = () => undefined;
   #lastUp: Outcome | undefined;
@@ -102,7 +99,6 @@ export class Stack {
 
   async up(): Promise<Outcome> {
     this.#lastUp = await this.#deploy();
-    this.isUnfinished = this.#lastUp.result !== "done";
     return this.#lastUp;
   }
 
@@ -149,6 +145,7 @@ export class Stack {
       return { result: "failed", message: (error as Error).message };
     }
     this.recordedKey = this.key;
+    this.deployedKeys.add(this.key);
     await updateConfigurations(engine, { ...input, part: "joiners", groupConfigs: [] }, secrets);
     for (const agent of agents) {
       // The `up` also fixes a workload that does not start.
@@ -168,8 +165,8 @@ export async function threeStacks(): Promise<{ cluster: Cluster; stacks: [Stack,
   const named = (name: string | undefined) => stacks.find(({ machine }) => machine.stack === name)!;
   const folder = temporaryFolder();
   vi.mocked(stackFileOf).mockImplementation((stack) => join(folder, stack));
-  vi.mocked(unfinishedMark).mockImplementation((stack) =>
-    named(stack).isUnfinished ? folder : "/nonexistent",
+  vi.mocked(hasPendingKeyChange).mockImplementation(({ stack }) =>
+    Promise.resolve(named(stack).key !== named(stack).recordedKey),
   );
   vi.mocked(runPulumi).mockImplementation(([, , , stack], _, options) => {
     named(stack).key = options!.input!;

@@ -5,7 +5,7 @@ import { vi } from "vitest";
 import { destroy } from "../../../../cli/stop/destroy.ts";
 import { removeLost } from "../../../../cli/stop/lostState.ts";
 import { refuseProtected } from "../../../../cli/stop/destroyChecks.ts";
-import { StackSettings } from "../../../../cli/stack/settings.ts";
+import { type StackSettings, stackSettings } from "../../../../cli/stack/settings.ts";
 import { noState } from "../../../../cli/stack/state.ts";
 import { backendToRecord } from "../../../../components/runtime/identity.ts";
 import { removeUnrecordedObjects } from "../../../../components/planning/reconcile.ts";
@@ -80,7 +80,7 @@ export class Clone {
 
   get settings(): StackSettings {
     const { retainData, protect } = this;
-    return new StackSettings({
+    return stackSettings({
       "serf:retainData": { value: String(retainData), secret: false },
       "serf:protect": { value: String(protect), secret: false },
     });

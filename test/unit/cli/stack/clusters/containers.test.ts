@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { stackContainers } from "../../../../../cli/stack/clusters.ts";
-import { StackSettings } from "../../../../../cli/stack/settings.ts";
+import { stackSettings } from "../../../../../cli/stack/settings.ts";
 import { noState } from "../../../../../cli/stack/state.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
@@ -31,7 +31,7 @@ const place = {
   engines: [engine] as const,
   stack: "dev",
   env: {},
-  settings: new StackSettings({}),
+  settings: stackSettings({}),
 };
 
 test.each([

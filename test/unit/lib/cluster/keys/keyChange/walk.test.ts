@@ -120,8 +120,8 @@ class Walk {
   }
 
   async #attempt(stack: Stack, command: "up" | "rotate-key"): Promise<Outcome> {
-    // `rotate-key` first completes an `up` that has failed, which may change keys before a refusal.
-    const isPlain = command === "up" || !stack.isUnfinished;
+    // `rotate-key` first completes an earlier change of the key, which may change keys before a refusal.
+    const isPlain = command === "up" || stack.key === stack.recordedKey;
     const before = allKeys(this.#all);
     // A member that has missed a step of a rotation reaches only some of the others, until it is given up.
     const pairs = this.#cluster.agents.flatMap((a) =>
@@ -151,7 +151,9 @@ class Walk {
   }
 
   /** Whether a stack reaches a peer that has the configured key, which its own members lack. */
-  #hasOnlyMissed({ key, machine }: Stack): boolean {
+  #hasOnlyMissed({ key, machine, deployedKeys }: Stack): boolean {
+    // Only a running member can prove that the peers use a key that this stack has retired.
+    if (deployedKeys.has(key) && !machine.agents.some(({ isRunning }) => isRunning)) return false;
     const peers = this.stacks.flatMap(({ machine }) => (machine.isCut ? [] : machine.agents[0]!));
     const own = [...machine.declared, ...machine.agents.flatMap(({ keys }) => keys)];
     const isUsed = peers.some(({ isRunning, keys }) => isRunning && keys[0] === key);
