@@ -40,7 +40,7 @@ await command(deployCommands.stop, async ({ options, isNamed, ...selected }) => 
   if (stateError !== undefined && !hasEmbeddedBackend(target.env)) throw new UserError(stateError);
   await recover(target);
   const removed = [owner.labels];
-  // The last `up` may have been that of an earlier version, or of another file.
+  // The last `up` may have had other settings, or have pinned nothing.
   for (const each of target.engines)
     await pinNamedImages(each, owner.labels, target.settings.groups);
   const lock = { engines: target.engines, labels: owner.labels, onWait: printNote };

@@ -76,6 +76,7 @@ test("a rename of each kind is noticed", { timeout: extractionTimeout }, async (
   const code = [
     "cli",
     "components",
+    "docker",
     "github",
     "lib",
     "plugin",

@@ -22,30 +22,13 @@ import type { ExpectedContainer } from "../containers/edits.ts";
 import type { HostAgentInput } from "../hostAgent/hostAgent.ts";
 import type { ConfigurationsInput, Secrets } from "../configuration/configurations.ts";
 import { configurationsIn } from "../configuration/configurationVariables.ts";
-import type { ConvergenceInput, StoredConvergenceInput } from "../membership/convergence.ts";
+import type { StoredConvergenceInput } from "../membership/convergence.ts";
 import { decodeSecret } from "./secrets.ts";
 
-export interface DeclaredState {
-  /** Excludes the containers that ran an app's `release` command: they have exited and may be gone. */
-  readonly containers: readonly { readonly id: string; readonly name: string }[];
-  readonly networks: { readonly id: string; readonly name: string; readonly subnets: string[] }[];
-  readonly volumes: string[];
-  readonly images: string[];
-  /** The inputs of the agents' containers, by container name. */
-  readonly agents: Map<string, ExpectedContainer>;
-  /** The host agent, if it runs as a process. */
-  readonly host: Pick<HostAgentInput, "name" | "generation" | "rpcPort"> | undefined;
-  /** The number of the last requested gossip key rotation. */
-  readonly keyRotation: number;
-  /** The members that should be alive; undefined when no `up` has completed. */
-  readonly expected: ConvergenceInput["expected"] | undefined;
-  readonly guests: ConvergenceInput["guests"] | undefined;
-  /** The files written for the agents, with the secrets; undefined when none were written. */
-  readonly storage: (ConfigurationsInput & Secrets) | undefined;
-}
+export type DeclaredState = Readonly<ReturnType<typeof declaredIn>>;
 
 /** @param resources with their inputs, and their secrets in plain text. */
-export function declaredIn(resources: readonly RecordedResource[]): DeclaredState {
+export function declaredIn(resources: readonly RecordedResource[]) {
   const resourcesOfType = (type: string) =>
     resources
       .filter((resource) => resource.type === type && resource.inputs !== undefined)
@@ -73,6 +56,7 @@ export function declaredIn(resources: readonly RecordedResource[]): DeclaredStat
   const hostProcess = stdinOf("host") as HostAgentInput | undefined;
   if (hostProcess !== undefined) tags.set("host", hostProcess.tags);
   return {
+    /** Excludes the containers that ran an app's `release` command: they have exited and may be gone. */
     containers: containers.filter(({ role }) => ![undefined, releaseRole].includes(role)),
     networks: resourcesOfType(networkType).map(({ id, name, inputs }) => {
       const ipamConfigs = (inputs["ipamConfigs"] ?? []) as readonly { readonly subnet: string }[];
@@ -84,16 +68,21 @@ export function declaredIn(resources: readonly RecordedResource[]): DeclaredStat
     images: resourcesOfType(imageType)
       .filter(({ inputs }) => inputs["build"] !== undefined || inputs["triggers"] !== undefined)
       .map(({ name }) => name),
+    /** The inputs of the agents' containers, by container name. */
     agents: new Map(
       containers
         .filter(({ role }) => isAgentRole(role))
         .map(({ id, name, inputs }) => [name, { ...inputs, id } as ExpectedContainer]),
     ),
+    /** The host agent, if it runs as a process. */
     host: componentInputs(hostAgentType) as
       Pick<HostAgentInput, "name" | "generation" | "rpcPort"> | undefined,
+    /** The number of the last requested gossip key rotation. */
     keyRotation: Number(componentInputs(clusterSecretsType)?.["keyRotation"] ?? 0),
+    /** The members that should be alive; undefined when no `up` has completed. */
     expected: convergence?.expected.map((member) => withWrittenTags(member, tags)),
     guests: convergence?.guests,
+    /** The files written for the agents, with the secrets; undefined when none were written. */
     storage: storageConfig && {
       ...storageConfig,
       groupConfigs,
