@@ -8,18 +8,20 @@ import { type Stored, storedEngine, storedEngines } from "../../lib/docker/store
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import type { StackEngines } from "../cluster/engines.ts";
 import { privateVolumeOf } from "../../lib/naming/volumes.ts";
+import { ScriptComponent } from "../runtime/runScript.ts";
 import type { App } from "./app.ts";
 import { verifyRelease } from "./completion.ts";
 import type { AppsPlan } from "./layer.ts";
-import { Release } from "./release.ts";
 
 interface DeclaredRelease {
-  readonly release: Release;
+  readonly release: ScriptComponent;
   /** Resolves to whether it has succeeded. */
   readonly hasSucceeded: Promise<boolean>;
 }
 
 /**
+ * A release starts the new containers of its apps and switches traffic to them at once, or rolls back.
+ *
  * @param apps the apps other than jobs, by group.
  * @returns the release that waits for no workload, and then the others.
  */
@@ -52,7 +54,12 @@ export function declareReleases(
     });
     const slot = change.addTask({ name: `${name} of apps`, starts, after });
     const dependsOn = slot.ready.then(() => [agents, ...declared]);
-    const release = new Release(nameOf(name), { input }, { ...link, dependsOn });
+    // Standard error has the output of the apps' `release` commands, with secrets that nobody could know to mask.
+    const commandOptions = { additionalSecretOutputs: ["stderr"] };
+    // The output of the last run is the record of the previous release.
+    const run = { create: "release", input, remembers: true, commandOptions };
+    const options = { ...link, dependsOn };
+    const release = new ScriptComponent("serf:cluster:Release", nameOf(name), run, options);
     const containers = declared.flatMap((app) => app.containers);
     const verified = verifyRelease(release.command, containers);
     slot.report(verified);

@@ -3,23 +3,24 @@ import { replacedMembers } from "../../lib/cluster/rollout/plan.ts";
 import { unlessRolling, type StackPlan } from "../planning/model/stackPlan.ts";
 import type { ClusterBase } from "./clusterBase.ts";
 import { ClusterNetwork } from "./clusterNetwork.ts";
+import { ClusterSecrets } from "./clusterSecrets.ts";
 import { declareWorkloadVolumes, imageMountsOf } from "./dataVolumes.ts";
 import { declareEngines } from "./engines.ts";
 import type { Images } from "./images.ts";
 import { declareHostAgent } from "./joinHost.ts";
+import { Ownership } from "./ownership.ts";
+import { declareCleanup } from "./protection.ts";
 import { refuseFurtherChildren } from "./resourceOptions.ts";
-import { declareCleanup, declareOwnership, declareSecrets, networkArgs } from "./wiring.ts";
 
 /** Declares what must exist before the first member. */
 export function declareBase(plan: StackPlan, images: Images): ClusterBase {
   const { agents, labels, nameOf } = plan;
-  const secrets = declareSecrets(plan);
-  const ownership = declareOwnership(plan);
+  const secrets = new ClusterSecrets(nameOf("secrets"), plan);
+  const ownership = new Ownership(nameOf("lease"), plan, plan.link);
   // Before the network, so that a destroy deletes it last. The volumes do not wait: the provider pauses after each deletion.
   const cleanup = declareCleanup(plan);
   const dependsOn = beforeNetwork(plan, images).then((needed) => [cleanup, ...needed]);
-  const networkOptions = { ...plan.link, dependsOn };
-  const network = new ClusterNetwork(nameOf("network"), networkArgs(plan), networkOptions);
+  const network = new ClusterNetwork(nameOf("network"), plan, { ...plan.link, dependsOn });
   const engines = declareEngines(plan, images, secrets, network);
   const [{ link, storage }] = engines;
   const base: ClusterBase = {

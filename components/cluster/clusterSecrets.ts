@@ -1,27 +1,22 @@
 import * as pulumi from "@pulumi/pulumi";
+import { usedKeys } from "../../lib/cluster/preflight/retiredKeys.ts";
 import { clusterSecretsType } from "../../lib/naming/resourceTypes.ts";
 import { noKey } from "../../lib/serf/keyring.ts";
+import type { StackPlan } from "../planning/model/stackPlan.ts";
 import { runScript, type ScriptOutput } from "../runtime/runScript.ts";
-
-export interface ClusterSecretsArgs {
-  /** A new number generates a new gossip key. */
-  readonly keyRotation: number;
-  /** The gossip key in base64; empty for no encryption. Default: one is generated. */
-  readonly gossipKey?: pulumi.Input<string> | undefined;
-  /** The hashes of the keys that the stack has had, for the next run. Default: none. */
-  readonly usedKeys?: readonly string[];
-}
 
 /** The gossip key and the RPC token of the agents, both as Pulumi secrets. */
 export class ClusterSecrets extends pulumi.ComponentResource {
   readonly gossipKey: pulumi.Output<string>;
   readonly rpcToken: pulumi.Output<string>;
 
-  constructor(name: string, args: ClusterSecretsArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { keyRotation, gossipKey, usedKeys = [] } = args;
+  constructor(name: string, { cluster, settings, recorded }: StackPlan) {
+    const { keyRotation, encryptGossip } = settings;
+    const gossipKey = encryptGossip ? (cluster.gossipKey ?? settings.gossipKey) : noKey;
     // For the policy `encrypted-gossip`, which cannot see the key in the preview of a new stack.
     const inputs = { keyRotation, ...(gossipKey === noKey && { encryptGossip: false }) };
-    super(clusterSecretsType, name, inputs, opts);
+    // Without the engine's options: another address would change the commands' environment, and so generate new secrets.
+    super(clusterSecretsType, name, inputs, cluster.options);
 
     const generate = (secretName: string, triggers: unknown[]) => {
       const run = { create: "secrets", triggers, logging: "none" } as const;
@@ -37,6 +32,7 @@ export class ClusterSecrets extends pulumi.ComponentResource {
     this.gossipKey =
       gossipKey === undefined ? generate("gossip-key", [keyRotation]) : pulumi.secret(gossipKey);
     this.rpcToken = generate("rpc-token", []);
-    this.registerOutputs({ usedKeys: pulumi.secret(usedKeys) });
+    // The hashes of the keys that the stack has had, for the next run.
+    this.registerOutputs({ usedKeys: pulumi.secret(usedKeys(recorded)) });
   }
 }

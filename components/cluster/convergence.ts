@@ -21,7 +21,7 @@ export class Convergence extends ScriptComponent {
   /** The members as the seed saw them. */
   readonly members: pulumi.Output<readonly Member[]>;
 
-  constructor(name: string, args: ConvergenceArgs, opts?: pulumi.ComponentResourceOptions) {
+  constructor(name: string, args: ConvergenceArgs, opts: pulumi.ComponentResourceOptions) {
     const { expected, timeout } = args;
     const { revisions, leaving, ...check } = args.check;
     // Existing states have the keys in this order; another order would run the command again.
@@ -38,7 +38,7 @@ export class Convergence extends ScriptComponent {
       create: "converge form",
       input,
       foldsInput: true,
-      first: args.members,
+      commandOptions: { dependsOn: args.members },
       outputs,
     };
     super(convergenceType, name, run, opts);

@@ -1,7 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import type { MemberContainer, Members } from "./clusterBase.ts";
-import { writeJoinConfig } from "./engines.ts";
 import type { HostAgentArgs } from "./hostAgent.ts";
 import { declareMember } from "./member.ts";
 
@@ -28,7 +27,7 @@ export class EngineHosts extends pulumi.ComponentResource implements Members {
     const config = { part: "hosts", groups: [hostGroup!], joinAddress } as const;
     this.containers = hosts.map((host) => {
       const engine = engineNamed(base.engines, host.engine);
-      const written = writeJoinConfig(`${name}-config`, engine, config, this);
+      const written = engine.storage.write(`${name}-config`, config, this);
       const neighbours = after.filter((joiner) => joiner.engine === engine);
       const dependsOn = [engine.storage, written, ...neighbours.map(({ resource }) => resource)];
       return declareMember(base, host, { parent: this, dependsOn });

@@ -1,24 +1,21 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { requiredEntries } from "../../lib/cluster/neighbourTable/demand.ts";
-import { replacedMembers } from "../../lib/cluster/rollout/plan.ts";
+import type { NeighbourTableInput } from "../../lib/cluster/neighbourTable/limits.ts";
 import { engineProvider } from "../../lib/cluster/state/recorded.ts";
 import type { DissolveInput } from "../../lib/cluster/teardown/teardown.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { registryOf } from "../../lib/docker/images/registry.ts";
-import { storedVariables } from "../../lib/docker/storedEngines.ts";
-import { perEngineName, volumesOn } from "../../lib/naming/names.ts";
-import { type GroupSettings, withJoinAddress } from "../../lib/serf/config.ts";
-import type { SealedPart } from "../../lib/serf/keyring.ts";
+import { perEngineName } from "../../lib/naming/names.ts";
+import { neighbourTableType } from "../../lib/naming/resourceTypes.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { agentsOnHost } from "../../lib/settings/groups.ts";
 import { type EngineLink, linkEngine } from "../planning/engine/engineLink.ts";
-import { runScript, toJson } from "../runtime/runScript.ts";
+import { runScript, ScriptComponent, toJson } from "../runtime/runScript.ts";
 import type { StackPlan } from "../planning/model/stackPlan.ts";
 import type { ClusterNetwork } from "./clusterNetwork.ts";
 import type { ClusterSecrets } from "./clusterSecrets.ts";
 import type { Images } from "./images.ts";
-import { NeighbourTable } from "./neighbourTable.ts";
 import { Storage } from "./storage.ts";
 
 export interface StackEngine extends Engine {
@@ -32,26 +29,6 @@ export interface StackEngine extends Engine {
 /** The engines of a stack; the seed is on the first. */
 export type StackEngines = readonly [StackEngine, ...StackEngine[]];
 
-interface JoinConfig {
-  readonly part: SealedPart;
-  readonly groups: readonly GroupSettings[];
-  readonly joinAddress: pulumi.Input<string>;
-}
-
-/** Declares the command that writes the configuration of some groups on an engine, once their join address is known. */
-export function writeJoinConfig(
-  name: string,
-  engine: StackEngine,
-  { part, groups, joinAddress }: JoinConfig,
-  parent: pulumi.Resource,
-): pulumi.Resource {
-  const groupConfigs = pulumi
-    .output(joinAddress)
-    .apply((address) => groups.map((group) => withJoinAddress(group, address)));
-  const files = { part, groupConfigs, environment: storedVariables(engine) };
-  return engine.storage.write(perEngineName(engine, name), files, parent);
-}
-
 /** Declares each engine's volumes, and the command that removes its members in a destroy. */
 export function declareEngines(
   plan: StackPlan,
@@ -59,7 +36,7 @@ export function declareEngines(
   secrets: ClusterSecrets,
   network: ClusterNetwork,
 ): StackEngines {
-  const { agents, cluster, generations, isHidden, settings } = plan;
+  const { cluster, generations, isHidden, settings } = plan;
   const [main, ...others] = plan.engines;
   const linkTo = ({ name, address }: Engine) => {
     if (name === undefined) return plan.link;
@@ -72,25 +49,8 @@ export function declareEngines(
     dependencies: readonly pulumi.Resource[] = [],
   ): StackEngine => {
     const needed = [...images.ready, ...dependencies];
-    const storage = new Storage(
-      perEngineName(engine, plan.nameOf("storage")),
-      {
-        names: volumesOn(plan.names.volumes, engine.name),
-        hasPrivateVolume: agents.joiners.some(
-          (member) => member.container.hasPrivateVolume && member.engine === engine.name,
-        ),
-        retainData: settings.retainData,
-        image: images.refs[0]!,
-        secrets,
-        seedConfig: agents.seedConfig,
-        needed,
-        labels: plan.labels,
-        volumeGeneration: (volume) => generations.ofVolume(volume),
-        filesGeneration: (known) =>
-          generations.ofCluster(agents.expected, known, replacedMembers(plan)),
-      },
-      link,
-    );
+    const args = { plan, engine, image: images.refs[0]!, secrets, needed };
+    const storage = new Storage(perEngineName(engine, plan.nameOf("storage")), args, link);
     const members = toJson({ labels: plan.labels, volumes: storage.files.volumes });
     const run = {
       delete: "configurations dissolve",
@@ -106,7 +66,7 @@ export function declareEngines(
     });
     return { ...engine, link, network, storage, leaveAll };
   };
-  const table = declareNeighbourTable(plan, plan.link);
+  const table = declareNeighbourTable(plan);
   // Members are deleted before the network is replaced. A gossip key change in the same `up` would rotate through them
   // at the same time, so the command that writes the key waits for the network. Only the first `up` saves time by not
   // waiting, and it has no members yet.
@@ -151,13 +111,17 @@ function pullImages(
   );
 }
 
+/** Keeps the kernel's neighbour table large enough for all stacks on this host, from before the first agent until the last is gone. */
 export function declareNeighbourTable(
-  plan: Pick<StackPlan, "nameOf" | "settings" | "labels" | "generations">,
-  opts: pulumi.ComponentResourceOptions,
-): NeighbourTable[] {
-  const { nameOf, settings, labels, generations } = plan;
+  plan: Pick<StackPlan, "nameOf" | "settings" | "labels" | "generations" | "link">,
+): pulumi.Resource[] {
+  const { nameOf, settings, labels, generations, link } = plan;
   if (!settings.tuneKernel) return [];
   const entries = requiredEntries(agentsOnHost(settings.groups));
-  const args = { labels, entries, generation: generations.ofNeighbourTable };
-  return [new NeighbourTable(nameOf("neighbour-table"), args, opts)];
+  // A new generation enlarges the table again, for example after a reboot.
+  const generation = generations.ofNeighbourTable;
+  const input: NeighbourTableInput = { labels, entries, generation };
+  const scripts = { create: "neighbourTable claim", delete: "neighbourTable release" };
+  const run = { ...scripts, input, inputs: { ...input }, outputs: () => ({ generation }) };
+  return [new ScriptComponent(neighbourTableType, nameOf("neighbour-table"), run, link)];
 }

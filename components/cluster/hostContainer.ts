@@ -2,7 +2,6 @@ import * as pulumi from "@pulumi/pulumi";
 import { hostContainerType } from "../../lib/naming/resourceTypes.ts";
 import { runScript } from "../runtime/runScript.ts";
 import type { MemberContainer, Members } from "./clusterBase.ts";
-import { writeJoinConfig } from "./engines.ts";
 import type { HostAgentArgs } from "./hostAgent.ts";
 import { declareMember } from "./member.ts";
 
@@ -19,7 +18,7 @@ export class HostContainer extends pulumi.ComponentResource implements Members {
     super(hostContainerType, name, { container }, opts);
 
     const config = { part: "hosts", groups: [agents.hostGroup!], joinAddress } as const;
-    const dependsOn = [writeJoinConfig(`${name}-config`, base.engines[0], config, this)];
+    const dependsOn = [base.engines[0].storage.write(`${name}-config`, config, this)];
     // The agent may have been a process until now.
     if (cluster.mayHaveProcess) {
       const stop = change.slotOf(host.name).ready.then(() => "hostAgent stop");

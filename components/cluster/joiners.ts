@@ -11,7 +11,6 @@ import { UserError } from "../../lib/system/errors.ts";
 import { sourcesOf } from "../runtime/pulumiInternals.ts";
 import { runScript } from "../runtime/runScript.ts";
 import type { ClusterBase, MemberContainer, Members } from "./clusterBase.ts";
-import { writeJoinConfig } from "./engines.ts";
 import { declareMember, orderOf } from "./member.ts";
 import { declarePreparation } from "./memberPreparation.ts";
 import { refuseFurtherChildren, withUserOptions } from "./resourceOptions.ts";
@@ -49,7 +48,7 @@ export class Joiners extends pulumi.ComponentResource implements Members {
 
     const config = { part: "joiners", groups: joinerGroups, joinAddress } as const;
     const configs = new Map(
-      engines.map((engine) => [engine, writeJoinConfig(plan.nameOf(name), engine, config, this)]),
+      engines.map((engine) => [engine, engine.storage.write(plan.nameOf(name), config, this)]),
     );
     this.members = joiners;
     this.containers = joiners.map((joiner, index) => {

@@ -16,27 +16,6 @@ import { isRefreshOrDestroy } from "../runtime/runMode.ts";
 import { type ScriptInput, ScriptComponent } from "../runtime/runScript.ts";
 import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
 
-/** Sends the events that are due, and fails unless their handlers succeed. */
-class MemberEvents extends ScriptComponent {
-  constructor(
-    name: string,
-    input: ScriptInput<MemberEventsInput>,
-    inputs: pulumi.Inputs,
-    opts: pulumi.ComponentResourceOptions,
-  ) {
-    const run = {
-      inputs,
-      create: "memberEvents",
-      input,
-      foldsInput: true,
-      remembers: true,
-      // Not from what the command prints, so that the state has it after a failure too.
-      outputs: () => ({ attempted: input.record }),
-    };
-    super(memberEventsType, name, run, opts);
-  }
-}
-
 interface EventsArgs extends Pick<ScriptInput<MemberEventsInput>, "sender" | "members"> {
   /** The groups of those members. */
   readonly groups: readonly string[];
@@ -44,7 +23,7 @@ interface EventsArgs extends Pick<ScriptInput<MemberEventsInput>, "sender" | "me
   readonly membership: pulumi.Input<object>;
 }
 
-/** Undefined if the stack has no events. */
+/** Sends the events that are due, and fails unless their handlers succeed. Undefined if the stack has no events. */
 export function declareEvents(
   plan: StackPlan,
   { sender, members, groups, membership }: EventsArgs,
@@ -59,9 +38,17 @@ export function declareEvents(
   if (pulumi.runtime.isDryRun() && !isRefreshOrDestroy())
     void knownValue(hash).then((members = "unknown") => announce(sent, { ...known, members }));
   const record = hash.apply((members) => ({ ...known, members }));
-  const input = { events, sender, members, record };
-  const inputs = { events: settings.events };
-  return new MemberEvents(nameOf("events"), input, inputs, optionsAfter(plan, formed));
+  const input: ScriptInput<MemberEventsInput> = { events, sender, members, record };
+  const run = {
+    inputs: { events: settings.events },
+    create: "memberEvents",
+    input,
+    foldsInput: true,
+    remembers: true,
+    // Not from what the command prints, so that the state has it after a failure too.
+    outputs: () => ({ attempted: record }),
+  };
+  return new ScriptComponent(memberEventsType, nameOf("events"), run, optionsAfter(plan, formed));
 }
 
 function announce(sent: Partial<EventsRecord>, wanted: EventsRecord): void {

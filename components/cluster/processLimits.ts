@@ -13,7 +13,7 @@ export interface ProcessLimitsArgs {
 
 /** Limits the number of processes in containers, for which the provider has no input. */
 export class ProcessLimits extends ScriptComponent {
-  constructor(name: string, args: ProcessLimitsArgs, opts?: pulumi.ComponentResourceOptions) {
+  constructor(name: string, args: ProcessLimitsArgs, opts: pulumi.ComponentResourceOptions) {
     const { generation } = args;
     const input: ScriptInput<ProcessLimitsInput> = {
       containers: pulumi.all([...args.containers]),

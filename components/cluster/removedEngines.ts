@@ -22,7 +22,7 @@ export class RemovedEngines extends ScriptComponent {
   /** Undefined if there are none. */
   readonly leaving: pulumi.Output<RemovedEnginesResult["leaving"] | undefined>;
 
-  constructor(name: string, args: RemovedEnginesArgs, opts?: pulumi.ComponentResourceOptions) {
+  constructor(name: string, args: RemovedEnginesArgs, opts: pulumi.ComponentResourceOptions) {
     const input: RemovedEnginesInput = { engines: args.engines, labels: args.labels };
     // The output of the last run says which engines it listed.
     super("serf:engines:Roster", name, { create: "engineRoster", input, remembers: true }, opts);

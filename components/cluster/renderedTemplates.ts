@@ -1,4 +1,3 @@
-/** The resources that wait for a group's templates, which are a part of its reloadable config. */
 import * as pulumi from "@pulumi/pulumi";
 import type { TemplatesInput } from "../../lib/cluster/templates/apply.ts";
 import { storedEngines } from "../../lib/docker/storedEngines.ts";
@@ -6,18 +5,11 @@ import { ScriptComponent, type ScriptInput } from "../runtime/runScript.ts";
 import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
 import type { Members } from "./clusterBase.ts";
 
-/** Waits until the members of a group have rendered its templates, and have reloaded their workloads. */
-class RenderedTemplates extends ScriptComponent {
-  constructor(
-    name: string,
-    input: ScriptInput<TemplatesInput>,
-    opts?: pulumi.ComponentResourceOptions,
-  ) {
-    super("serf:cluster:RenderedTemplates", name, { create: "templates await", input }, opts);
-  }
-}
-
-/** @param formed completes when the members are alive. */
+/**
+ * Waits until the members of each group have rendered its templates, and have reloaded their workloads.
+ *
+ * @param formed completes when the members are alive.
+ */
 export function declareRenderedTemplates(
   plan: StackPlan,
   joiners: Members,
@@ -27,7 +19,7 @@ export function declareRenderedTemplates(
   return agents.joinerGroups.flatMap(({ group, templates }) => {
     if (templates === undefined) return [];
     const isInGroup = (_: unknown, index: number) => agents.joiners[index]!.group === group;
-    const input = {
+    const input: ScriptInput<TemplatesInput> = {
       setting: `groups.${group}.workload`,
       revision: templates.revision,
       startTimeout: templates.startTimeout,
@@ -38,6 +30,13 @@ export function declareRenderedTemplates(
       engines: storedEngines(engines),
       labels,
     };
-    return new RenderedTemplates(nameOf(`${group}-templates`), input, optionsAfter(plan, formed));
+    const name = nameOf(`${group}-templates`);
+    const run = { create: "templates await", input };
+    return new ScriptComponent(
+      "serf:cluster:RenderedTemplates",
+      name,
+      run,
+      optionsAfter(plan, formed),
+    );
   });
 }

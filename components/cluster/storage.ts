@@ -1,45 +1,39 @@
-import type { local } from "@pulumi/command";
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import type {
-  ConfigurationsInput,
-  Secrets,
-} from "../../lib/cluster/configuration/configurations.ts";
 import { groupConfigsKey } from "../../lib/cluster/configuration/configurationVariables.ts";
-import { generationLabel, labelList, type Labels } from "../../lib/naming/labels.ts";
-import type { VolumeNames } from "../../lib/naming/names.ts";
+import { replacedMembers } from "../../lib/cluster/rollout/plan.ts";
+import type { Engine } from "../../lib/docker/engine.ts";
+import { storedVariables } from "../../lib/docker/storedEngines.ts";
+import { generationLabel, labelList } from "../../lib/naming/labels.ts";
+import { perEngineName, type VolumeNames, volumesOn } from "../../lib/naming/names.ts";
 import { storageType } from "../../lib/naming/resourceTypes.ts";
-import type { GroupConfig } from "../../lib/serf/config.ts";
-import { type ProgramArgs, runScript, toJson } from "../runtime/runScript.ts";
 import { privateVolumeOf } from "../../lib/naming/volumes.ts";
+import { type GroupConfig, type GroupSettings, withJoinAddress } from "../../lib/serf/config.ts";
+import type { SealedPart } from "../../lib/serf/keyring.ts";
+import type { StackPlan } from "../planning/model/stackPlan.ts";
+import { runScript, toJson } from "../runtime/runScript.ts";
 import type { ClusterSecrets } from "./clusterSecrets.ts";
 
 export interface StorageArgs {
-  /** The names of the volumes on the engine. */
-  readonly names: VolumeNames;
-  /** Whether a member on this engine has files that the others must not read. Default: false. */
-  readonly hasPrivateVolume?: boolean;
-  /** Whether the volume with the agents' data outlives the stack. */
-  readonly retainData: boolean;
+  readonly plan: StackPlan;
+  readonly engine: Engine;
   /** The image of the temporary container through which files are written. */
   readonly image: string;
   /** The keys that are written beside the configurations. */
-  readonly secrets: Pick<ClusterSecrets, "gossipKey" | "rpcToken">;
-  /** The seed's configuration, which needs no output of another member. */
-  readonly seedConfig: GroupConfig;
+  readonly secrets: ClusterSecrets;
   /** The resources, such as the image, that writing files depends on. The volumes do not wait for them. */
   readonly needed: readonly pulumi.Resource[];
-  /** The stack's labels. */
-  readonly labels: Labels;
-  /** Returns a volume's generation; undefined for one that the stack did not create. */
-  readonly volumeGeneration: (volume: string) => string | undefined;
-  /** Returns the generation of the files; a new one writes them again. */
-  readonly filesGeneration: (secrets: Secrets) => string;
+}
+
+interface JoinConfig {
+  readonly part: SealedPart;
+  readonly groups: readonly GroupSettings[];
+  readonly joinAddress: pulumi.Input<string>;
 }
 
 /** An engine's volumes for agents: their configurations with the keys, and their data, a folder for each. */
 export class Storage extends pulumi.ComponentResource {
-  /** The volume for such files, if there is one. */
+  /** The volume for files that only one member may read, if a member on this engine has such files. */
   readonly privateVolumes: readonly docker.Volume[];
   /** Where configuration files are written; available once the keys have been written. */
   readonly files: {
@@ -50,18 +44,21 @@ export class Storage extends pulumi.ComponentResource {
     readonly generation: pulumi.Output<string>;
   };
   /**
-   * Writes the configuration file of each group of agents in containers; only the agents' user can read them. The files
-   * are not part of a container and name no individual agent, so changing a tag, handler or join address recreates no
-   * container, and adding a member reloads none.
+   * Writes the configuration files of some groups, once their join address is known; only the agents' user can read them.
+   * The files are not part of a container and name no individual agent, so changing a tag, handler or join address
+   * recreates no container, and adding a member reloads none.
    */
-  readonly write: (name: string, files: WrittenFiles, parent: pulumi.Resource) => local.Command;
+  readonly write: (name: string, config: JoinConfig, parent: pulumi.Resource) => pulumi.Resource;
 
   constructor(name: string, args: StorageArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { names, retainData, image, secrets, seedConfig, needed, labels } = args;
+    const { plan, engine, image, secrets, needed } = args;
+    const { agents, generations, labels, settings } = plan;
+    const names = volumesOn(plan.names.volumes, engine.name);
     super(storageType, name, { names }, opts);
 
     const volume = (kind: keyof VolumeNames | "private", volumeName: string) => {
-      const generation = args.volumeGeneration(volumeName);
+      // Undefined for a volume that the stack did not create.
+      const generation = generations.ofVolume(volumeName);
       return new docker.Volume(
         `${name}-${kind}`,
         {
@@ -74,7 +71,7 @@ export class Storage extends pulumi.ComponentResource {
           parent: this,
           // The new volume has the same name as the old one.
           deleteBeforeReplace: true,
-          retainOnDelete: kind === "data" && retainData,
+          retainOnDelete: kind === "data" && settings.retainData,
           // The engine never changes the labels and driver of an existing volume.
           ignoreChanges: generation === undefined ? ["labels", "driver", "driverOpts"] : [],
         },
@@ -84,28 +81,45 @@ export class Storage extends pulumi.ComponentResource {
       config: volume("config", names.config).name,
       data: volume("data", names.data).name,
     });
-    this.privateVolumes = args.hasPrivateVolume ? [volume("private", privateVolumeOf(names))] : [];
+    const hasPrivateVolume = agents.joiners.some(
+      (member) => member.container.hasPrivateVolume && member.engine === engine.name,
+    );
+    this.privateVolumes = hasPrivateVolume ? [volume("private", privateVolumeOf(names))] : [];
     const { gossipKey, rpcToken } = secrets;
     const input = pulumi.secret({ gossipKey, rpcToken });
-    const generation = pulumi.unsecret(input.apply(args.filesGeneration));
+    const generation = pulumi.unsecret(
+      input.apply((keys) => generations.ofCluster(agents.expected, keys, replacedMembers(plan))),
+    );
     this.files = { image, volumes, generation };
-    // The other parts wait for the first, which writes and removes the editions of the handlers.
-    const dependsOn = [...needed, ...this.privateVolumes];
-    this.write = (name, { part, groupConfigs, environment: engine }, parent) => {
+    const scriptFor = (
+      part: SealedPart,
+      groups: pulumi.Input<readonly GroupConfig[]>,
+      variables = {},
+    ) => {
       // Separate from the secrets, so that a preview shows what changes. It prints the whole of a variable that does.
       const environment = {
-        ...engine,
+        ...variables,
         SERF_CONFIGURATIONS: toJson({ part, image, labels, volumes, generation }),
-        SERF_GROUPS: toJson({ [groupConfigsKey]: groupConfigs }),
+        SERF_GROUPS: toJson({ [groupConfigsKey]: groups }),
       };
-      const run = { create: "configurations", environment, input };
-      return runScript(name, run, { parent, dependsOn: [...dependsOn] });
+      return { create: "configurations", environment, input };
     };
-    dependsOn.push(this.write(name, { part: "members", groupConfigs: [seedConfig] }, this));
+    const dependsOn = [...needed, ...this.privateVolumes];
+    // The other parts wait for the first, which writes and removes the editions of the handlers.
+    const first = runScript(name, scriptFor("members", [agents.seedConfig]), {
+      parent: this,
+      dependsOn,
+    });
+    this.write = (name, { part, groups, joinAddress }, parent) => {
+      const configs = pulumi
+        .output(joinAddress)
+        .apply((address) => groups.map((group) => withJoinAddress(group, address)));
+      const run = scriptFor(part, configs, storedVariables(engine));
+      return runScript(perEngineName(engine, name), run, {
+        parent,
+        dependsOn: [...dependsOn, first],
+      });
+    };
     this.registerOutputs({ generation });
   }
-}
-
-interface WrittenFiles extends Pick<ConfigurationsInput, "part">, Pick<ProgramArgs, "environment"> {
-  readonly groupConfigs: pulumi.Input<ConfigurationsInput["groupConfigs"]>;
 }

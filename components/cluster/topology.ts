@@ -36,7 +36,7 @@ import type { Images } from "./images.ts";
 import type { Joiners } from "./joiners.ts";
 import type { Seed } from "./seed.ts";
 import { declareRenderedTemplates } from "./renderedTemplates.ts";
-import { declareProtection } from "./wiring.ts";
+import { Protection } from "./protection.ts";
 
 /** What `index.ts` declares. */
 export interface DeclaredMembers {
@@ -128,7 +128,7 @@ function completeCluster<Plan extends StackPlan>(
   const formed = declareConvergence(plan, engines, seed, joiners, host);
   const layer = declareLayer(plan, images, engines, formed);
   declareKeptVolumes(planned, engines, layer.volumes ?? []);
-  declareProtection(plan, [
+  new Protection(plan.nameOf("protection"), plan, [
     ...images.all,
     ...base.resources,
     ...formed.resources,

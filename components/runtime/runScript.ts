@@ -4,7 +4,8 @@ import { scriptCommand } from "../../lib/pulumi/packageFolder.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
 import { previousInputOf, showNotes } from "./scriptNotes.ts";
 
-export interface ProgramArgs {
+export type ProgramArgs = ScriptArgs;
+export interface ScriptArgs {
   /** The helper script to run on create and update: a file in `programs` without its extension, then any arguments. */
   readonly create?: pulumi.Input<string | undefined>;
   /** The helper script to run on delete, in the same form. */
@@ -32,7 +33,7 @@ export type ScriptInput<T> = { readonly [Key in keyof T]: pulumi.Input<T[Key]> }
 /** Declares a command that runs a helper script in the project's folder, for work that no provider can do. */
 export function runScript(
   name: string,
-  args: ProgramArgs,
+  args: ScriptArgs,
   opts: pulumi.CustomResourceOptions,
 ): local.Command {
   const {
@@ -88,28 +89,28 @@ function commandLine(program: string | undefined): string {
 /** The standard output of a helper script; undefined in a unit test of a user's program. */
 export type ScriptOutput = pulumi.Output<string | undefined>;
 
-interface ProgramRunArgs extends ProgramArgs {
+interface ScriptComponentArgs extends ScriptArgs {
   /** The component's inputs in the state. */
   readonly inputs?: pulumi.Inputs;
   /** Returns the component's outputs, which the next `up` reads from the state. */
   readonly outputs?: (printed: ScriptOutput) => pulumi.Inputs;
-  /** Dependencies of the command only, not of the component, so that Pulumi starts the command sooner. */
-  readonly first?: pulumi.Input<pulumi.Resource[]>;
-  readonly ignoreChanges?: string[];
+  readonly commandOptions?: pulumi.CustomResourceOptions;
 }
 
-/** The base of components whose only child is a command. */
-export abstract class ScriptComponent extends pulumi.ComponentResource {
+/** A component whose only child is a command. */
+export class ScriptComponent extends pulumi.ComponentResource {
+  readonly command: local.Command;
   readonly printed: ScriptOutput;
 
   constructor(
     type: string,
     name: string,
-    { inputs, outputs, first: dependsOn = [], ignoreChanges = [], ...args }: ProgramRunArgs,
-    opts?: pulumi.ComponentResourceOptions,
+    { inputs, outputs, commandOptions, ...args }: ScriptComponentArgs,
+    opts: pulumi.ComponentResourceOptions,
   ) {
     super(type, name, inputs, opts);
-    this.printed = runScript(name, args, { parent: this, dependsOn, ignoreChanges }).stdout;
+    this.command = runScript(name, args, { ...commandOptions, parent: this });
+    this.printed = this.command.stdout;
     this.registerOutputs(outputs?.(this.printed));
   }
 }

@@ -5,9 +5,10 @@ import { rpcPort } from "../../lib/serf/config.ts";
 import { imageRef } from "../../lib/serf/image.ts";
 import { compareNames } from "../../lib/serf/members.ts";
 import { gossipEndpoint } from "../../lib/serf/start.ts";
+import { ClusterSecrets } from "../cluster/clusterSecrets.ts";
 import { declareImages, type Images } from "../cluster/images.ts";
 import { declareEvents } from "../cluster/memberEvents.ts";
-import { declareProtection, declareSecrets } from "../cluster/wiring.ts";
+import { Protection } from "../cluster/protection.ts";
 import {
   type DeclaredCluster,
   type DeclaredLayer,
@@ -15,16 +16,14 @@ import {
   seedOutput,
   type StackOutputs,
 } from "../runtime/outputs.ts";
-import type { ScriptInput } from "../runtime/runScript.ts";
+import { ScriptComponent, type ScriptInput, toJson } from "../runtime/runScript.ts";
 import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
 import { AgentSecrets } from "./agentSecrets.ts";
 import { AgentService } from "./agentService.ts";
 import type { SecretFile } from "./files.ts";
 import { Formation } from "./formation.ts";
-import { KeyRotation } from "./keyRotation.ts";
 import { OverlayNetwork } from "./overlayNetwork.ts";
 import { declareLogin, serviceAuth } from "./registryLogin.ts";
-import { RunningTasks } from "./runningTasks.ts";
 import { SwarmOwnership } from "./swarmOwnership.ts";
 
 /** What exists before the joiners' services, and what a layer's services can use. */
@@ -56,12 +55,24 @@ export function declareServices(
 ): DeclaredCluster {
   const { link, extension, generations, labels, nameOf, names, services, settings } = plan;
   const images = declareImages(plan);
-  const secrets = declareSecrets(plan);
+  const secrets = new ClusterSecrets(nameOf("secrets"), plan);
   const { gossipKey, rpcToken } = secrets;
-  const network = declareNetwork(plan, images);
+  const ownership = new SwarmOwnership(nameOf("lease"), plan, link);
+  const networkArgs = { plan, images: images.ready };
+  const network = new OverlayNetwork(nameOf("network"), networkArgs, optionsAfter(plan, ownership));
   // The running members rotate their key before the services get the new secret: a task with only the new key could not
   // talk to the others otherwise.
-  const rotation = new KeyRotation(nameOf("key-rotation"), { gossipKey, labels }, link);
+  const rotate = {
+    create: "swarmKey",
+    environment: { SERF_LABELS: toJson(labels) },
+    input: gossipKey,
+  };
+  const rotation = new ScriptComponent(
+    "serf:swarm:KeyRotation",
+    nameOf("key-rotation"),
+    rotate,
+    link,
+  );
   const keys = new AgentSecrets(
     nameOf("swarm-secrets"),
     { gossipKey, rpcToken, labels },
@@ -84,13 +95,7 @@ export function declareServices(
     return new AgentService(nameOf(group), args, options);
   };
   const first = services.filter(({ role }) => role !== "joiner").map((service) => declare(service));
-  // The joiners wait for these tasks, so that each node pulls the image once, and not for all of its tasks at the same
-  // moment.
-  const running = new RunningTasks(
-    nameOf("running"),
-    { tasks: tasksOf(plan, first) },
-    optionsAfter(plan, ...first),
-  );
+  const running = declareRunningTasks(plan, first);
   const layer = declareLayer({ network, login, running });
   const joiners = services
     .filter(({ role }) => role === "joiner")
@@ -114,7 +119,7 @@ export function declareServices(
   );
   const events = declareEvents(plan, eventRoute(formation.result, services), formation);
   const { resources, isDone } = layer.finish(formation);
-  declareProtection(plan, [
+  new Protection(nameOf("protection"), plan, [
     ...images.all,
     secrets,
     keys,
@@ -151,17 +156,16 @@ function eventRoute(
   };
 }
 
-function declareNetwork(plan: StackPlan, images: Images): OverlayNetwork {
-  const { link, generations, labels, nameOf, names, ownership: record, settings } = plan;
-  const ownership = new SwarmOwnership(nameOf("lease"), { record, labels }, link);
-  const args = {
-    networkName: names.network,
-    subnet: settings.subnet,
-    labels,
-    importId: generations.lostNetwork(names.network),
-    images: images.ready,
-  };
-  return new OverlayNetwork(nameOf("network"), args, optionsAfter(plan, ownership));
+/**
+ * The joiners wait for the first tasks, so that each node pulls the image once, and not for all of its tasks at the same
+ * moment. They do so only when the services are created: if an update of the first services alone were rolled back, their
+ * new tasks would form a cluster without the others.
+ */
+function declareRunningTasks(plan: StackPlan, first: readonly AgentService[]): pulumi.Resource {
+  const commandOptions = { ignoreChanges: ["stdin"] };
+  const run = { create: "swarmFormation run", input: tasksOf(plan, first), commandOptions };
+  const options = optionsAfter(plan, ...first);
+  return new ScriptComponent("serf:swarm:RunningTasks", plan.nameOf("running"), run, options);
 }
 
 function tasksOf(

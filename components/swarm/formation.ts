@@ -20,7 +20,7 @@ export class Formation extends ScriptComponent {
   /** The members, and the agent that has reported them. */
   readonly result: pulumi.Output<SwarmFormationResult>;
 
-  constructor(name: string, args: FormationArgs, opts?: pulumi.ComponentResourceOptions) {
+  constructor(name: string, args: FormationArgs, opts: pulumi.ComponentResourceOptions) {
     const { check: input, planned } = args;
     const resultIn = (printed: ScriptOutput) =>
       printed.apply((text) =>

@@ -1,19 +1,12 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import type { SubnetPlan } from "../../lib/docker/subnet.ts";
 import type { SwarmPart } from "../../lib/docker/swarm.ts";
-import { labelList, type Labels } from "../../lib/naming/labels.ts";
+import { labelList } from "../../lib/naming/labels.ts";
+import type { StackPlan } from "../planning/model/stackPlan.ts";
 import { runScript } from "../runtime/runScript.ts";
 
 export interface OverlayNetworkArgs {
-  /** The network's name in the Swarm. */
-  readonly networkName: string;
-  /** The network's address plan. */
-  readonly subnet: SubnetPlan;
-  /** The stack's labels. */
-  readonly labels: Labels;
-  /** The ID of an existing network that the state has lost. Default: a new one is created. */
-  readonly importId?: string | undefined;
+  readonly plan: StackPlan;
   /** The images of the services, which are removed only after the last task. */
   readonly images: readonly pulumi.Resource[];
 }
@@ -29,9 +22,14 @@ export class OverlayNetwork extends pulumi.ComponentResource {
   readonly ready: pulumi.Resource;
 
   constructor(name: string, args: OverlayNetworkArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { networkName, subnet, labels, importId, images } = args;
+    const { plan, images } = args;
+    const { generations, labels } = plan;
+    const { subnet } = plan.settings;
+    const networkName = plan.names.network;
     super("serf:swarm:Network", name, { networkName, labels, subnet }, opts);
 
+    // The state may have lost an existing network.
+    const importId = generations.lostNetwork(networkName);
     const network = new docker.Network(
       name,
       {

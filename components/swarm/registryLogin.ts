@@ -5,10 +5,11 @@
 import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { isDeepStrictEqual } from "node:util";
+import type { SwarmLoginInput } from "../../lib/cluster/swarm/inventory.ts";
 import { loginFor } from "../../lib/docker/images/logins.ts";
 import { registryOf } from "../../lib/docker/images/registry.ts";
 import type { StackPlan } from "../planning/model/stackPlan.ts";
-import { LoginUpdate } from "./loginUpdate.ts";
+import { ScriptComponent } from "../runtime/runScript.ts";
 
 /**
  * The `auth` input of a service. It is set only if the provider cannot know the login, or if the state already has it
@@ -46,6 +47,7 @@ export function declareLogin(plan: StackPlan): pulumi.Resource | undefined {
   const { cluster, link, labels, nameOf, settings } = plan;
   const { user: username, password = "", address } = registryOf(settings);
   if (username === undefined || cluster.provider || isRecorded(plan, "seed")) return undefined;
-  const args = { labels, login: { address, username, password } };
-  return new LoginUpdate(nameOf("registry-login"), args, link);
+  const input: SwarmLoginInput = { labels, login: { address, username, password } };
+  const run = { create: "swarmLogin", input: pulumi.secret(input) };
+  return new ScriptComponent("serf:swarm:RegistryLogin", nameOf("registry-login"), run, link);
 }

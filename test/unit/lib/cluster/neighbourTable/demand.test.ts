@@ -118,8 +118,8 @@ describe.each([false, true])("in a preview: %s", (preview) => {
     const settings = parseSettings(values, place);
     const recorded = { ...readRecordedState([]), neighbourTable: "3" };
     const generations = new Generations(recorded, { inventory: emptyInventory, table });
-    const plan = { nameOf: String, settings, labels, generations };
-    return declare(() => declareNeighbourTable(plan, {}).length, { preview });
+    const plan = { nameOf: String, settings, labels, generations, link: {} as never };
+    return declare(() => declareNeighbourTable(plan).length, { preview });
   };
 
   test("the table is declared with the agents' demand if the user has allowed it", async () => {
