@@ -1,4 +1,4 @@
-import { certificateFile } from "../../lib/apps/balancer/config.ts";
+import { certificateFile } from "../../lib/apps/balancer/frontends.ts";
 import { planAppImage } from "../../lib/apps/plan/images.ts";
 import { planAppServices } from "../../lib/apps/plan/services.ts";
 import { usedSecrets } from "../../lib/apps/plan/swarmObjects.ts";

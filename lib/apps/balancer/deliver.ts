@@ -9,8 +9,9 @@ import { exposedFiles } from "../../migrations/balancerFiles.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { inspectIfExists } from "../../docker/requests.ts";
 import { configFolder, privateFolder } from "../../serf/config.ts";
-import { balancerConfigFile, certificateFile } from "./config.ts";
+import { balancerConfigFile } from "./config.ts";
 import { queryBalancer, isStopped, OutdatedBalancerError } from "./control.ts";
+import { certificateFile } from "./frontends.ts";
 
 /** A balancer's container, and how to write its configuration. */
 export interface BalancerTarget extends Pick<WriterArgs, "image" | "volumes"> {

@@ -1,6 +1,7 @@
 import { beforeEach, expect, test, vi } from "vitest";
-import { balancerConfigFile, certificateFile } from "../../../../../lib/apps/balancer/config.ts";
+import { balancerConfigFile } from "../../../../../lib/apps/balancer/config.ts";
 import { deliverConfig } from "../../../../../lib/apps/balancer/deliver.ts";
+import { certificateFile } from "../../../../../lib/apps/balancer/frontends.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { FakeEngine, type FakeVolume } from "../../../support/fakeEngine.ts";
 
