@@ -212,20 +212,6 @@ test("another group's shared volume is not taken from an app without confirmatio
   );
 });
 
-test.each(kinds)(
-  "%s is warned while it runs if a start after a stop would be refused",
-  async (kind) => {
-    const app = { kind, volumes: { db: "/data" } };
-    const site = await running({ db: app });
-    site.engines[0].addVolume("serf-test-db-1-x", { ...labels, "serf.path": "/x" });
-    const confirmed = { ...app, detachedVolumes: { x: "/x" } };
-    expect((await accepted(site, { db: confirmed })).warnings).not.toContain("refused");
-    expect((await accepted(site, { db: app })).warnings).toMatch(
-      /will be refused after .*`detachedVolumes: \{ x: \/x \}`.*docker volume rm serf-test-db-1-x/,
-    );
-  },
-);
-
 test.each(kinds)("%s starts after a stop with the lines that its refusal names", async (kind) => {
   for (const app of [...Object.values(losing), { volumes: { db: "/data" } }]) {
     const site = stopped(await running({ db: { ...db, kind } }));

@@ -66,9 +66,8 @@ export function checkedMounts(
   instance: InstanceFolders,
   folders: readonly string[] | undefined,
 ): readonly Mount[] {
-  const { mounts, losses, warnings } = dataFolders(instance, folders);
+  const { mounts, losses } = dataFolders(instance, folders);
   refuseLosses(losses);
-  warn(warnings);
   return mounts;
 }
 

@@ -60,7 +60,7 @@ export interface InstanceData extends Entries {
 }
 
 /** What an instance's image adds. */
-export interface ImageData {
+interface ImageData {
   /** The paths of the image's VOLUME instructions. */
   readonly folders: readonly string[];
   /** The mounts for the folders that the settings do not declare. */
@@ -90,7 +90,7 @@ export function dataLosses(instance: InstanceData, image?: ImageData): string[] 
 }
 
 /** The previous mounts that an instance would start without, although `detachedVolumes` does not list them. */
-export function lostMounts(instance: InstanceData, image: ImageData | undefined): Mount[] {
+function lostMounts(instance: InstanceData, image: ImageData | undefined): Mount[] {
   const { declared, leftEngine } = instance;
   const isLost = ({ path, name, isDeclared }: PreviousMount) => {
     if (leftEngine !== undefined) return true;

@@ -16,7 +16,6 @@ import { isAtOrBelow } from "../../settings/values/paths.ts";
 import { imageVolumeName, imageVolumeSuffix, newImageMount } from "../../naming/volumes.ts";
 import { dataLosses, type InstanceData, likelyLosses } from "./dataGuard.ts";
 import { entriesInUse, entryOf, isDetached } from "./detachedVolumes.ts";
-import { laterRefusals } from "./laterRefusals.ts";
 
 export interface InstanceFolders extends InstanceData {
   /** The name prefix of its volumes. */
@@ -92,7 +91,6 @@ interface DataFolders {
   readonly mounts: readonly Mount[];
   /** Why the instance must not start; see {@link dataLosses}. */
   readonly losses: readonly string[];
-  readonly warnings: readonly string[];
 }
 
 /** The {@link imageMounts}, checked against the instance's data. */
@@ -101,17 +99,16 @@ export function dataFolders(
   folders: readonly string[] | undefined,
 ): DataFolders {
   const mounts = imageMounts(instance, folders);
-  if (folders === undefined) return { mounts, losses: [], warnings: [] };
-  const image = { folders, mounts };
+  if (folders === undefined) return { mounts, losses: [] };
   // An app that does not change keeps such a volume until it does.
   const named = mounts.filter((mount) => !isGivenUp(mount, instance));
   const losses = [
     ...entriesInUse(instance, named),
-    ...dataLosses(instance, image),
+    ...dataLosses(instance, { folders, mounts }),
     ...mounts.flatMap((mount) => reservedFolderError(mount, instance)),
     ...mounts.flatMap((mount) => foreignVolumeError(mount, instance)),
   ];
-  return { mounts, losses, warnings: laterRefusals(instance, image) };
+  return { mounts, losses };
 }
 
 /** A volume there would keep the programs and the handlers of the member's first image. */

@@ -221,9 +221,7 @@ describe("data in a shared volume or a host folder", () => {
     const detached = { volumes: { data: "/data" }, detachedVolumes: { logs: "/logs" } };
     site.declare({ ...apps, db: db(detached, 2) });
     const output = await site.start();
-    expect(new Set(output.match(/\w+\.count rises|will be refused/g))).toEqual(
-      new Set(["db.count rises"]),
-    );
+    expect(new Set(output.match(/\w+\.count rises/g))).toEqual(new Set(["db.count rises"]));
   });
 
   test("gets no previous image back when a release fails", async () => {
@@ -233,7 +231,6 @@ describe("data in a shared volume or a host folder", () => {
     site.declare(apps);
     const output = await site.refuse();
     expect(output).toMatch(/wiki stays at its new version[^]*notes may be down/);
-    expect(output).toMatch(/db\.app will be refused after .*`detachedVolumes: \{ logs: \/logs \}`/);
     expect(await writers()).toEqual(["1 2", "1 broken"]);
     expect(await fieldOf(previous!, "HostConfig.RestartPolicy.Name")).toBe("no");
     expect(await site.running("notes")).toEqual([]);

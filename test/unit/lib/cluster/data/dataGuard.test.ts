@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import { dataLosses, type InstanceData } from "../../../../../lib/cluster/data/dataGuard.ts";
 import { entryOf } from "../../../../../lib/cluster/data/detachedVolumes.ts";
-import { laterRefusals } from "../../../../../lib/cluster/data/laterRefusals.ts";
 import type { Mount } from "../../../../../lib/docker/mounts.ts";
 import { randomNumbers } from "../../../../support/random.ts";
 
@@ -178,12 +177,6 @@ test.each([1, 2, 3, 4, 5])(
       counts[isSafe ? "accepted" : "confirmed"]++;
       served = declared;
       for (const { name, path } of declared) stored.set(name, stored.get(name) ?? path);
-      // What would be refused after a stop has been announced.
-      const volumes = [...stored].map(([name, path]) => ({ name, path }));
-      const image = { folders: [], mounts: [] };
-      expect(laterRefusals(wanted, image)).toHaveLength(
-        dataLosses({ ...wanted, previous: undefined, stored: volumes }, image).length,
-      );
     }
     expect(Math.min(...Object.values(counts))).toBeGreaterThan(10);
   },

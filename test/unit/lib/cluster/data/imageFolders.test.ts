@@ -43,7 +43,6 @@ test("a folder with data has a volume that outlives its containers; temporary on
   expect(folders([data, "/tmp", "/var/cache/apt"])).toEqual({
     mounts: [{ path: data, name: ofImage }],
     losses: [],
-    warnings: [],
   });
   expect(folders([`${data}/`], { volumes: { data } }).mounts).toEqual([]);
 });
@@ -54,7 +53,6 @@ test("data in an app's anonymous volume is carried over, also to an image withou
     expect(folders(image, situation)).toEqual({
       mounts: [{ path: data, name: anonymous }],
       losses: [],
-      warnings: [],
     });
   }
 });
