@@ -14,11 +14,6 @@ export interface JobRemovalInput {
 
 /** Removes a job's containers, even if they are running. */
 export async function removeJob(engine: Engine, { labels, group }: JobRemovalInput): Promise<void> {
-  const containers = await listOwnContainers(engine, labels);
-  await removeContainers(
-    engine,
-    containers.filter(
-      (found) => found.labels[roleLabel] === jobRole && found.labels[groupLabel] === group,
-    ),
-  );
+  const ofJob = { ...labels, [roleLabel]: jobRole, [groupLabel]: group };
+  await removeContainers(engine, await listOwnContainers(engine, ofJob));
 }

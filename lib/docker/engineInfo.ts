@@ -60,6 +60,15 @@ export async function engineTime(engine: Engine): Promise<number> {
   return Date.now() + clockOffset;
 }
 
+/**
+ * Whether an engine ignores a limit, as a rootless one without cgroups does.
+ *
+ * @param limit a field of the engine's `/info`, such as `PidsLimit`.
+ */
+export async function lacksLimit(engine: Engine, limit: string): Promise<boolean> {
+  return (await cachedDetails(engine)).info[limit] === false;
+}
+
 function cachedDetails(engine: Engine) {
   const details = detailsByClient.get(engine.client) ?? fetchDetails(engine);
   detailsByClient.set(engine.client, details);
@@ -91,10 +100,10 @@ async function fetchDetails(engine: Engine) {
   // Milliseconds by which the engine's clock is ahead of this machine's.
   const clockOffset = Date.parse(info.SystemTime) - Date.now();
   // Networks can be created or removed during the requests.
-  return { facts, clockOffset, interfaces: [...interfacesBefore, ...readInterfaces()] };
+  return { facts, info, clockOffset, interfaces: [...interfacesBefore, ...readInterfaces()] };
 }
 
-interface Info {
+interface Info extends Readonly<Record<string, unknown>> {
   readonly Name: string;
   readonly KernelVersion: string;
   readonly OperatingSystem: string;

@@ -1,7 +1,6 @@
 import { type App, hasInstances } from "../../settings/apps/app.ts";
 import type { AppGroup } from "../../settings/apps/groups.ts";
 import type { JoinerGroup } from "../../settings/groups.ts";
-import { inStartOrder } from "./startOrder.ts";
 
 /**
  * The DNS name of all instances of a group's app on the cluster's network. It cannot collide with a public domain. The
@@ -23,5 +22,10 @@ export function planAppServices(groups: readonly AppGroup[]): readonly PlannedAp
   const apps = groups.flatMap(({ name: group, app, count: replicas, on }) =>
     app && hasInstances(app) && replicas > 0 ? [{ group, app, replicas, on }] : [],
   );
-  return inStartOrder(apps);
+  // The settings have refused cycles.
+  const withDependencies = (dependent: PlannedAppService): PlannedAppService[] => [
+    ...apps.filter(({ group }) => dependent.app.after.includes(group)).flatMap(withDependencies),
+    dependent,
+  ];
+  return [...new Set(apps.flatMap(withDependencies))];
 }

@@ -1,7 +1,7 @@
 /** Waits until an instance that gets no new connections has finished those that it has. */
 import { EngineError } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
-import { stateOf } from "../../docker/requests.ts";
+import { inspectIfExists } from "../../docker/requests.ts";
 import { poll } from "../../system/poll.ts";
 import { queryBalancer } from "../balancer/control.ts";
 import { proxiedConnections } from "../groupProxy.ts";
@@ -92,17 +92,9 @@ async function queryRunning<T>(containers: readonly Container[], query: Query<T>
     try {
       return [await query(engine, container)];
     } catch (error) {
-      if (await hasStopped(engine, container)) return [];
-      throw error;
+      if ((await inspectIfExists(engine, container))?.State.Running) throw error;
+      return [];
     }
   });
   return (await Promise.all(results)).flat(1);
-}
-
-async function hasStopped(engine: Engine, container: string): Promise<boolean> {
-  try {
-    return !(await stateOf(engine, container)).isRunning;
-  } catch (error) {
-    return error instanceof EngineError && error.status === 404;
-  }
 }

@@ -1,7 +1,7 @@
 /** Runs an app's command `release`, such as the migration of its database. */
 import { dirname, join, relative } from "node:path/posix";
 import { filesOfArchive, getFiles } from "../../docker/archive.ts";
-import type { Engine } from "../../docker/engine.ts";
+import { type Engine, listOnEach } from "../../docker/engine.ts";
 import { inspect, listOwnContainers } from "../../docker/inventory.ts";
 import { containerLog, describeLogTail } from "../../docker/logs.ts";
 import { isAnonymous, isTemporary } from "../../docker/mounts.ts";
@@ -30,21 +30,13 @@ export async function runMigration(
 ): Promise<void> {
   const setting = `groups.${group}.app.release`;
   // A command left running by a killed `up` would use the same data. Stopping it could leave a migration half done.
-  await Promise.all(
-    engines.map(async (engine) => {
-      const leftovers = (await listOwnContainers(engine, labels)).filter(
-        ({ isRunning, labels }) =>
-          isRunning && labels[roleLabel] === releaseRole && labels[groupLabel] === group,
-      );
-      for (const { id } of leftovers) {
-        printNote(
-          `${setting}: the command of an interrupted \`up\` is still running; waiting for it.`,
-        );
-        const ending = describeEnding(await waitForExit(engine, id, timeout, stopTimeout), timeout);
-        printNote(`${setting}: that command ${ending}. It now runs again.`);
-      }
-    }),
-  );
+  const ofCommand = { ...labels, [roleLabel]: releaseRole, [groupLabel]: group };
+  const commands = await listOnEach(engines, (engine) => listOwnContainers(engine, ofCommand));
+  for (const { id, engine } of commands.filter(({ isRunning }) => isRunning)) {
+    printNote(`${setting}: the command of an interrupted \`up\` is still running; waiting for it.`);
+    const ending = describeEnding(await waitForExit(engine, id, timeout, stopTimeout), timeout);
+    printNote(`${setting}: that command ${ending}. It now runs again.`);
+  }
 
   // After a failed release the container runs again, and its log still has the earlier runs.
   const since = Date.parse((await inspect(engine, container)).State.FinishedAt) + 1;

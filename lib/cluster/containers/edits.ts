@@ -1,6 +1,7 @@
 /** Detects drift between a running container and its description, in settings that users can change in place. */
-import type { Engine } from "../../docker/engine.ts";
+import { lacksLimit } from "../../docker/engineInfo.ts";
 import type { FoundContainer, InspectedContainer } from "../../docker/found.ts";
+import { isAnonymous } from "../../docker/mounts.ts";
 import { inspectIfExists } from "../../docker/requests.ts";
 import { mapParallel } from "../../system/run.ts";
 import type { ContainerInputs } from "./args.ts";
@@ -75,7 +76,7 @@ export function findContainerDrift(
   const changed = [...new Set(envs).symmetricDifference(new Set(Config.Env?.filter(isDeclared)))];
   const variables = sortedList([...new Set(changed.map(nameOf))]);
   const mounts = Mounts.filter(
-    ({ Type, Name = "" }) => Type !== "tmpfs" && !(hasWorkload && /^[\da-f]{64}$/.test(Name)),
+    ({ Type, Name = "" }) => Type !== "tmpfs" && !(hasWorkload && isAnonymous(Name)),
   );
   const bindings = Object.entries(HostConfig.PortBindings ?? {});
   const comparisons: [what: string, expected: string, actual: string][] = [
@@ -163,12 +164,12 @@ export function findContainerDrift(
     .map(([what, expected, actual]) => ({ what, expected, found: actual }));
 }
 
-/** The limits that an engine ignores if its kernel does not support them, by the field of the engine's `/info`. */
-const optionalLimits: Readonly<Record<string, readonly string[]>> = {
-  MemoryLimit: ["memory", "memory with swap"],
-  SwapLimit: ["memory with swap"],
-  CpuCfsQuota: ["processors"],
-  PidsLimit: ["processes"],
+/** The limits that an engine may lack, with their names for {@link lacksLimit}. */
+const optionalLimits: Readonly<Record<string, string>> = {
+  memory: "MemoryLimit",
+  "memory with swap": "SwapLimit",
+  processors: "CpuCfsQuota",
+  processes: "PidsLimit",
 };
 
 function sortedList(texts: readonly string[]): string {
@@ -209,42 +210,17 @@ export async function findDriftedContainers(
   containers: readonly FoundContainer[],
   expectedFor: (container: FoundContainer) => ExpectedContainer | undefined,
 ): Promise<Map<string, Edit[]>> {
-  const managed = containers.flatMap((container) => {
+  const drifted = await mapParallel(containers, maxParallelInspections, async (container) => {
+    const { id, name, engine } = container;
     const inputs = expectedFor(container);
-    return inputs === undefined ? [] : [{ ...container, inputs }];
+    // Skips a container that is being removed.
+    const details = inputs && (await inspectIfExists(engine, id));
+    const edits: Edit[] = [];
+    for (const edit of details ? findContainerDrift(inputs, details) : []) {
+      const limit = optionalLimits[edit.what];
+      if (limit === undefined || !(await lacksLimit(engine, limit))) edits.push(edit);
+    }
+    return [name, edits] as const;
   });
-  const byEngine = Map.groupBy(managed, ({ engine }) => engine.name);
-  const editsByEngine = await Promise.all(
-    [...byEngine.values()].map((group) => findEditsOnEngine(group[0]!.engine, group)),
-  );
-  return new Map(editsByEngine.flat());
-}
-
-async function findEditsOnEngine(
-  engine: Engine,
-  containers: readonly { id: string; name: string; inputs: ExpectedContainer }[],
-): Promise<(readonly [name: string, edits: Edit[]])[]> {
-  const compared = await mapParallel(
-    containers,
-    maxParallelInspections,
-    async ({ id, name, inputs }) => {
-      const details = await inspectIfExists(engine, id);
-      // Skips a container that is being removed.
-      return [name, details === undefined ? [] : findContainerDrift(inputs, details)] as const;
-    },
-  );
-  if (compared.every(([, edits]) => edits.length === 0)) return [];
-  const info = (await engine.client.request({ method: "GET", path: "/info" })) as Record<
-    string,
-    unknown
-  >;
-  const unsupportedLimits = Object.entries(optionalLimits).flatMap(([key, limits]) =>
-    info[key] === false ? limits : [],
-  );
-  return compared
-    .map(
-      ([name, edits]) =>
-        [name, edits.filter(({ what }) => !unsupportedLimits.includes(what))] as const,
-    )
-    .filter(([, edits]) => edits.length > 0);
+  return new Map(drifted.filter(([, edits]) => edits.length > 0));
 }

@@ -1,5 +1,6 @@
 import { EngineError, ignoreEngineError } from "../../docker/api.ts";
 import { type Engine, listOnEach, pingEngine } from "../../docker/engine.ts";
+import { lacksLimit } from "../../docker/engineInfo.ts";
 import { containerLog, endingOf, searchedLines } from "../../docker/logs.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { inspect, listOwnContainers } from "../../docker/inventory.ts";
@@ -171,34 +172,17 @@ export async function logsOfExited(engine: Engine, containers: readonly string[]
 /** The containers that their engine could not start because of a network error. */
 export async function findUnstarted(containers: readonly FoundContainer[]) {
   const exited = containers.filter(({ state }) => state === "exited");
-  return await filterAsync(exited, async ({ id, engine }) =>
-    (await inspect(engine, id)).State.Error.includes("network"),
-  );
+  const details = await Promise.all(exited.map(({ id, engine }) => inspect(engine, id)));
+  return exited.filter((_, index) => details[index]!.State.Error.includes("network"));
 }
 
 /** @returns the containers that started; the others must be replaced. */
 export async function retryUnstarted(containers: readonly FoundContainer[]) {
-  return await filterAsync(containers, async ({ id, engine }) => {
-    try {
-      await startContainer(engine, id, startTimeout);
-      return true;
-    } catch (error) {
-      if (!(error instanceof EngineError)) throw error;
-      return false;
-    }
-  });
+  const starts = containers.map((container) =>
+    startContainer(container.engine, container.id).then(() => container, ignoreEngineError),
+  );
+  return (await Promise.all(starts)).filter((container) => container !== undefined);
 }
-
-async function filterAsync(
-  containers: readonly FoundContainer[],
-  predicate: (container: FoundContainer) => Promise<boolean>,
-): Promise<FoundContainer[]> {
-  const matches = await Promise.all(containers.map(predicate));
-  return containers.filter((_, index) => matches[index]);
-}
-
-/** Milliseconds. Docker itself waits 20 s for the network. */
-const startTimeout = 40_000;
 
 export interface ProcessLimitsInput {
   /** Container IDs. */
@@ -221,14 +205,9 @@ export async function limitProcesses(
       await engine.client.request({ method: "POST", path, body: { PidsLimit: limit } });
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
-      if (await hasNoProcessLimits(engine)) return;
+      // An engine ignores the other limits that it lacks, but fails to update this one.
+      if (await lacksLimit(engine, "PidsLimit").catch(ignoreEngineError)) return;
       throw new Error(error.message + (await logsOfExited(engine, [container])), { cause: error });
     }
   });
-}
-
-/** A rootless engine may have no cgroups. It then ignores the other limits, but fails to update the process limit. */
-async function hasNoProcessLimits(engine: Engine): Promise<boolean> {
-  const info = await engine.client.request({ method: "GET", path: "/info" }).catch(() => ({}));
-  return (info as { readonly PidsLimit?: boolean }).PidsLimit === false;
 }

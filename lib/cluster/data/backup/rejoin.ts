@@ -22,34 +22,27 @@ export async function rejoinMembers(
   group: string,
 ): Promise<void> {
   try {
-    const failed = await findStillFailed(engines, labels, group);
-    if (failed.length === 0) return;
-    printNote(`The other members still see ${failed.join(", ")} as failed.`);
+    const running = runningAgentContainers(await agentContainersOn(engines, labels));
+    const resumed = running.filter(
+      ({ labels }) => workloadLabel in labels && labels[groupLabel] === group,
+    );
+    if (resumed.length === 0) return;
+    const failedAmong = (members: readonly Member[]) =>
+      members.filter(
+        ({ name, status }) => status === "failed" && resumed.some((own) => own.name === name),
+      );
+    const seed = containerView(running[0]!);
+    const members = await poll(() => seenBySeed(running), {
+      until: (members) => failedAmong(members).length === 0,
+      between: (members) => synchronize(seed, failedAmong(members), timeout),
+      timeout,
+    }).finally(closeViews);
+    const failed = failedAmong(members).map(({ name }) => name);
+    if (failed.length > 0) printNote(`The other members still see ${failed.join(", ")} as failed.`);
   } catch (error) {
     const reason = onOneLine((error as Error).message);
     printNote(`It is not known whether the members of ${group} are alive again (${reason}).`);
-  } finally {
-    await closeViews();
   }
-}
-
-async function findStillFailed(engines: Engines, labels: Labels, group: string): Promise<string[]> {
-  const running = runningAgentContainers(await agentContainersOn(engines, labels));
-  const resumed = running
-    .filter(({ labels }) => workloadLabel in labels && labels[groupLabel] === group)
-    .map(({ name }) => name);
-  if (resumed.length === 0) return [];
-  const seed = containerView(running[0]!);
-  const failedAmong = (members: readonly Member[]) =>
-    ownMembers(members, running.map(namedAgent)).filter(
-      ({ name, status }) => resumed.includes(name) && status === "failed",
-    );
-  const members = await poll(() => membersSeenBy(seed), {
-    until: (members) => failedAmong(members).length === 0,
-    between: (members) => synchronize(seed, failedAmong(members), timeout),
-    timeout,
-  });
-  return failedAmong(members).map(({ name }) => name);
 }
 
 /**
@@ -64,22 +57,22 @@ export async function awaitReturn(
 ): Promise<string[]> {
   if (restarted.length === 0) return [];
   const running = runningAgentContainers(await agentContainersOn(engines, labels));
-  const seed = containerView(running[0]!);
   const absentAmong = (members: readonly Member[]) =>
     restarted.filter(
       (own) => !members.some(({ name, status }) => name === own.name && status === "alive"),
     );
-  const members = await poll(
-    async () => ownMembers(await membersSeenBy(seed), running.map(namedAgent)),
-    {
-      until: (members) => absentAmong(members).length === 0,
-      between: async (members) => {
-        const target = members.filter(({ name }) => name === seed.name);
-        for (const member of absentAmong(members))
-          await synchronize(containerView(member), target, timeout);
-      },
-      timeout: 4 * timeout,
+  const members = await poll(() => seenBySeed(running), {
+    until: (members) => absentAmong(members).length === 0,
+    between: async (members) => {
+      const seed = members.filter(({ name }) => name === running[0]!.name);
+      for (const member of absentAmong(members))
+        await synchronize(containerView(member), seed, timeout);
     },
-  ).finally(closeViews);
+    timeout: 4 * timeout,
+  }).finally(closeViews);
   return absentAmong(members).map(({ name }) => name);
+}
+
+async function seenBySeed(running: readonly FoundContainer[]): Promise<Member[]> {
+  return ownMembers(await membersSeenBy(containerView(running[0]!)), running.map(namedAgent));
 }
