@@ -1,7 +1,7 @@
 /** What `restore --in-place` asks before it begins, and checks at its end. */
 import { access, constants } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { checkOf } from "../../lib/apps/instances.ts";
+import { checkOf, instanceIn } from "../../lib/apps/instances.ts";
 import { findUnhealthy } from "../../lib/apps/siteHealth.ts";
 import { agentContainersOn } from "../../lib/cluster/containers/lifecycle.ts";
 import {
@@ -137,20 +137,17 @@ async function findFailures(
 
 async function findUnhealthyApps(
   { settings, engines }: Stack,
-  { owner, prefix }: Replacement,
+  { owner }: Replacement,
   started: readonly FoundContainer[],
 ): Promise<string[]> {
   const balancers = (await agentContainersOn(engines, owner.labels))
     .filter(({ labels, isRunning }) => isRunning && labels[groupLabel] === balancerGroup)
     .map(({ name, engine }) => ({ container: name, engine }));
-  const instances = started.flatMap(({ id: container, engine, labels }) => {
-    const [group, member] = [labels[groupLabel]!, labels[memberLabel]];
+  const instances = started.flatMap((found) => {
+    const group = found.labels[groupLabel]!;
     const app = settings.groups.find(({ name }) => name === group)?.app;
-    if (app === undefined || member === undefined) return [];
-    // Of the members, only the balancers are on an app's own network.
-    const askedBy = (app.network && balancers[0]?.container) ?? member;
-    const id = member.slice(prefix.length + 1);
-    return { ...app, id, group, container, engine, check: checkOf(app), askedBy };
+    if (app === undefined || !(memberLabel in found.labels)) return [];
+    return { ...app, ...instanceIn(found), group, check: checkOf(app) };
   });
   return await findUnhealthy(instances, balancers);
 }

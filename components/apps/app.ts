@@ -39,8 +39,6 @@ export interface AppArgs {
   readonly groupContainers: GroupContainers;
   /** How many instances a release may replace at once; undefined for all. */
   readonly maxUnavailable: number | undefined;
-  /** The container from which health checks are sent. Default: each instance's member. */
-  readonly checkedFrom?: string | undefined;
 }
 
 /**
@@ -131,7 +129,6 @@ export class App extends pulumi.ComponentResource {
       after: app.after.length > 0 ? app.after : undefined,
       stopFirst,
       release: releaseCommand && { ...locate(releaseCommand), timeout: app.releaseTimeout },
-      askedBy: args.checkedFrom,
       isPulled: image.isPulled?.apply((isPulled) => isPulled || undefined),
       assets: app.assets,
       sharedVolumes,
@@ -147,10 +144,10 @@ export class App extends pulumi.ComponentResource {
   /** Declares the instances on one engine, and the container of the `release` command if it runs there. */
   #declareContainers(
     name: string,
-    base: ContainerContext,
+    context: ContainerContext,
     { engine, shared, image, stoppedLater }: OnEngine,
   ): Map<PlannedContainer, docker.Container> {
-    const { app, instances, releaseCommand } = base.plan;
+    const { app, instances, releaseCommand } = context.plan;
     const options = this.#optionsOn(engine);
     const common = {
       ...options,
@@ -164,17 +161,16 @@ export class App extends pulumi.ComponentResource {
     const isHere = (container: PlannedContainer) => container.engine === engine.name;
     const prepared = instances.filter(isHere).map((instance) => ({
       instance,
-      facts: imageFactsOf(base, instance),
+      facts: imageFactsOf(context, instance),
       volumes: [
         ...shared,
         ...instance.volumes.map((volume) => this.#declareVolume(volume, engine)),
       ],
     }));
-    const { commands, hasShell } = declarePreparation(name, base, prepared, this);
-    const context = { ...base, hasShell };
+    const commands = declarePreparation(name, context, prepared, this);
     const declared = prepared.map(
       ({ instance, facts, volumes }): [PlannedContainer, docker.Container] => {
-        const settled = settledOptions(base.plan, instance);
+        const settled = settledOptions(context.plan, instance);
         // The release sets `restart`. After a refresh the provider would let Docker restart a rejected container.
         const lifecycle =
           app.schedule === undefined
@@ -185,7 +181,7 @@ export class App extends pulumi.ComponentResource {
             : {
                 retainOnDelete: true,
                 ignoreChanges: settled,
-                dependsOn: [...commands, this.#declareJobRemoval(base, instance, image)],
+                dependsOn: [...commands, this.#declareJobRemoval(context, instance, image)],
               };
         const args = instanceArgs(context, instance, facts, volumes);
         this.#containerArgs.push(args);
@@ -201,7 +197,7 @@ export class App extends pulumi.ComponentResource {
     const container = new docker.Container(releaseCommand.resource, args, {
       ...common,
       dependsOn: [...commands],
-      ignoreChanges: settledOptions(base.plan, releaseCommand),
+      ignoreChanges: settledOptions(context.plan, releaseCommand),
     });
     return new Map(declared).set(releaseCommand, container);
   }

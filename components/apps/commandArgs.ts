@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import {
   imageConfig,
+  imageHasShell,
   isWaitEntrypoint,
   mayPassSecrets,
   programBehind,
@@ -8,24 +9,17 @@ import {
   waitEntrypoint,
 } from "../../lib/apps/entrypoint.ts";
 import type { AppPlan, PlannedContainer } from "../../lib/apps/plan/app.ts";
-import { missingShellError } from "../../lib/apps/shellCheck.ts";
 import { programArgs } from "../../lib/cluster/containers/args.ts";
 import { assignments, commandLine } from "../../lib/cluster/containers/userContainer.ts";
-import { EngineError } from "../../lib/docker/api.ts";
+import { EngineError, ignoreEngineError } from "../../lib/docker/api.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { specLabel } from "../../lib/naming/labels.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
 import { secretIf } from "../cluster/userContainer.ts";
-import { runError } from "../runtime/inputError.ts";
-import { isUnitTest } from "../runtime/runMode.ts";
+import { isRefreshOrDestroy, isUnitTest } from "../runtime/runMode.ts";
 
-export interface ShellCheck {
-  /** Whether the image of new containers has a shell. A preview assumes so; see `lib/apps/shellCheck.ts`. */
-  readonly hasShell: () => Promise<boolean>;
-}
-
-interface ProgramContext extends ShellCheck {
-  readonly plan: Pick<AppPlan, "group" | "app">;
+interface ProgramContext {
+  readonly plan: Pick<AppPlan, "labels" | "app">;
   /** The image's ID. */
   readonly image: pulumi.Output<string>;
   readonly engine: Engine;
@@ -38,27 +32,21 @@ export function commandArgs(
   command: readonly string[],
 ) {
   const { image, engine } = context;
-  const { group, app } = context.plan;
+  const { app } = context.plan;
   const hasSecrets = Object.keys(app.secretEnvironment).length > 0;
   const needsImage = app.entrypoint.length === 0 && command.includes("");
   if (others.length === 0 && !hasSecrets && !needsImage)
     return programArgs(app.entrypoint, command);
-  const hasShell = async (image: string) => {
+  // Without a shell an app cannot wait, and the start check refuses its secrets.
+  const canWait = async (image: string) => {
+    if (hasSecrets) return true;
     const isSame = recorded?.image === image && recorded.labels.get(specLabel) === spec;
-    if (isSame) return hasSecrets || isWaitEntrypoint(recorded.entry);
-    return await context.hasShell();
+    return isSame ? isWaitEntrypoint(recorded.entry) : await hasShell(context, image);
   };
-  const wrappersFor = async (image: string) => {
-    if (others.length === 0 && !hasSecrets) return [];
-    if (await hasShell(image)) {
-      return [
-        ...(others.length > 0 ? waitEntrypoint(others) : []),
-        ...(hasSecrets ? secretsEntrypoint(app.secretEnvironment) : []),
-      ];
-    }
-    if (!hasSecrets) return [];
-    throw runError(missingShellError(group));
-  };
+  const wrappersFor = async (image: string) => [
+    ...(others.length > 0 && (await canWait(image)) ? waitEntrypoint(others) : []),
+    ...(hasSecrets ? secretsEntrypoint(app.secretEnvironment) : []),
+  ];
   /** The whole command line behind the wrappers, since an entrypoint makes Docker ignore the image's. */
   const programIn = async (image: string, wrappers: readonly string[]) => {
     if (isUnitTest()) return [...app.entrypoint, ...command];
@@ -82,4 +70,15 @@ export function commandArgs(
     entrypoints: args.apply(({ entrypoints }) => entrypoints),
     command: args.apply(({ command }) => command),
   };
+}
+
+/** The instances of an app on one engine share their context. */
+const shells = new WeakMap<ProgramContext, Promise<boolean>>();
+
+/** A preview that cannot ask the engine assumes a shell. */
+async function hasShell(context: ProgramContext, image: string): Promise<boolean> {
+  if (isUnitTest() || isRefreshOrDestroy()) return true;
+  const found = shells.get(context) ?? imageHasShell(context.engine, image, context.plan.labels);
+  shells.set(context, found);
+  return (await (pulumi.runtime.isDryRun() ? found.catch(ignoreEngineError) : found)) ?? true;
 }

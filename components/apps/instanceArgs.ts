@@ -31,7 +31,7 @@ import { isUnitTest } from "../runtime/runMode.ts";
 import { withKeptVariables } from "../../lib/migrations/envFileSpecs.ts";
 import { isUnchangedLegacy, legacyAliases } from "../../lib/migrations/startedInstances.ts";
 import type { MountedVolume } from "./appVolumes.ts";
-import { commandArgs, type ShellCheck } from "./commandArgs.ts";
+import { commandArgs } from "./commandArgs.ts";
 import { containerOptionArgs } from "./containerOptions.ts";
 import { healthCheckArgs } from "./healthCheckArgs.ts";
 
@@ -85,7 +85,7 @@ export function imageFactsOf(context: ContainerContext, instance: PlannedInstanc
  * (see `lib/apps/release/release.ts`) or the scheduler does.
  */
 export function instanceArgs(
-  context: ContainerContext & ShellCheck,
+  context: ContainerContext,
   instance: PlannedInstance,
   { isLegacy, folders }: ImageFacts,
   volumes: readonly MountedVolume[],
@@ -136,7 +136,7 @@ export function instanceArgs(
  * volumes only the shared ones: the old instances still use theirs.
  */
 export function releaseArgs(
-  context: ContainerContext & ShellCheck,
+  context: ContainerContext,
   container: PlannedContainer,
   shared: readonly MountedVolume[],
 ): docker.ContainerArgs {

@@ -2,21 +2,13 @@ import * as pulumi from "@pulumi/pulumi";
 import { readUploads } from "../../lib/cluster/files/uploads.ts";
 import { digestsOf, type VolumeFiles } from "../../lib/cluster/files/volumeFiles.ts";
 import type { AppPlan, PlannedInstance } from "../../lib/apps/plan/app.ts";
-import type { AppPreparationInput, AppPreparationResult } from "../../lib/apps/preparation.ts";
+import type { AppPreparationInput } from "../../lib/apps/preparation.ts";
 import { storedVariables } from "../../lib/docker/storedEngines.ts";
 import { perEngineName, preparationName } from "../../lib/naming/names.ts";
-import { knownValue } from "../runtime/outputValues.ts";
-import { isReadOnlyRun } from "../runtime/runMode.ts";
 import { runScript } from "../runtime/runScript.ts";
 import { imageVolume } from "../../lib/naming/volumes.ts";
 import type { AppVolume, MountedVolume } from "./appVolumes.ts";
 import type { ContainerContext, ImageFacts } from "./instanceArgs.ts";
-import type { ShellCheck } from "./commandArgs.ts";
-
-export interface Preparation extends ShellCheck {
-  /** The commands that the containers depend on; empty if the stack has no preparation command yet. */
-  readonly commands: readonly pulumi.Resource[];
-}
 
 export interface PreparedInstance {
   readonly instance: PlannedInstance;
@@ -27,22 +19,21 @@ export interface PreparedInstance {
 /**
  * Declares the command that prepares an app's new containers on one engine. It starts no process if there is nothing to
  * do.
+ *
+ * @returns what the containers depend on; nothing if the stack has no such command yet.
  */
 export function declarePreparation(
   name: string,
   { plan, image, engine }: ContainerContext,
   instances: readonly PreparedInstance[],
   parent: pulumi.Resource,
-): Preparation {
+): pulumi.Resource[] {
   const mode = plan.preparationOn(engine.name);
-  if (mode === "omit") return { commands: [], hasShell: () => Promise.resolve(true) };
+  if (mode === "omit") return [];
   const { app, labels, volumeLabels } = plan;
   // When an instance moves to another engine, Pulumi considers its volume unchanged and does not create it there.
   const declared =
     engine.name === undefined ? [] : instances.flatMap(({ instance }) => instance.volumes);
-  const needsShell =
-    Object.keys(app.secretEnvironment).length > 0 ||
-    instances.some(({ instance }) => instance.others.length > 0);
   const folders = pulumi.all(instances.map(({ facts }) => facts.folders));
   const jobs = app.schedule === undefined ? [] : jobFilesOf(plan, instances);
   const input = pulumi
@@ -54,12 +45,11 @@ export function declarePreparation(
         ...declared.map(({ name, labels }) => ({ name, labels })),
         ...folders.flat().map((mount) => imageVolume(mount, volumeLabels)),
       ],
-      needsShell,
       ...(jobs.length > 0 && { jobs }),
       revisions: instances.map(({ instance }) => `${instance.spec}.${instance.generation}`),
     }));
   const create = input.apply(({ volumes, jobs }) =>
-    needsShell || jobs || volumes.length > 0 ? "appPreparation" : undefined,
+    jobs || volumes.length > 0 ? "appPreparation" : undefined,
   );
   const volumes = instances
     .flatMap(({ volumes }) => volumes)
@@ -69,11 +59,7 @@ export function declarePreparation(
     { create, input, environment: storedVariables(engine) },
     { parent, dependsOn: volumes, ignoreChanges: mode === "keep" ? ["create", "stdin"] : [] },
   );
-  const hasShell = async () => {
-    const printed = isReadOnlyRun() ? undefined : await knownValue(command.stdout);
-    return (JSON.parse(printed || "{}") as AppPreparationResult).hasShell ?? true;
-  };
-  return { commands: [command], hasShell };
+  return [command];
 }
 
 function jobFilesOf(

@@ -4,13 +4,26 @@
  */
 import { commandLine, secretAssignments } from "../cluster/containers/userContainer.ts";
 import { type Dependency, waitTimeout } from "../cluster/containers/dependencies.ts";
+import { statPath } from "../docker/archive.ts";
 import type { Engine } from "../docker/engine.ts";
 import type { EngineImage } from "../docker/images/pull.ts";
+import { inspect } from "../docker/inventory.ts";
 import { secretPath } from "../docker/secrets.ts";
+import { withContainer } from "../docker/temporary.ts";
+import type { Labels } from "../naming/labels.ts";
 import type { Program } from "../settings/program/program.ts";
 
 /** The shell that the image must have. */
 export const shell = "/bin/sh";
+
+export function imageHasShell(engine: Engine, image: string, labels: Labels): Promise<boolean> {
+  return withContainer(engine, { Image: image, Labels: labels }, async (container) => {
+    const stat = await statPath(engine, container, shell);
+    // A container that someone has removed has no files either.
+    await inspect(engine, container);
+    return stat !== undefined;
+  });
+}
 
 /** The shells' `$0`, which appears in their messages and identifies them in an entrypoint. */
 const [waitingName, readingName] = ["after", "secretEnvironment"];

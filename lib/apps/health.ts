@@ -4,7 +4,10 @@
  */
 import type { Engine } from "../docker/engine.ts";
 import { engineTime } from "../docker/engineInfo.ts";
+import { runningAgentContainers } from "../docker/found.ts";
+import { findContainers } from "../docker/inventory.ts";
 import { describeLogTail } from "../docker/logs.ts";
+import { inspectIfExists } from "../docker/requests.ts";
 import { isCrashLooping, keepsExiting } from "../docker/restarts.ts";
 import { poll } from "../system/poll.ts";
 import { type CheckFailure, runHealthCommand } from "./healthCommand.ts";
@@ -18,12 +21,10 @@ import {
 import type { AppRelease } from "./release/input.ts";
 
 /** An instance and its health check. */
-export interface CheckedInstance extends Omit<InstanceContainer, "member"> {
+export interface CheckedInstance extends InstanceContainer {
   readonly group: string;
   /** Undefined for a worker, which must only run. */
   readonly check: AppCheck | undefined;
-  /** The container on its network that runs the check. */
-  readonly askedBy: string;
   /** In seconds, like `startTimeout`. Undefined: the setting's default. */
   readonly minUptime: number | undefined;
   readonly startTimeout: number;
@@ -45,9 +46,7 @@ const workerUptime = 5;
 
 export function checkedInstances(app: AppRelease): CheckedInstance[] {
   const { group, check, minUptime, startTimeout } = app;
-  return app.instances.map(({ member, ...instance }) => {
-    return { ...instance, group, check, askedBy: app.askedBy ?? member, minUptime, startTimeout };
-  });
+  return app.instances.map((instance) => ({ ...instance, group, check, minUptime, startTimeout }));
 }
 
 /** How long an instance has to be healthy before a release accepts it, in milliseconds. */
@@ -155,13 +154,22 @@ function exitFailure({ exitCode }: InstanceState): HealthFailure {
 
 /** Returns the first health check that fails. */
 async function checkOnce(
-  { engine, container, check, askedBy }: CheckedInstance,
-  { address, healthCommand }: InstanceState,
+  { engine, container, check, member }: CheckedInstance,
+  { address, network, healthCommand }: InstanceState,
 ): Promise<CheckFailure | undefined> {
-  const probeFailure = check && (await probeApp(engine, address, check, askedBy));
+  const probeFailure =
+    check && (await probeApp(engine, address, check, await proberOn(engine, network, member)));
   if (probeFailure !== undefined)
     return { what: `${probeFailure} at port ${check!.port}${check!.path ?? ""}` };
   return await runHealthCommand(engine, container, healthCommand, check?.path);
+}
+
+/** The agent that probes an instance: its member if that can, or else any. Only balancers are on an app's own network. */
+async function proberOn(engine: Engine, network: string, member: string): Promise<string> {
+  const own = await inspectIfExists(engine, member);
+  if (own?.State.Status === "running" && own.NetworkSettings.Networks?.[network]) return member;
+  const [other] = runningAgentContainers(await findContainers(engine, { network: [network] }));
+  return other?.name ?? member;
 }
 
 /** @param uptime in milliseconds. */

@@ -1,10 +1,12 @@
 import type { EngineError } from "../docker/api.ts";
 import type { Engine } from "../docker/engine.ts";
+import type { FoundContainer } from "../docker/found.ts";
 import { inspect } from "../docker/inventory.ts";
 import { reportedData, isScratch } from "../docker/mounts.ts";
 import { startContainer } from "../docker/requests.ts";
 import type { Restarts } from "../docker/restarts.ts";
 import { requestThroughTunnel, connectFrom, ConnectionError } from "../docker/tunnel.ts";
+import { groupLabel, memberLabel } from "../naming/labels.ts";
 import type { App } from "../settings/apps/app.ts";
 import { mainHost } from "../settings/apps/routes.ts";
 import { anyHost } from "./balancer/backends.ts";
@@ -20,6 +22,12 @@ export interface InstanceContainer {
   /** The container's ID on the engine. */
   readonly container: string;
   readonly engine: Engine;
+}
+
+export function instanceIn({ id: container, engine, labels }: FoundContainer): InstanceContainer {
+  const member = labels[memberLabel] ?? container;
+  const id = member.slice(Math.max(0, member.lastIndexOf(`${labels[groupLabel]!}-`)));
+  return { id, member, container, engine };
 }
 
 /** Docker's default, in seconds. */
@@ -41,8 +49,8 @@ export interface InstanceState extends Restarts {
   readonly exitCode: number;
   /** The IP address on its network; empty if the container is not running. */
   readonly address: string;
-  /** Its aliases on that network. */
-  readonly aliases: readonly string[];
+  /** The name of that network. */
+  readonly network: string;
   /** The names of the volumes that no other container may use while it runs. */
   readonly volumes: readonly string[];
   /** The names of the volumes and host folders that hold its data. */
@@ -67,7 +75,7 @@ export async function instanceState(
     ({ Name = "", Destination }) =>
       !isScratch({ name: Name, path: Destination }, Config.Labels ?? {}),
   );
-  const [endpoint] = Object.values(NetworkSettings.Networks ?? {});
+  const [network = "", endpoint] = Object.entries(NetworkSettings.Networks ?? {})[0] ?? [];
   return {
     image: Image,
     isRunning: State.Running,
@@ -80,7 +88,7 @@ export async function instanceState(
     finishedAt: Date.parse(State.FinishedAt),
     exitCode: State.ExitCode,
     address: endpoint?.IPAddress ?? "",
-    aliases: endpoint?.Aliases ?? [],
+    network,
     volumes: lasting.flatMap(({ Type, Name = "" }) =>
       Type !== "volume" || shared.includes(Name) ? [] : [Name],
     ),

@@ -3,8 +3,6 @@ import type { Engine } from "../docker/engine.ts";
 import { createVolume } from "../docker/requests.ts";
 import type { Labels } from "../naming/labels.ts";
 import type { LabelledVolume } from "../naming/volumes.ts";
-import { shell } from "./entrypoint.ts";
-import { filesIn } from "./files.ts";
 import { prepareVolumeFiles, type VolumeFiles } from "../cluster/files/volumeFiles.ts";
 
 export interface AppPreparationInput {
@@ -13,27 +11,14 @@ export interface AppPreparationInput {
   readonly labels: Labels;
   /** Docker would create these volumes without the labels by which they are found. */
   readonly volumes: readonly LabelledVolume[];
-  /** Whether the app's settings need a shell in the image. */
-  readonly needsShell: boolean;
   /** The containers of a job that have volumes. Default: none. */
   readonly jobs?: readonly VolumeFiles[];
   /** Not read: new containers make Pulumi run the preparation again. */
   readonly revisions: readonly string[];
 }
 
-export interface AppPreparationResult {
-  /** Default: the app needs none. */
-  readonly hasShell?: boolean;
-}
-
-export async function prepareApp(
-  engine: Engine,
-  input: AppPreparationInput,
-): Promise<AppPreparationResult> {
-  const { image, labels, volumes, needsShell, jobs = [] } = input;
+export async function prepareApp(engine: Engine, input: AppPreparationInput): Promise<void> {
+  const { image, labels, volumes, jobs = [] } = input;
   for (const volume of volumes) await createVolume(engine, volume.name, volume.labels);
   for (const job of jobs) await prepareVolumeFiles(engine, job, { image, labels });
-  return needsShell
-    ? { hasShell: (await filesIn(engine, image, shell, labels)) !== undefined }
-    : {};
 }

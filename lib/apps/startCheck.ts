@@ -11,6 +11,7 @@ export function checkedApp(group: string, app: App): CheckedContainer {
     workingDir: app.containerOptions.workingDir as string | undefined,
     uploads: readUploads(app),
     added: [],
+    needsShell: Object.keys(app.secretEnvironment).length > 0,
     mounts: [...volumes, ...Object.keys(app.hostFolders)],
   };
 }

@@ -13,7 +13,13 @@ import { retiredProxies, routeTo } from "../groupProxy.ts";
 import { type CheckedInstance, checkedInstances } from "../health.ts";
 import { installHealthAgent } from "../healthAgent.ts";
 import { heedsAgent } from "../healthCommand.ts";
-import { dnsName, type InstanceState, instanceState, startAppContainer } from "../instances.ts";
+import {
+  dnsName,
+  instanceIn,
+  type InstanceState,
+  instanceState,
+  startAppContainer,
+} from "../instances.ts";
 import { runMigration } from "./migration.ts";
 import { groupsLeftAlone } from "./otherApps.ts";
 import { linkOwnNames } from "./ownNames.ts";
@@ -222,24 +228,13 @@ export class DockerSite implements Site {
 
   /** An instance with the health check that it has passed, which the settings may no longer have. */
   #asReleased(id: string): CheckedInstance {
-    const { group, labels, engine, networks = [] } = this.#found.get(id)!;
     if (this.#passed.has(id)) return this.#declared.get(id)!;
-    const member = labels[memberLabel] ?? id;
-    const neighbours = agentsAmong(this.#args.containers).filter(
-      (agent) =>
-        agent.isRunning &&
-        agent.engine.name === engine.name &&
-        agent.networks?.some((network) => networks.includes(network)),
-    );
-    const prober = neighbours.find(({ name }) => name === member) ?? neighbours[0];
-    const app = this.#apps.get(group);
+    const found = this.#found.get(id)!;
+    const app = this.#apps.get(found.group);
     return {
-      id: member.slice(Math.max(0, member.lastIndexOf(`${group}-`))),
-      group,
-      container: id,
-      engine,
-      check: this.#args.passedChecks?.[group] ?? undefined,
-      askedBy: prober?.name ?? member,
+      ...instanceIn(found),
+      group: found.group,
+      check: this.#args.passedChecks?.[found.group] ?? undefined,
       minUptime: app?.minUptime,
       startTimeout: app?.startTimeout ?? defaultStartTimeout,
     };

@@ -43,8 +43,6 @@ export interface AppRelease
   /** Default: a worker, which must only run. */
   readonly check?: AppCheck | undefined;
   readonly minUptime?: number | undefined;
-  /** The container on its network that runs its health check. Default: its member's. */
-  readonly askedBy?: string | undefined;
   /** The group's other names. Default: none. */
   readonly aliases?: readonly string[] | undefined;
   /** The containers that hold the group's names, one for each on each engine. Default: the instances hold it themselves. */

@@ -2,6 +2,7 @@
 import type { FoundContainer } from "../../docker/found.ts";
 import { groupLabel, memberLabel } from "../../naming/labels.ts";
 import { compareNames } from "../../serf/members.ts";
+import { instanceIn } from "../instances.ts";
 import { toBalancedInstance } from "./balancing.ts";
 import type { Balancing, OtherApp, ReleaseInput } from "./input.ts";
 import { readMarks } from "./marks.ts";
@@ -43,10 +44,7 @@ function balancedInstances(
   const own = released.filter(({ labels }) => labels[groupLabel] === app.group);
   // A killed release can leave a member with two containers. Docker lists the newest first.
   const byMember = Map.groupBy(own, ({ labels }) => labels[memberLabel]!);
-  const instances = [...byMember].map(([member, [newest]]) => {
-    const id = member.slice(member.lastIndexOf(`${app.group}-`));
-    return { id, member, container: newest!.id, engine: newest!.engine };
-  });
+  const instances = [...byMember.values()].map(([newest]) => instanceIn(newest!));
   const inOrder = instances.toSorted((a, b) => compareNames(a.id, b.id));
   return Promise.all(inOrder.map((instance) => toBalancedInstance(instance, app, check)));
 }

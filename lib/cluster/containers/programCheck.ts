@@ -12,8 +12,8 @@ export interface ImageFiles {
 /** Where a container finds its programs. */
 export interface ProgramSearch {
   readonly image: ImageFiles;
-  /** The variable `PATH`. Default: Docker's. */
-  readonly path: string | undefined;
+  /** The variable `PATH`. */
+  readonly path: string;
   readonly workingDir: string;
   /** The content of its setting `files`. */
   readonly uploads: readonly UploadedFile[];
@@ -25,8 +25,6 @@ export interface ProgramSearch {
 
 /** The problem of a program that does not exist. */
 export const notFound = "not found";
-
-const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 /** Source: https://pkg.go.dev/io/fs#ModeDir */
 export const folderFlag = 2 ** 31;
@@ -43,9 +41,9 @@ export async function programProblem(
   search: ProgramSearch,
   scripts: readonly string[] = [],
 ): Promise<string | undefined> {
-  const { image, path = defaultPath, workingDir, uploads, added, mounts } = search;
+  const { image, path, workingDir, uploads, added, mounts } = search;
   const isPath = program.includes("/");
-  const folders = isPath ? [""] : [...path.split(":"), ...defaultPath.split(":")];
+  const folders = isPath ? [""] : path.split(":");
   const candidates = new Set(folders.map((folder) => resolve("/", workingDir, folder, program)));
   const upload = isPath && uploads.find((file) => candidates.has(normalize(file.path)));
   if (upload) return await uploadProblem(upload, search, scripts);

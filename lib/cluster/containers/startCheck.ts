@@ -34,6 +34,10 @@ export interface CheckedContainer
   readonly entrypoint?: readonly string[];
   /** Default: the image's. */
   readonly workingDir?: string | undefined;
+  /** A folder that its first process appends to `PATH`. Default: none. */
+  readonly appendedPath?: string;
+  /** Whether a shell has to set the variables of its `secretEnvironment`. Default: false. */
+  readonly needsShell?: boolean;
   /** Whether its `checkCommand` asks for the image's HEALTHCHECK. Default: false. */
   readonly usesImageCheck?: boolean;
 }
@@ -59,6 +63,7 @@ export async function findStartErrors(
         architectureProblem(engine, found, start, labels),
       ),
       imageCheckError(container, found.Config),
+      await shellError(container, imageFiles),
     ].filter((error) => error !== undefined);
     // A container that someone has removed has no files either.
     if (errors.length > 0) await inspect(engine, id);
@@ -72,6 +77,17 @@ function imageCheckError(
 ): string | undefined {
   if (!usesImageCheck || Healthcheck?.Test?.[0]?.startsWith("CMD")) return undefined;
   return `${setting}.checkCommand is image, but the image has no HEALTHCHECK; set it to a command, or remove it`;
+}
+
+async function shellError(
+  { setting, needsShell }: CheckedContainer,
+  imageFiles: ImageFiles,
+): Promise<string | undefined> {
+  if (!needsShell || (await imageFiles.stat("/bin/sh"))) return undefined;
+  return (
+    `${setting}.secretEnvironment needs /bin/sh, which the image does not have; list the secrets in ` +
+    "`secrets` instead, and let the app read them from /run/secrets"
+  );
 }
 
 const maxId = 2 ** 31 - 1;
@@ -138,6 +154,9 @@ async function targetErrors(
   return errors;
 }
 
+/** Docker's, for an image that sets none. */
+const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
 async function programError(
   container: CheckedContainer,
   config: EngineImage["Config"],
@@ -150,8 +169,9 @@ async function programError(
     return `${setting}.command is not set, and there is no entrypoint or default command; set it to the program to run`;
   }
   const imagePath = config.Env?.findLast((variable) => variable.startsWith("PATH="))?.slice(5);
-  const path = environment["PATH"] ?? imagePath;
-  if ([program, path].includes(unknownString)) return undefined;
+  const ownPath = environment["PATH"] ?? imagePath ?? defaultPath;
+  if ([program, ownPath].includes(unknownString)) return undefined;
+  const path = container.appendedPath ? `${ownPath}:${container.appendedPath}` : ownPath;
   const workingDir = container.workingDir ?? config.WorkingDir ?? "";
   const search = { image: imageFiles, path, workingDir, uploads, added, mounts };
   // Only these may be the program, or its interpreter.

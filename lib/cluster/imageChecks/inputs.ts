@@ -1,6 +1,6 @@
 /** What the checks of an image need to know about the workload that runs in it. */
 import { imageCheck } from "../../settings/program/commands.ts";
-import { addedPrograms, handlersPath } from "../../settings/program/memberPaths.ts";
+import { addedPrograms, handlersPath, linkFolder } from "../../settings/program/memberPaths.ts";
 import type { Workload } from "../../settings/program/workload.ts";
 import type { CheckedContainer } from "../containers/startCheck.ts";
 import { handlerUploads, type WorkloadFiles } from "../containers/workload.ts";
@@ -16,7 +16,7 @@ export function workloadCheckInputs(
   const mounts = Object.values(workload.volumes);
   const usesImageCheck = workload.checkCommand.join(" ") === imageCheck;
   return {
-    container: { ...workload, setting, added, mounts, usesImageCheck },
+    container: { ...workload, setting, added, mounts, usesImageCheck, appendedPath: linkFolder },
     trial: { path: environment["PATH"], user, scripts },
   };
 }

@@ -19,8 +19,8 @@ export async function engineArchitecture({ client }: Engine): Promise<string> {
 
 export interface ProgramStart {
   readonly program: string;
-  /** The variable `PATH`. Default: Docker's. */
-  readonly path: string | undefined;
+  /** The variable `PATH`. */
+  readonly path: string;
   readonly workingDir: string;
   /** What the container has in addition to the image's files. */
   readonly files: readonly ArchivedFile[];
@@ -47,7 +47,7 @@ export async function architectureProblem(
   const spec = {
     Image: Id,
     Entrypoint: [program],
-    Env: path === undefined ? [] : [`PATH=${path}`],
+    Env: [`PATH=${path}`],
     WorkingDir: workingDir,
     User: "65534:65534",
     Healthcheck: { Test: ["NONE"] },

@@ -7,11 +7,13 @@ import { isAtOrBelow } from "../values/paths.ts";
 
 export const handlersPath = "/etc/serf/handlers";
 
+export const linkFolder = "/usr/local/bin";
+
 /** What docker/workload.Dockerfile adds to a workload's image, apart from the handlers. */
 export const addedPrograms = [
   "/usr/local/libexec/serf",
   memberProgram,
-  ...["serf", "member-address", "handle"].map((link) => `/usr/local/bin/${link}`),
+  ...["serf", "member-address", "handle"].map((link) => `${linkFolder}/${link}`),
 ];
 
 const reservedPaths = [

@@ -83,7 +83,7 @@ export interface FakeImage {
 }
 
 /** The fields of an image in which a user's container can start. */
-export const startable = { config: { Cmd: ["serve"] }, files: { "/bin/serve": "" } };
+export const startable = { config: { Cmd: ["serve"] }, files: { "/bin/serve": "", "/bin/sh": "" } };
 
 /** A response for {@link FakeEngine.answers} that refuses the request. */
 export function refusal(status: number, reason: string): (request: EngineRequest) => never {

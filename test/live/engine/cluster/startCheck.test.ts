@@ -20,6 +20,8 @@ const files = String.raw`
   script no-python '#!/srv/env python9\n'
   script by-plain '#!/srv/plain\n'
   script no-interpreter '#!/bin/absent\n'
+  mkdir -p /usr/local/bin; cp good /usr/local/bin/off-path
+  script env-off-path '#!/srv/env off-path\n'
   cp good plain; cp good first/good; chmod 644 plain first/good
   ln -s good link; ln -s absent dangling; ln -s ../srv/plain plain-link; ln -s plain-link second-link`;
 
@@ -40,7 +42,7 @@ test.for([
   ...["true", "good", "spaced", "by-env", "nested", "link"].map(
     (program) => [program, true] as const,
   ),
-  ..."absent /srv/folder plain second-link crlf env-crlf no-interpreter option-crlf no-python by-plain dangling"
+  ..."absent /srv/folder plain second-link crlf env-crlf no-interpreter option-crlf no-python by-plain dangling off-path env-off-path"
     .split(" ")
     .map((program) => [program, false] as const),
 ])("%s passes the check if and only if Docker runs it", async ([program, runs]) => {

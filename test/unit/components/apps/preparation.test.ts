@@ -35,12 +35,10 @@ test("one of several engines gets an instance's volumes from a command, with the
   });
 });
 
-test("on a single engine only Pulumi creates them, and a process runs only to check for a shell", async () => {
+test("on a single engine only Pulumi creates them, and no process runs", async () => {
   const { declared } = await deploy({ config: { groups } });
-  expect(told(declared, "db-app-preparation")).toMatchObject({ volumes: [], needsShell: false });
+  expect(told(declared, "db-app-preparation")).toMatchObject({ volumes: [] });
   expect(commandOf(declared, "db-app-preparation")!.inputs["create"]).toBeUndefined();
-  expect(told(declared, "web-app-preparation")).toMatchObject({ needsShell: true });
-  expect(commandOf(declared, "web-app-preparation")!.inputs["create"]).toContain("appPreparation");
 });
 
 test("a balancer gets a command only if it has a volume, or takes its port from a proxy", async () => {

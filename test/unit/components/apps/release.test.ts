@@ -3,7 +3,15 @@ import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { describe, expect, test, vi } from "vitest";
 import { FakeEngine } from "../../support/fakeEngine.ts";
-import { labelsIn, ofType, revealSecret, stateOf, told, types } from "../../support/mocks.ts";
+import {
+  imageId,
+  labelsIn,
+  ofType,
+  revealSecret,
+  stateOf,
+  told,
+  types,
+} from "../../support/mocks.ts";
 import { deploy, downEngine, ownLabels } from "../../support/program.ts";
 
 const appsIn = (declared: Parameters<typeof ofType>[0]) =>
@@ -184,6 +192,11 @@ describe("the app of a group", () => {
     });
     expect(JSON.stringify(web!.inputs)).not.toMatch(/wait_for (worker|hidden)/);
     expect(db!.inputs).not.toHaveProperty("entrypoints");
+
+    const engine = new FakeEngine();
+    engine.addImage(imageId, { files: { "/bin/serve": "" }, config: { Cmd: ["serve"] } });
+    const withoutShell = appsIn((await deploy({ config, engines: [engine] })).declared);
+    expect(withoutShell["web-1-app"]!.inputs).not.toHaveProperty("entrypoints");
   });
 
   test("has files of the project, of which the state has only the content", async () => {
