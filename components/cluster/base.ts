@@ -45,7 +45,7 @@ export function declareBase(plan: StackPlan, images: Images): ClusterBase {
   return { ...base, firstHost, options };
 }
 
-/** Pulumi deletes the members when it replaces their network, past the rollout. So the network keeps `Change.layerImages` too. */
+/** Pulumi deletes the members when it replaces their network, without asking the rollout. So that waits for the images too. */
 async function beforeNetwork(plan: StackPlan, images: Images): Promise<readonly pulumi.Resource[]> {
   const { change, recorded, settings } = plan;
   if (replacedMembers(plan).length === 0) return [];

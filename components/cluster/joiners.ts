@@ -65,7 +65,7 @@ export class Joiners extends pulumi.ComponentResource implements Members {
       return declareMember(base, joiner, { parent: this, dependsOn, leave });
     });
 
-    // Any dependency may lead to the seed.
+    // A rolling change would wait for these joiners before it replaces the seed, to which their dependencies may lead.
     if (opts.dependsOn !== undefined) plan.change.startWithSeed();
     refuseFurtherChildren(this);
     this.registerOutputs({ joiners: addresses });

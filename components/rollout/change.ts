@@ -35,18 +35,13 @@ import { isReadOnlyRun, isRefreshOrDestroy } from "../runtime/runMode.ts";
 import type { UpLock } from "./upLock.ts";
 
 /** The place of a member or a task in the change. */
-export interface Slot {
-  /** Resolves when Pulumi may work on it. A promise, unlike an output, records no dependency in the state. */
-  readonly ready: Promise<void>;
-  /** Takes a promise that resolves when Pulumi is done: for a member, to whether it has a new container or process. */
-  readonly report: (result: Promise<unknown>) => void;
-}
-
-class PendingSlot implements Slot {
+class Slot {
   readonly #ready: PromiseWithResolvers<void> = Promise.withResolvers();
-  readonly ready = this.#ready.promise;
   #result: Promise<unknown> | undefined;
+  /** Resolves when Pulumi may work on it. A promise, unlike an output, records no dependency in the state. */
+  readonly ready = this.#ready.promise;
 
+  /** Takes a promise that resolves when Pulumi is done: for a member, to whether it has a new container or process. */
   report(result: Promise<unknown>): void {
     this.#result = result;
     // An unhandled rejection would end the program at once. `open` passes it on.
@@ -64,7 +59,7 @@ export class Change {
   readonly #input: ChangeInput & DesiredStack;
   readonly #members = new Map<string, PlannedMember>();
   readonly #tasks: GraphTask[] = [];
-  readonly #slots = new Map<string, PendingSlot>();
+  readonly #slots = new Map<string, Slot>();
   readonly #errors = new Set<string>();
   readonly #lock: UpLock;
   readonly #userTasks: UserTasks;
@@ -99,8 +94,8 @@ export class Change {
     this.#startsWithSeed = true;
   }
 
-  slotOf(name: string): PendingSlot {
-    if (!this.#slots.has(name)) this.#slots.set(name, new PendingSlot());
+  slotOf(name: string): Slot {
+    if (!this.#slots.has(name)) this.#slots.set(name, new Slot());
     return this.#slots.get(name)!;
   }
 

@@ -1,7 +1,7 @@
 /**
  * Everything that the program takes from Pulumi beyond its documented interface. `SerfCluster` runs with the SDK of its
  * user, so each function fails with a clear error if its part has changed: a guess could give a wrong plan.
- * test/live/quick/pulumiInternals.test.ts is the contract.
+ * test/live/quick/pulumiInternals.test.ts is the contract. Only lib/pulumi/sdkPatches.mjs, which loads before the SDK, is apart.
  */
 import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
@@ -48,7 +48,7 @@ const isPromise = (value: unknown) => value instanceof Promise;
 const isMethod = (value: unknown): value is (...args: unknown[]) => unknown =>
   typeof value === "function";
 
-/** Unlike the option `protect`, this includes the value that the resource inherits from its parents. */
+/** Unlike the option `protect`, this includes what a cluster inherits from a parent, which must stop its destroy too. */
 export function isProtected(resource: pulumi.Resource): boolean {
   return internal(resource, "__protect", isFlag) ?? false;
 }
@@ -72,7 +72,7 @@ export function withInheritedOptions(
   return merged;
 }
 
-/** The URNs of a resource's own aliases. Those that follow from a parent's aliases are known only to Pulumi's engine. */
+/** The URNs of a resource's own aliases, without which a moved cluster would be created beside its running members. */
 export async function aliasesOf(resource: pulumi.Resource): Promise<string[]> {
   const aliases: unknown[] = internal(resource, "__aliases", Array.isArray);
   const urns = await Promise.all(aliases.map((alias) => partlyKnownValue(pulumi.output(alias))));
@@ -81,14 +81,14 @@ export async function aliasesOf(resource: pulumi.Resource): Promise<string[]> {
   throw unsupported("the items of __aliases in its SDK");
 }
 
-/** Whether an `apply` of the output runs. */
+/** Whether an `apply` of the output runs. Otherwise the rollout would wait forever for a resource that Pulumi skips. */
 export async function isKnown(output: pulumi.Output<unknown>): Promise<boolean> {
   const result: unknown = await internal(output, "isKnown", isPromise);
   if (typeof result === "boolean") return result;
   throw unsupported("the result of isKnown in its SDK");
 }
 
-/** The resources on which an output depends. */
+/** The resources on which an argument of a cluster depends, which a destroy must delete after the cluster. */
 export async function resourcesOf(output: pulumi.Output<unknown>): Promise<pulumi.Resource[]> {
   const result = await internal(output, "allResources", isMethod).call(output);
   const resources = result instanceof Set ? [...(result as Set<unknown>)] : undefined;
@@ -96,7 +96,7 @@ export async function resourcesOf(output: pulumi.Output<unknown>): Promise<pulum
   throw unsupported("the result of allResources in its SDK");
 }
 
-/** The value of an output, in which `pulumi.isUnknown` finds the parts that a preview does not know. */
+/** The value of an output, with `pulumi.isUnknown` parts. So a preview can check and plan a cluster with such arguments. */
 export async function partlyKnownValue(output: pulumi.Output<unknown>): Promise<unknown> {
   // The unknown result of an `apply` is undefined, until `pulumi.output` marks it.
   const marked: pulumi.Output<unknown> = pulumi.output(output);
@@ -106,7 +106,7 @@ export async function partlyKnownValue(output: pulumi.Output<unknown>): Promise<
   throw unsupported("the form of unknown values in its SDK");
 }
 
-/** The logins and SSH options of a Docker provider. A list that a preview does not know is empty. */
+/** The logins and SSH options of a user's Docker provider, for the pulls that it does not make. An unknown list is empty. */
 export async function providerSettings(
   provider: docker.Provider,
 ): Promise<{ logins: RegistryLogin[]; sshOptions: string[] }> {
@@ -147,7 +147,7 @@ export function sourcesOf(input: pulumi.Input<string>): pulumi.Input<pulumi.Reso
   return pulumi.output(input).apply(() => []) as unknown as pulumi.Output<pulumi.Resource>;
 }
 
-/** Whether the program runs on `pulumi.runtime.setMocks`. */
+/** Whether the program runs on `pulumi.runtime.setMocks`, where a user's unit test must not reach a Docker engine. */
 export function hasMocks(): boolean {
   const monitor = internal(pulumi.runtime, "getMonitor", isMethod)();
   if (monitor === undefined) return false;
@@ -165,8 +165,9 @@ export interface Registration {
 }
 
 /**
- * Lets a function choose the moment at which each resource goes to Pulumi. `register` resolves when Pulumi is done with
- * it, whatever the result. A transform learns only of the beginning, and a resource hook would break a plain destroy.
+ * Lets a function choose when each resource goes to Pulumi, so that a user's cannot fail while a member is half replaced.
+ * `register` resolves when Pulumi is done with it, whatever the result.
+ * A transform learns only of the beginning, and a resource hook would break a plain destroy.
  */
 export function interceptRegistrations(
   intercept: (resource: Registration, register: () => Promise<void>) => Promise<void>,
@@ -195,7 +196,7 @@ export function interceptRegistrations(
 
 const secretKeysVariable = "PULUMI_CONFIG_SECRET_KEYS";
 
-/** The configuration keys whose values are secrets, with their namespaces. */
+/** The configuration keys whose values are secrets, with their namespaces. A review must not show those. */
 export function secretConfigKeys(): readonly string[] {
   const isFromLanguageHost = isStartedByPulumi();
   // The language host sets the variable even if there are no secrets.
@@ -208,8 +209,8 @@ export function secretConfigKeys(): readonly string[] {
 }
 
 /**
- * Reads the resources in a stack's state, with their outputs. Retries, because Pulumi rewrites the state while it
- * creates the program's other resources, and a file backend is briefly incomplete.
+ * Reads the resources in a stack's state, so that members keep their addresses and drift is repaired. Retries, because
+ * Pulumi rewrites the state while it creates the program's other resources, and a file backend is briefly incomplete.
  *
  * Source: https://github.com/pulumi/pulumi/blob/v3.259.0/pkg/resource/deploy/builtins.go
  */

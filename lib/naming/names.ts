@@ -99,16 +99,9 @@ export function preparationName(resource: string): string {
   return `${resource}-preparation`;
 }
 
-const leaveSuffix = "-departure";
-
-/** The name of a joiner's graceful leave resource, given the joiner's resource name. */
+/** The name of the command whose deletion makes a joiner leave, given the joiner's resource name. */
 export function leaveResourceName(joiner: string): string {
-  return `${joiner}${leaveSuffix}`;
-}
-
-/** The joiner of a graceful leave resource; undefined for any other resource. */
-export function leavingJoinerOf(resource: string): string | undefined {
-  return resource.endsWith(leaveSuffix) ? resource.slice(0, -leaveSuffix.length) : undefined;
+  return `${joiner}-departure`;
 }
 
 /** The member name of an engine's host agent, if the stack has several engines. */

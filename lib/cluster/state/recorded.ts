@@ -15,7 +15,7 @@ import {
   stackLabel,
   stateLabel,
 } from "../../naming/labels.ts";
-import { leavingJoinerOf, perEngineName } from "../../naming/names.ts";
+import { perEngineName } from "../../naming/names.ts";
 import {
   commandType,
   containerType,
@@ -148,8 +148,6 @@ export function readRecordedState(allResources: readonly RecordedResource[]) {
       if (name === undefined) return { ...engineHost };
       return engineHosts.find((engine) => engine.name === name) ?? { name };
     }),
-    /** The resource names of the joiners that have a graceful-leave resource. */
-    gracefulLeaves: new Set(resources.flatMap(({ name }) => leavingJoinerOf(name) ?? [])),
     /** The Docker engine to which the stack was deployed; undefined if it was not deployed. */
     engineHost,
     /** The Docker engines that have objects of the stack, if the stack has several. */

@@ -19,7 +19,7 @@ const workload = { image: "nginx", port: 80 };
 
 function plan(values: Record<string, string>, addresses = new Map<string, string>()) {
   const settings = parseSettings({ advertise, ...values }, place);
-  const recorded = { addresses, engines: new Map(), gracefulLeaves: new Set<string>() };
+  const recorded = { addresses, engines: new Map() };
   const agents = planAgents(planInput(settings, namesOf("serf", "test")), recorded);
   const containers = allContainers(agents);
   return {

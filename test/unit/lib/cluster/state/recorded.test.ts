@@ -164,7 +164,6 @@ test("a state has the generations and addresses of everything in a stack", () =>
     formation: { generation: "11" },
     appServices: [],
     logins: new Map(),
-    gracefulLeaves: new Set(["joiner-1"]),
     endpoint: "127.0.0.1:32768",
     builder: "client",
     fallbacks: { builderImage: "own/go:1", runtimeImage: undefined },
