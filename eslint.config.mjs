@@ -8,6 +8,7 @@ export default defineConfig(
     ignores: [
       "node_modules/",
       ".serf/",
+      "dist/",
       "examples/shop/",
       "eslint.config.mjs",
       ".dependency-cruiser.mjs",

@@ -3,14 +3,13 @@ import { parseArgs } from "node:util";
 import { UserError } from "../../lib/system/errors.ts";
 import { type CommandError, run } from "../../lib/system/run.ts";
 import { main } from "../setup/main.ts";
-import { readSources, testsOf, changedFiles } from "./dependencies.ts";
 
 /** The command line of each check. Tools run from node_modules, so they have the lock file's versions. */
 const checks = {
   // The native compiler takes a fifth of the time. ESLint needs the JavaScript compiler, the package `typescript`.
   types: "node_modules/typescript-native/bin/tsc --pretty",
   "types of the page": "node_modules/typescript-native/bin/tsc --project cli/page",
-  lint: "cli/development/lint.ts",
+  lint: "node_modules/eslint/bin/eslint.js --max-warnings=0",
   imports:
     "node_modules/dependency-cruiser/bin/dependency-cruiser.mjs " +
     "index.ts components programs lib cli test/bench github policy",
@@ -28,7 +27,7 @@ const help = `Usage: npm run check -- [--changed] [--no-tests]
 Checks types, lint, imports, format, dead code, generated files and the images' Go programs, and runs the unit tests,
 which check the workflows.
 
-  --changed    only what the changes since the branch left main can affect, committed or not
+  --changed    lints only edited files, and runs only the tests that import what has changed since main
   --no-tests   leaves the unit tests out, which \`npm test\` and \`npm run test:quick\` run as well
   --help       prints this help`;
 
@@ -47,10 +46,16 @@ await main(async () => {
     console.log(help);
     return 0;
   }
-  // An empty list runs all tests.
-  const affectedTests = values.changed ? (testsOf(changedFiles(), readSources()) ?? []) : [];
-  const unitTests = { "unit tests": [tests, ...affectedTests].join(" ") };
-  const selectedChecks = { ...checks, ...(!values["no-tests"] && unitTests) };
+  const selectedChecks = {
+    ...checks,
+    // ESLint's cache misses that its rules also depend on the types that a file imports.
+    ...(values.changed && {
+      lint: `${checks.lint} --cache --cache-location node_modules/.cache/check/eslint`,
+    }),
+    ...(!values["no-tests"] && {
+      "unit tests": values.changed ? `${tests} --changed=main` : tests,
+    }),
+  };
   const env = { ...process.env, FORCE_COLOR: process.stdout.isTTY ? "1" : "0" };
   const results = await Promise.all(
     Object.entries(selectedChecks).map(async ([name, commandLine]) => {

@@ -2,10 +2,8 @@
 import { relative } from "node:path";
 import { parseCLI } from "vitest/node";
 import { UserError } from "../../lib/system/errors.ts";
-import { printNote } from "../../lib/output/printable.ts";
 import { run } from "../../lib/system/run.ts";
 import { rejectOptionsConsumedByNpm } from "../setup/npmOptions.ts";
-import { reportName, requireAllShards, requireValidShard, shardFolder } from "./testShards.ts";
 
 interface Suite {
   /** Its projects in test/vitest.config.ts. */
@@ -67,7 +65,6 @@ export async function planRun(name: SuiteName, typed: readonly string[]): Promis
   const { projects, alsoNamed = [], measuring }: Suite = suites[name];
   const args = typed.filter((arg) => arg !== "--record");
   const { filter: files, options } = parseCLI(["vitest", "run", ...args]);
-  if (options.shard !== undefined) requireValidShard(options.shard);
   // vitest would add the user's projects to the suite's.
   const inProjects = (names: readonly string[]) => (options.project ? [] : projectArgs(names));
   const runsForHours = name !== "main" && name !== "quick" && !options.mergeReports;
@@ -88,31 +85,26 @@ export async function planRun(name: SuiteName, typed: readonly string[]): Promis
     return { vitestArgs: [...selection, ...reporters, ...recorder, ...args], needsTools: true };
   }
 
-  const { project, testNamePattern, exclude, changed, shard } = options;
-  const isWhole = files.length === 0 && !(project ?? testNamePattern ?? exclude ?? changed);
-  if (args.includes("--merge-reports")) {
-    const folder = isWhole ? await shardFolder(name) : undefined;
-    if (folder === undefined) throw new UserError(`--merge-reports needs ${wholeCommit}.`);
-    requireAllShards(folder);
-    const merge = args.map((arg) => (arg === "--merge-reports" ? `${arg}=${folder}` : arg));
-    return { vitestArgs: [...projectArgs(projects), ...reporters, ...merge], needsTools: false };
-  }
-
+  const { project, shard, mergeReports } = options;
   const candidates = [project ?? [...projects, ...(files.length > 0 ? alsoNamed : [])]].flat();
   const selected = files.length > 0 ? await projectsWith(files, candidates) : candidates;
-  const report = shard === undefined ? [] : await keepingResults(name, shard, isWhole);
   const argsFor = (names: readonly string[]): string[] => [
     ...inProjects(names),
     ...reporterArgs(args, {
       printsErrorsEarly: runsForHours,
       isQuiet: name === "main" && names.every(isUnit),
     }),
-    ...report,
     ...args,
   ];
   const [unit, live] = [selected.filter(isUnit), selected.filter((project) => !isUnit(project))];
-  const whole = { vitestArgs: argsFor(selected), needsTools: live.length > 0 };
-  if (name !== "main" || (project ?? shard) || unit.length === 0 || live.length === 0) return whole;
+  const whole = { vitestArgs: argsFor(selected), needsTools: live.length > 0 && !mergeReports };
+  if (
+    name !== "main" ||
+    (project ?? shard ?? mergeReports) ||
+    unit.length === 0 ||
+    live.length === 0
+  )
+    return whole;
   // Options such as `-t` and `--outputFile` apply to a run as a whole.
   const hasOptions = args.length > files.length;
   return { ...whole, unitArgs: argsFor(unit), ...(!hasOptions && { liveArgs: argsFor(live) }) };
@@ -132,21 +124,6 @@ export function reporterArgs(
     ...(printsErrorsEarly ? ["--reporter=./test/live/support/run/earlyErrors.ts"] : []),
     "--reporter=./test/live/support/run/summary.ts",
   ];
-}
-
-const wholeCommit = "the whole suite, in a clone without changed or untracked files";
-
-/** The arguments with which a shard keeps its results. A part of a shard must not overwrite those of the whole one. */
-async function keepingResults(
-  suite: SuiteName,
-  shard: string,
-  isWhole: boolean,
-): Promise<string[]> {
-  const folder = isWhole ? await shardFolder(suite) : undefined;
-  if (folder !== undefined)
-    return ["--reporter=blob", `--outputFile.blob=${folder}/${reportName(shard)}`];
-  printNote(`warning: This shard's results are not kept. --merge-reports needs ${wholeCommit}.`);
-  return [];
 }
 
 /**

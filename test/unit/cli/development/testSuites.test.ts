@@ -1,12 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { planRun, type SuiteName } from "../../../../cli/development/testSuites.ts";
 
-// As in a clone without changes.
-vi.mock(import("../../../../cli/development/testShards.ts"), async (original) => ({
-  ...(await original()),
-  shardFolder: () => Promise.resolve("shards"),
-}));
-
 async function projectsOf(suite: SuiteName, ...typed: string[]) {
   const { vitestArgs } = await planRun(suite, typed);
   return vitestArgs.flatMap((arg) => /^--project=(.*)/.exec(arg)?.[1] ?? []);
@@ -69,27 +63,6 @@ test("a name that matches no file of the suite is refused, also beside one that 
   );
 });
 
-test("a shard of the whole suite keeps its results", async () => {
-  const { vitestArgs } = await planRun("all", ["--shard=1/2", "--maxWorkers=2"]);
-  expect(vitestArgs).toContain("--outputFile.blob=shards/1-of-2.json");
+test("merging the results of shards needs no tools", async () => {
+  expect(await planRun("all", ["--merge-reports"])).toMatchObject({ needsTools: false });
 });
-
-test.each(["2", "0/2", "3/2", "01/2", "1/2/3", "1-of-2"])(
-  "--shard=%s is refused",
-  async (shard) => {
-    await expect(planRun("all", [`--shard=${shard}`])).rejects.toThrow(
-      new RegExp(`such as 1/2 or 2/2, but is "?${shard}"?\\.$`),
-    );
-  },
-);
-
-test.each([["table"], ["-t", "a title"], ["--project=unit"]])(
-  "a part of the suite (%s) neither keeps a shard's results nor merges them",
-  async (...part) => {
-    const note = vi.spyOn(console, "error").mockReturnValue();
-    const { vitestArgs } = await planRun("all", [...part, "--shard=1/2"]);
-    expect(vitestArgs).not.toContain("--reporter=blob");
-    expect(String(note.mock.lastCall)).toContain("results are not kept");
-    await expect(planRun("all", [...part, "--merge-reports"])).rejects.toThrow("the whole suite");
-  },
-);
