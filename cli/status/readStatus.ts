@@ -26,8 +26,10 @@ import type { RateMeter } from "../drift/rates.ts";
 import { type DeployedTopology, topologyOf } from "../drift/topology.ts";
 import { stackContainers } from "../stack/clusters.ts";
 import { notUpError, type Stack } from "../stack/state.ts";
+import { groupsOf } from "./groups.ts";
 import { jobsOf } from "./jobs.ts";
-import { groupsOf, membersOf, measureReachability } from "./members.ts";
+import { membersOf } from "./members.ts";
+import { measureReachability } from "./reachability.ts";
 import type { Status } from "./types.ts";
 
 /**

@@ -13,7 +13,7 @@ import type { VolumeStatus } from "../drift/topology.ts";
 import { withoutRepeats } from "./causes.ts";
 import { describeCertificate, describeDrift, describeServer } from "./details.ts";
 import { jobNotes, jobRows } from "./jobs.ts";
-import { groupRows, type GroupStatus, otherMemberRows } from "./members.ts";
+import { groupRows, type GroupStatus, otherMemberRows } from "./groups.ts";
 import type { Status } from "./types.ts";
 
 export const noStatus: Status = { groups: [], members: [], waiting: [], faults: [] };

@@ -10,8 +10,9 @@ import type { Member } from "../../lib/serf/members.ts";
 import type { RestartedInstance, UnboundContainer, UnhealthyInstance } from "../drift/health.ts";
 import type { DriftRow } from "../drift/rows.ts";
 import type { VolumeStatus } from "../drift/topology.ts";
+import type { GroupStatus } from "./groups.ts";
 import type { JobStatus } from "./jobs.ts";
-import type { GroupStatus, MemberStatus } from "./members.ts";
+import type { MemberStatus } from "./members.ts";
 
 /** What `npm run status` shows, and prints as JSON. */
 export interface Status extends Partial<OpenReleases> {

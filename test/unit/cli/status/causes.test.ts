@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { type DriftRow, engineRow } from "../../../../cli/drift/rows.ts";
-import { groupsOf, membersOf } from "../../../../cli/status/members.ts";
+import { groupsOf } from "../../../../cli/status/groups.ts";
+import { membersOf } from "../../../../cli/status/members.ts";
 import { statusNotes } from "../../../../cli/status/screen.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { onlyEngine } from "../../support/engines.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { measureReachability } from "../../../../../cli/status/members.ts";
+import { measureReachability } from "../../../../../cli/status/reachability.ts";
 import { containerView } from "../../../../../lib/cluster/membership/views.ts";
 import type { Member } from "../../../../../lib/serf/members.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
