@@ -47,9 +47,9 @@ interface InstanceChange {
 /** The singular and plural wording for each action on an instance's container. */
 const actionPhrases = [
   ["create", "starts", "start"],
-  ["replace", "is replaced by a new one that answers", "are replaced by new ones that answer"],
-  ["renew", "stops before a new one starts", "end before new ones start"],
-  ["delete", "ends", "end"],
+  ["replace", "is replaced once a new one is healthy", "are replaced once new ones are healthy"],
+  ["renew", "stops before a new one starts", "stop before new ones start"],
+  ["delete", "stops", "stop"],
 ] as const;
 
 /**

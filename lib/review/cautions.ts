@@ -9,7 +9,7 @@ import {
   roleLabel,
   workloadLabel,
 } from "../naming/labels.ts";
-import { containerType, hostAgentType } from "../naming/resourceTypes.ts";
+import { containerType, hostAgentType, type Outputs } from "../naming/resourceTypes.ts";
 import { table } from "../settings/table.ts";
 import { changedSettings, factsOf } from "./facts.ts";
 import {
@@ -22,13 +22,11 @@ import {
   type PreviewStep,
 } from "./preview.ts";
 
-type Inputs = ReturnType<typeof inputsOf>;
-
 interface Change {
   readonly name: string;
   /** Empty for a new resource, as `after` is for a deleted one. */
-  readonly before: Inputs;
-  readonly after: Inputs;
+  readonly before: Outputs;
+  readonly after: Outputs;
 }
 
 export function cautionsOf(preview: Preview): string[] {
@@ -85,7 +83,7 @@ function openedPorts(changes: readonly Change[]): string[] {
 /** Ports beyond this number are counted instead of named. */
 const maxNamedPorts = 8;
 
-function publicPorts(inputs: Inputs): [address: string, port: number, protocol: unknown][] {
+function publicPorts(inputs: Outputs): [address: string, port: number, protocol: unknown][] {
   const { ports } = inputs;
   const published = Array.isArray(ports) ? ports.filter(isMap) : [];
   return [...published, ...hostAgentPorts(inputs)].flatMap(({ ip, external, protocol }) =>
@@ -96,7 +94,7 @@ function publicPorts(inputs: Inputs): [address: string, port: number, protocol: 
 }
 
 /** An advertised host agent publishes no port, but listens on the host itself. */
-function hostAgentPorts(inputs: Inputs): Inputs[] {
+function hostAgentPorts(inputs: Outputs): Outputs[] {
   const { networkMode, command, address, port } = inputs;
   if (memberNameIn(inputs) === undefined) return [];
   if (networkMode !== hostNetwork) return [{ ip: address, external: port, protocol: "tcp" }];
@@ -117,7 +115,7 @@ function renamedMembers(changes: readonly Change[]): string[] {
   ];
 }
 
-function memberNameIn({ advertised, labels }: Inputs): string | undefined {
+function memberNameIn({ advertised, labels }: Outputs): string | undefined {
   return isMap(advertised)
     ? String(advertised["memberName"])
     : labelsIn(labels).get(memberNameLabel);

@@ -1,5 +1,6 @@
 /** Completes a verdict with what a preview does besides changing members. With several stacks, a reviewer sees only that line. */
 import { onOneLine } from "../output/printable.ts";
+import { summarizeNames } from "../serf/members.ts";
 import { changedSettings, type Fact, factsOf } from "./facts.ts";
 import { changedScripts } from "./members.ts";
 import { isUsersResource, partsOf, type Preview, type PreviewStep } from "./preview.ts";
@@ -108,18 +109,13 @@ function resourceEffect({ op, urn }: PreviewStep): Effect[] {
   return [["Your own resource", partsOf(urn).name, predicates[op] ?? "changes"]];
 }
 
-/** Names beyond this number are counted. */
-const maxNames = 3;
-
 function sentencesOf(effects: readonly Effect[]): string[] {
   return Object.entries(plurals).flatMap(([singular, plural]) => {
     const matching = effects.filter(([, , predicate]) => predicate === singular);
     return [...Map.groupBy(matching, ([noun]) => noun)].map(([noun, same]) => {
-      const names = [...new Set(same.map(([, name]) => name))].sort();
-      const shown = names.slice(0, maxNames).map(plainName).join(", ");
-      if (names.length === 1) return `${[noun, shown].join(" ").trim()} ${singular}.`;
-      const more = names.length > maxNames ? ` and ${names.length - maxNames} more` : "";
-      return `${noun}s ${shown}${more} ${plural}.`;
+      const names = [...new Set(same.map(([, name]) => name))].map(plainName);
+      if (names.length > 1) return `${noun}s ${summarizeNames(names, 3)} ${plural}.`;
+      return `${[noun, ...names].join(" ").trim()} ${singular}.`;
     });
   });
 }

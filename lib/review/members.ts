@@ -10,8 +10,13 @@ import {
   roleLabel,
   workloadLabel,
 } from "../naming/labels.ts";
-import { commandType, containerType, hostAgentType } from "../naming/resourceTypes.ts";
-import { compareNames } from "../serf/members.ts";
+import {
+  commandType,
+  containerType,
+  hostAgentType,
+  type Outputs,
+} from "../naming/resourceTypes.ts";
+import { compareNames, summarizeNames } from "../serf/members.ts";
 import {
   actionOf,
   changedProperties,
@@ -140,9 +145,7 @@ function differInAliasesOnly(before: unknown, after: unknown): boolean {
   return differIn("aliases") && !differIn("name", "ipv4Address");
 }
 
-type Values = Readonly<Record<string, unknown>>;
-
-function differingKeys(before: Values, after: Values): string[] {
+function differingKeys(before: Outputs, after: Outputs): string[] {
   return Object.keys({ ...before, ...after }).filter(
     (key) => JSON.stringify(before[key]) !== JSON.stringify(after[key]),
   );
@@ -176,7 +179,7 @@ function withDrift(
   };
 }
 
-function generationIn(inputs: Values = {}): unknown {
+function generationIn(inputs: Outputs = {}): unknown {
   return inputs["generation"] ?? labelsIn(inputs["labels"]).get(generationLabel);
 }
 
@@ -213,8 +216,8 @@ type ReloadedGroups = ReadonlyMap<
   { readonly keys: readonly string[]; readonly hasEditedTemplates: boolean }
 >;
 
-const revisionIn = (config: Values): unknown =>
-  (config["templates"] as Values | undefined)?.["revision"];
+const revisionIn = (config: Outputs): unknown =>
+  (config["templates"] as Outputs | undefined)?.["revision"];
 
 function reloadedGroups(steps: readonly PreviewStep[]): ReloadedGroups {
   const groups = steps.flatMap((step) => {
@@ -247,17 +250,13 @@ export function changedScripts(steps: readonly PreviewStep[]): string[] {
   return [...new Set(names)].sort();
 }
 
-/** Scripts beyond this number are counted. */
-const maxScripts = 5;
-
 function withScripts(reasons: readonly string[], scripts: readonly string[]): string[] {
-  const more = scripts.length > maxScripts ? ` and ${scripts.length - maxScripts} more` : "";
-  const reason = `handlerFolder: ${scripts.slice(0, maxScripts).join(", ")}${more}`;
+  const reason = `handlerFolder: ${summarizeNames(scripts, 5)}`;
   return [...reasons.filter((other) => other !== "handlerFolder"), reason];
 }
 
 /** The configurations that a command writes, by group; empty for any other resource. */
-function groupConfigsIn(inputs: Values = {}): ReadonlyMap<string, Values> {
+function groupConfigsIn(inputs: Outputs = {}): ReadonlyMap<string, Outputs> {
   const groupConfigs = configurationsIn(inputs["environment"])?.groupConfigs ?? [];
   // These take no reload.
   const unread = {

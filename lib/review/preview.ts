@@ -1,8 +1,8 @@
 /** The inputs of a review: Pulumi's preview output, the pull request and the policy violations. */
 import { readFileSync } from "node:fs";
 import { groupLabel } from "../naming/labels.ts";
-import { compareNames } from "../serf/members.ts";
-import { type RecordedResource, unknownString } from "../naming/resourceTypes.ts";
+import { compareNames, summarizeNames } from "../serf/members.ts";
+import { type RecordedResource, unknownString, type Outputs } from "../naming/resourceTypes.ts";
 import { parseJson } from "../system/json.ts";
 import { onOneLine } from "../output/printable.ts";
 import type { Fact } from "./facts.ts";
@@ -32,8 +32,6 @@ export function parsePreview(text: string): Preview | undefined {
   return parseJson(text.slice(text.indexOf("{"))) as Preview | undefined;
 }
 
-type Inputs = Readonly<Record<string, unknown>>;
-
 /** Whether a value is Pulumi's placeholder for an unknown or secret value of any type. */
 export function isHidden(value: unknown): boolean {
   return value === unknownString || value === "[secret]";
@@ -43,7 +41,7 @@ export function isHidden(value: unknown): boolean {
  * The inputs that a resource will have, or had if it is deleted. Inputs that the preview hides are taken from the
  * state, because names and labels rarely change.
  */
-export function inputsOf({ oldState, newState }: PreviewStep): Inputs {
+export function inputsOf({ oldState, newState }: PreviewStep): Outputs {
   const before = oldState?.inputs ?? {};
   const entries = Object.entries(newState?.inputs ?? before);
   return Object.fromEntries(
@@ -204,9 +202,6 @@ export function failedOnlyByPolicy(preview: Preview): boolean {
   return preview.steps !== undefined && refusal(preview) !== "" && !hasOtherError;
 }
 
-/** Resources beyond this number are counted instead of named. */
-const maxNamedResources = 3;
-
 /** Sentences beyond this number are counted instead of shown. */
 const maxSentences = 20;
 
@@ -217,11 +212,7 @@ export function policySentences(violations: readonly PolicyViolation[]): string[
   const sentences = [...groups.values()].slice(0, maxSentences).map((group) => {
     const { policy, message } = group[0]!;
     const names = group.flatMap(({ resource }) => resource ?? []);
-    const more =
-      names.length > maxNamedResources ? ` and ${names.length - maxNamedResources} more` : "";
-    const where =
-      names.length === 0 ? "" : ` (${names.slice(0, maxNamedResources).join(", ")}${more})`;
-    return `${policy}${where}: ${message}`;
+    return `${policy}${names.length === 0 ? "" : ` (${summarizeNames(names, 3)})`}: ${message}`;
   });
   return hidden > 0 ? [...sentences, `… and ${hidden} more`] : sentences;
 }

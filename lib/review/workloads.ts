@@ -53,7 +53,7 @@ export function workloadSummary(steps: readonly PreviewStep[], maxUnavailable: n
     const staysWorkload = replaced.some((step) =>
       labelsIn(inputsOf(step)["labels"]).has(workloadLabel),
     );
-    const restarts = `The workload of ${group} ${staysWorkload ? "restarts" : "ends"} in ${replaced.length} of ${members.length} members, and ${loss}.`;
+    const restarts = `The workload of ${group} ${staysWorkload ? "restarts" : "stops"} in ${replaced.length} of ${members.length} members, and ${loss}.`;
     if (isAllDown && staysWorkload)
       warnings.push(
         `${restarts} It is down meanwhile${closed && `, with the host's port ${closed}`}.`,

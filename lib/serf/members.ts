@@ -54,8 +54,7 @@ export function formatMembers(members: readonly ListedMember[]): string {
 }
 
 /** The first few names, in natural order. */
-export function summarizeNames(names: readonly string[]): string {
-  const maxNames = 4;
+export function summarizeNames(names: readonly string[], maxNames = 4): string {
   const shown = names.toSorted(compareNames).slice(0, maxNames).join(", ");
   return names.length > maxNames ? `${shown} and ${names.length - maxNames} more` : shown;
 }

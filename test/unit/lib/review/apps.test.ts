@@ -36,8 +36,8 @@ test("an app has a sentence with its instances and its version", () => {
       step("same", "job-1-app", "job", "job:1", "job:1"),
     ]),
   ).toEqual([
-    "The app of web: 1 instance starts, 1 instance is replaced by a new one that answers, from nginx:1 to nginx:2.",
-    "The app of api: 1 instance ends.",
+    "The app of web: 1 instance starts, 1 instance is replaced once a new one is healthy, from nginx:1 to nginx:2.",
+    "The app of api: 1 instance stops.",
   ]);
 });
 
@@ -142,10 +142,10 @@ test("an app that is a service is counted by its instances", () => {
     },
   ];
   expect(appReviewNotes(change(3, 3))).toEqual([
-    "The app of web: 3 instances are replaced by new ones that answer.",
+    "The app of web: 3 instances are replaced once new ones are healthy.",
   ]);
   expect(appReviewNotes(change(3, 4))).toEqual([
-    "The app of web: 1 instance starts, 3 instances are replaced by new ones that answer.",
+    "The app of web: 1 instance starts, 3 instances are replaced once new ones are healthy.",
   ]);
   expect(serviceChanges(change(3, 4))).toEqual([]);
 });
@@ -204,7 +204,7 @@ test("after a failed `up` the review names what is in the state but was never re
     ] as const,
   };
   expect(appReviewNotes(stepsSinceRelease(preview))).toEqual([
-    "The app of web: 1 instance starts, 1 instance is replaced by a new one that answers, from nginx:1 to nginx:2.",
+    "The app of web: 1 instance starts, 1 instance is replaced once a new one is healthy, from nginx:1 to nginx:2.",
   ]);
 });
 

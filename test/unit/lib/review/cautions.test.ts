@@ -115,7 +115,7 @@ test("a plain preview warns when a workload loses its files, and a review says t
     "The workload of web is removed with 1 of 2 members if all else succeeds, and loses its files there.",
   ]);
   expect(await warningsOf({ groups: { web: 2 } })).toEqual([
-    "The workload of web ends in 2 of 2 members, and loses its files there.",
+    "The workload of web stops in 2 of 2 members, and loses its files there.",
   ]);
   expect(await warningsOf(changed, previewOf)).toEqual([]);
 });
