@@ -13,7 +13,7 @@ import { requireOwnCluster } from "./stack/engineOfStack.ts";
 import { payloadFrom, readablePayload, shownPayload } from "./events/events.ts";
 import { expectationFrom, timeoutFrom } from "./events/queryTally.ts";
 import { outcomeJson } from "../lib/cluster/results/outcomes.ts";
-import { findAddressees } from "./events/addressees.ts";
+import { queryRecipients } from "./events/addressees.ts";
 import { runQuery } from "./events/query.ts";
 import { command } from "./stack/arguments.ts";
 import { print, printNote, onOneLine } from "../lib/output/printable.ts";
@@ -36,13 +36,13 @@ await command(
       const matching = await rpc.members(tags).catch((error: unknown) => {
         throw new UserError(explained((error as Error).message, options.tag));
       });
-      const addressees = await findAddressees(target, agent, query, matching);
+      const recipients = await queryRecipients(target, agent, query, matching);
       const width = Math.max(
-        ...[...addressees.own.map(({ name }) => name), ...addressees.others].map(
+        ...[...recipients.own.map(({ name }) => name), ...recipients.others].map(
           ({ length }) => length,
         ),
       );
-      return await runQuery(target.engine, rpc, query, addressees, {
+      return await runQuery(target.engine, rpc, query, recipients, {
         deliveryTime: queryTime((await rpc.members()).length, target.settings.profile),
         onRecord: (record) => (options.json ? printJson(record) : printAnswer(record, width)),
       });

@@ -12,7 +12,7 @@ import { deployCommands } from "./commandLines/deploy.ts";
 import { confirmDefaultStack } from "./stack/question.ts";
 import { command } from "./stack/arguments.ts";
 import { keptVolumes, ownerOf } from "./stack/state.ts";
-import { staleLocks, forget, recover } from "./stack/recovery.ts";
+import { staleLocks, removeEmptyStack, recover } from "./stack/recovery.ts";
 import { hasEmbeddedBackend, archiveState } from "./stack/stateFiles.ts";
 import { destroy } from "./stop/destroy.ts";
 import { settlePinnedImages } from "./stop/keptData.ts";
@@ -69,7 +69,7 @@ await command(deployCommands.stop, async ({ options, isNamed, ...selected }) => 
     for (const lock of await staleLocks(stack)) await rm(lock);
     print(`The unreadable state was moved to ${await archiveState(stack)}.`);
   }
-  if (exists && (await forget(target))) {
+  if (exists && (await removeEmptyStack(target))) {
     // After a destroy, Pulumi advises that command, which would also delete the stack's file.
     print(`Stack ${stack} is removed, and so is its state; \`pulumi stack rm\` is not needed.`);
   }

@@ -1,4 +1,5 @@
 /** Writes the types of the arguments of `SerfCluster` from the table of settings. */
+import { wrapCells } from "../../lib/output/table.ts";
 import { argumentDefaults, notArguments } from "../../lib/settings/arguments.ts";
 import type { Setting } from "../../lib/settings/values/kinds.ts";
 import { balancerSettings, tlsSettings } from "../../lib/settings/apps/balancer.ts";
@@ -160,15 +161,6 @@ export function sentences(setting: Argument, typeListsValues = true): string {
 function comment(text: string): string[] {
   const width = 113;
   if (text.length <= width) return [`  /** ${text} */`];
-  return ["  /**", ...linesOf(text.split(" "), width).map((line) => `   * ${line}`), "   */"];
-}
-
-function linesOf(words: readonly string[], width: number): string[] {
-  const lines: string[] = [];
-  for (const word of words) {
-    const line = `${lines.at(-1) ?? ""} ${word}`.trimStart();
-    if (lines.length === 0 || line.length > width) lines.push(word);
-    else lines[lines.length - 1] = line;
-  }
-  return lines;
+  const lines = wrapCells([[text]], width).map(([line]) => `   * ${line!}`);
+  return ["  /**", ...lines, "   */"];
 }

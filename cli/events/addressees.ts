@@ -19,7 +19,7 @@ import { findRecipients, type Recipients } from "./recipients.ts";
  *
  * @param matching the members in Serf's list whose tags match, whatever their status.
  */
-export async function findAddressees(
+export async function queryRecipients(
   target: Stack,
   agent: Agent,
   { name: queryName, nodes = [], tags: filters = {} }: Query,
@@ -35,12 +35,12 @@ export async function findAddressees(
   // A member that a failed `up` has added has no tags in the state.
   const groupOf = ({ name, group }: Pick<Recipient, "name" | "group">) =>
     tagsOf(name)?.[roleTag] ?? group;
-  const isAddressed = (member: Pick<Recipient, "name" | "group">) =>
+  const isRecipient = (member: Pick<Recipient, "name" | "group">) =>
     isNamed(member.name) &&
     (inSerf(member.name)
       ? matching.some(({ name }) => name === member.name)
       : mayMatch(tagsOf(member.name), groupOf(member), filters));
-  const own = all.own.filter(isAddressed);
+  const own = all.own.filter(isRecipient);
   const down = own.filter(({ absence }) => absence !== undefined);
   const groupsWithoutHandler = new Set<string | undefined>();
   for (const group of new Set(down.flatMap((member) => groupOf(member) ?? []))) {
@@ -53,7 +53,7 @@ export async function findAddressees(
     (member.isProcess === true || groupsWithoutHandler.has(groupOf(member)));
   return {
     own: own.filter((member) => !isExcused(member)),
-    others: all.others.filter((name) => isAddressed({ name })),
+    others: all.others.filter((name) => isRecipient({ name })),
     relay: all.relay,
   };
 }

@@ -24,15 +24,15 @@ export async function runQuery(
   engine: Engine,
   rpc: SerfRpc,
   query: Query,
-  addressees: Recipients,
+  recipients: Recipients,
   { deliveryTime, onRecord }: Waiting,
 ): Promise<{ tally: QueryTally; seconds: number }> {
-  const tally = new QueryTally(addressees, query.nodes);
+  const tally = new QueryTally(recipients, query.nodes);
   const cannotAsk = (error: unknown) => {
     tally.giveUpAsking((error as Error).message);
     return undefined;
   };
-  const relay = await Relay.open(engine, addressees.relay).catch(cannotAsk);
+  const relay = await Relay.open(engine, recipients.relay).catch(cannotAsk);
   let isWaiting = true;
   try {
     const start = Date.now();

@@ -5,12 +5,7 @@ import { labelsOf, stateLabel } from "../../lib/naming/labels.ts";
 import { project, namesOf } from "../../lib/naming/names.ts";
 import { statesOf, describeOwner } from "../../lib/cluster/observe/leftovers.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
-import {
-  allowedEngineHosts,
-  type EngineHost,
-  formatEngineHost,
-  parseEngineHost,
-} from "../../lib/docker/host.ts";
+import { allowedEngineHosts } from "../../lib/docker/host.ts";
 import { listContainers, listVolumes } from "../../lib/docker/inventory.ts";
 import { backendName, hasOrganizations, isSameBackend } from "../../lib/pulumi/backend.ts";
 import { UserError } from "../../lib/system/errors.ts";
@@ -38,8 +33,13 @@ export async function enginesOf(
     engineAt(listed, `The engine ${listed.name} of stack ${stack}`, listed.name),
   );
   if (first === undefined) {
-    const address = configuredEngine(settings);
-    const engine = address ? engineAt(address, `dockerHost of stack ${stack}`) : clientEngine();
+    const { dockerHost: host, dockerCertPath: certPath } = settings;
+    const written = settings.textOf("dockerHost");
+    if (written !== undefined && host === undefined)
+      throw new UserError(`dockerHost must be ${allowedEngineHosts}, but is "${written}".`);
+    const engine = host
+      ? engineAt({ host, certPath }, `dockerHost of stack ${stack}`)
+      : clientEngine();
     return { engines: [engine], engine };
   }
   const engines = [first, ...others] as const;
@@ -94,16 +94,6 @@ export function replacedImages(isSet: (key: "builderImage" | "runtimeImage") => 
     ...(isSet("builderImage") ? (["BUILDER_IMAGE"] as const) : []),
     ...(isSet("runtimeImage") ? (["RUNTIME_IMAGE"] as const) : []),
   ];
-}
-
-function configuredEngine(settings: StackSettings): EngineHost | undefined {
-  const host = settings.textOf("dockerHost");
-  if (host === undefined) return undefined;
-  const address = parseEngineHost(host);
-  if (address === undefined) {
-    throw new UserError(`dockerHost must be ${allowedEngineHosts}, but is "${host}".`);
-  }
-  return { host: formatEngineHost(address), certPath: settings.dockerCertPath };
 }
 
 /** Warns on standard error if the displayed cluster belongs to somebody else's stack of the same name. */

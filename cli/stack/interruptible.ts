@@ -1,12 +1,11 @@
 import { UserError } from "../../lib/system/errors.ts";
-
-const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+import { stopSignals } from "../../lib/system/foreground.mjs";
 
 /** Turns Ctrl-C and similar signals into an abort signal, so that `work` can clean up before the process exits. */
 export async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const interruption = new AbortController();
   const abort = () => interruption.abort();
-  for (const signal of signals) process.on(signal, abort);
+  for (const signal of stopSignals) process.on(signal, abort);
   try {
     return await work(interruption.signal);
   } catch (error) {
@@ -14,6 +13,6 @@ export async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>
       ? new UserError("Interrupted; nothing was written.")
       : error;
   } finally {
-    for (const signal of signals) process.off(signal, abort);
+    for (const signal of stopSignals) process.off(signal, abort);
   }
 }

@@ -2,7 +2,7 @@ import { interruptionVariable, requestInterruption } from "../../lib/system/inte
 import { printNote } from "../../lib/output/printable.ts";
 import { summarizeNames } from "../../lib/serf/members.ts";
 import { withTemporaryFolder } from "../../lib/system/writtenFiles.ts";
-import { defaultOutput, type ProgramOutput, pulumi } from "./stack.ts";
+import { defaultOutput, type PulumiOutput, pulumi } from "./stack.ts";
 
 /**
  * Runs an `up` in which the first signal finishes the members that are under way. Pulumi must not read from the terminal
@@ -11,7 +11,7 @@ import { defaultOutput, type ProgramOutput, pulumi } from "./stack.ts";
 export async function interruptibleUp(
   args: readonly string[],
   env: NodeJS.ProcessEnv,
-  { stdio, ...output }: ProgramOutput = defaultOutput(),
+  { stdio, ...output }: PulumiOutput = defaultOutput(),
 ): Promise<number> {
   const [, stdout = "inherit", stderr = "inherit"] = Array.isArray(stdio) ? stdio : [];
   const hasColors = stdout === "inherit" && process.stdout.isTTY && process.stdout.hasColors();

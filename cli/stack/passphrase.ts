@@ -20,12 +20,12 @@ export function passphraseError(stderr: string, source: string) {
     const isMissing = reason.includes("no such file");
     return {
       what: `${encrypted} a passphrase, and ${source} ${isMissing ? "is missing" : `cannot be read: ${reason}`}`,
-      way: isMissing ? passphraseAdvice(source) : "to continue: let this user read that file",
+      advice: isMissing ? passphraseAdvice(source) : "to continue: let this user read that file",
     };
   }
   if (/incorrect passphrase|message authentication failed/.test(stderr)) {
     const what = `${encrypted} a different passphrase from the one in ${source}`;
-    return { what, way: passphraseAdvice(source) };
+    return { what, advice: passphraseAdvice(source) };
   }
   return undefined;
 }

@@ -31,7 +31,7 @@ export async function recover(target: Stack): Promise<void> {
  * Removes an empty stack from the embedded backend, whose users did not create the stack explicitly either. Returns
  * whether the stack was removed.
  */
-export async function forget({ stack, env }: Stack): Promise<boolean> {
+export async function removeEmptyStack({ stack, env }: Stack): Promise<boolean> {
   if (!hasEmbeddedBackend(env)) return false;
   // --force is needed because a rejected `up` leaves Pulumi's own resources, such as the provider.
   const flags = ["--yes", "--preserve-config", "--force"];

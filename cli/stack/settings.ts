@@ -16,7 +16,6 @@ import { stackFileErrors } from "../../lib/settings/stackFile.ts";
 import { table } from "../../lib/settings/table.ts";
 import type { Configured } from "../../lib/settings/types.ts";
 import { replaceFile } from "../../lib/system/writtenFiles.ts";
-import { cachedConfig } from "./configCache.ts";
 import { saltIn } from "./salt.ts";
 import { failedWith, isNoStack, reasonIn, runPulumi } from "./stack.ts";
 
@@ -66,7 +65,7 @@ const requiredKeys = ["dockerHost", "dockerCertPath", "protect", "retainData", "
 export async function readSettings(stack: string, env: NodeJS.ProcessEnv): Promise<StackSettings> {
   const errors = stackFileErrors(stackFileOf(stack));
   if (errors.length > 0) throw new SettingsError(errors);
-  const values = await cachedConfig(stack, env, () => readConfig(stack, env));
+  const values = await readConfig(stack, env);
   const hasRequiredSecret = requiredKeys.some((key) => values[key]?.secret);
   return stackSettings(hasRequiredSecret ? await readConfig(stack, env, "--show-secrets") : values);
 }

@@ -11,7 +11,7 @@ import { parseArguments } from "./pulumiArguments.ts";
 import { withConfigCopy } from "./salt.ts";
 import { removeEmptyAttributes } from "./stateFiles.ts";
 
-export type ProgramOutput = Pick<
+export type PulumiOutput = Pick<
   NonNullable<Parameters<typeof foreground>[2]>,
   "stdio" | "started" | "signalled"
 >;
@@ -20,7 +20,7 @@ export type ProgramOutput = Pick<
 export async function pulumi(
   args: readonly string[],
   env: NodeJS.ProcessEnv,
-  output: ProgramOutput = defaultOutput(),
+  output: PulumiOutput = defaultOutput(),
 ): Promise<number> {
   const interruption = new AbortController();
   const signalled = (signal: NodeJS.Signals) => {
@@ -75,7 +75,7 @@ function forBackend(args: readonly string[], env: NodeJS.ProcessEnv): readonly s
  * Without a terminal, the output passes through this process. The reader, for example `head`, may close the pipe early,
  * which would kill Pulumi in the middle of a change and leave its child processes running.
  */
-export function defaultOutput(): ProgramOutput {
+export function defaultOutput(): PulumiOutput {
   const via = ({ isTTY }: NodeJS.WriteStream) => (isTTY ? "inherit" : "pipe");
   return {
     stdio: ["inherit", via(process.stdout), via(process.stderr)],
@@ -87,7 +87,7 @@ export function defaultOutput(): ProgramOutput {
 }
 
 /** Writes data to Pulumi's standard input. Pulumi inherits the output streams. */
-export function withInput(text: Buffer): ProgramOutput {
+export function withInput(text: Buffer): PulumiOutput {
   return {
     stdio: ["pipe", "inherit", "inherit"],
     started: ({ stdin }) => {

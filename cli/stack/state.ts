@@ -24,7 +24,7 @@ import { exposedStateError, passphraseError, passphraseSource } from "./passphra
 import { keepingStackFile } from "./salt.ts";
 import { readSettings, type StackSettings } from "./settings.ts";
 import { isNoStack, reasonIn, runPulumi } from "./stack.ts";
-import { hasEmbeddedBackend, intactDeployment, newestBackup, stateFile } from "./stateFiles.ts";
+import { hasEmbeddedBackend, newestBackup, stateFile } from "./stateFiles.ts";
 
 /** The project whose clusters the commands work on, as the label `serf.project` has it. */
 export function currentProject(): string {
@@ -65,8 +65,6 @@ export async function readState(
   env: NodeJS.ProcessEnv,
   decrypts = true,
 ): Promise<StackState> {
-  const deployment = decrypts ? undefined : intactDeployment(stack, env);
-  if (deployment !== undefined) return stateOf(deployment);
   try {
     return await exportState(env, "--stack", stack, ...(decrypts ? ["--show-secrets"] : []));
   } catch (error) {
@@ -109,10 +107,7 @@ async function exportState(env: NodeJS.ProcessEnv, ...flags: readonly string[]) 
   const { deployment } = JSON.parse(await runPulumi(args, env)) as {
     readonly deployment: Deployment | null;
   };
-  return stateOf(deployment ?? {});
-}
-
-function stateOf({ resources = [], pending_operations: pending = [] }: Deployment): StackState {
+  const { resources = [], pending_operations: pending = [] } = deployment ?? {};
   return { resources, exists: true, isInterrupted: pending.length > 0 };
 }
 
@@ -147,7 +142,7 @@ async function explainStateError(
   }
   if (!isEmbedded && (await tryPassphrase(stack, { ...env, [passphraseVariable]: "" })) === "")
     return exposedStateError(stack);
-  const { what, way: advice } = passphraseProblem ?? (await describeDamage(stack, reason));
+  const { what, advice } = passphraseProblem ?? describeDamage(stack, reason);
   return [
     `The state of stack ${stack} ${what}.`,
     "Nothing was changed. What you can do:",
@@ -165,14 +160,14 @@ async function explainStateError(
 }
 
 /** Describes a state that Pulumi cannot use, in the same shape as {@link passphraseError}. */
-async function describeDamage(stack: string, reason: string) {
+function describeDamage(stack: string, reason: string) {
   const file = stateFile(stack);
-  const backup = await newestBackup(stack);
+  const backup = newestBackup(stack);
   const [, json] = /(unexpected end of JSON input|invalid character .*)/.exec(reason) ?? [];
   const damage = json === undefined ? `cannot be used: ${reason}` : `is not JSON: ${json}`;
   return {
     what: `is damaged: ${file} ${damage}`,
-    way: backup && `to continue with Pulumi's backup: cp ${backup} ${file}`,
+    advice: backup && `to continue with Pulumi's backup: cp ${backup} ${file}`,
   };
 }
 

@@ -1,9 +1,8 @@
 /** Works on the files of the embedded backend where Pulumi offers no command for it. */
-import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { mkdir, readdir, rename, rm } from "node:fs/promises";
+import { mkdir, rename, rm } from "node:fs/promises";
 import { homedir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { join, resolve, basename } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { gunzipSync, zstdDecompressSync } from "node:zlib";
 import { backendUrl } from "../../lib/pulumi/backend.ts";
@@ -11,11 +10,11 @@ import { project } from "../../lib/naming/names.ts";
 import { ownFolder } from "../../lib/pulumi/ownFolder.ts";
 
 interface StateFile {
-  readonly version?: number;
   readonly checkpoint?: { readonly latest?: { readonly resources?: readonly unknown[] } };
 }
 
 const stateFolder = join(ownFolder, "state", ".pulumi");
+const statesFolder = join(stateFolder, "stacks", project);
 
 /** Whether the state is kept in the project's own folder. */
 export function hasEmbeddedBackend(env: NodeJS.ProcessEnv): boolean {
@@ -28,13 +27,18 @@ export function stateFile(stack: string, folder = stateFolder): string {
   return ["", ".gz", ".zst"].map((extension) => plain + extension).find(existsSync) ?? plain;
 }
 
-/** False only if the backend certainly has no other stack, which spares most commands a run of Pulumi. */
+/** False only if the backend certainly has no other stack, which Pulumi cannot say while that state is damaged. */
 export function mayHaveOtherStacks(stack: string, env: NodeJS.ProcessEnv): boolean {
-  if (!hasEmbeddedBackend(env)) return true;
-  const folder = dirname(stateFile(stack));
-  return (
-    existsSync(folder) && readdirSync(folder).some((name) => !name.startsWith(`${stack}.json`))
-  );
+  return !hasEmbeddedBackend(env) || filesIn(statesFolder).length > filesOf(stack).length;
+}
+
+/** A stack's state, with its attributes and the backup that Pulumi makes before each change. */
+function filesOf(stack: string): string[] {
+  return filesIn(statesFolder).filter((file) => basename(file).startsWith(`${stack}.json`));
+}
+
+function filesIn(folder: string): string[] {
+  return existsSync(folder) ? readdirSync(folder).map((name) => join(folder, name)) : [];
 }
 
 /** A stack's state in a file backend, empty if it has none. Undefined for other backends, and if it cannot be read. */
@@ -50,28 +54,12 @@ export function localStateText(stack: string, env: NodeJS.ProcessEnv): string | 
   }
 }
 
-/**
- * The deployment that `pulumi stack export` would print, without the time that Pulumi takes to start. Undefined unless the
- * file has a known version and the checksum that Pulumi recorded; Pulumi then has to read it, or say what is wrong.
- */
-export function intactDeployment(stack: string, env: NodeJS.ProcessEnv): object | undefined {
-  if (!hasEmbeddedBackend(env)) return undefined;
-  try {
-    const data = readFileSync(stateFile(stack));
-    const checksum = createHash("md5").update(data).digest("base64");
-    if (!readFileSync(`${stateFile(stack)}.attrs`, "utf8").includes(checksum)) return undefined;
-    const { version, checkpoint } = JSON.parse(decompress(data)) as StateFile;
-    return version === 3 || version === 4 ? checkpoint?.latest : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
 /** The newest of Pulumi's backups of the state that can be read and has resources. */
-export async function newestBackup(stack: string): Promise<string | undefined> {
-  const folder = join(stateFolder, "backups", project, stack);
-  const names = await readdir(folder).catch(() => []);
-  const files = [`${stateFile(stack)}.bak`, ...names.map((name) => join(folder, name))];
+export function newestBackup(stack: string): string | undefined {
+  const files = [
+    `${stateFile(stack)}.bak`,
+    ...filesIn(join(stateFolder, "backups", project, stack)),
+  ];
   const time = (file: string) => statSync(file).mtimeMs;
   return files.filter(hasResources).sort((a, b) => time(b) - time(a))[0];
 }
@@ -94,10 +82,8 @@ function decompress(data: Buffer): string {
 
 /** Removes the backups that Pulumi keeps next to the state after it has removed a stack. */
 export async function removeCopies(stack: string): Promise<void> {
-  const folder = dirname(stateFile(stack));
-  const names = await readdir(folder).catch(() => []);
-  const isCopy = (name: string) => name.startsWith(`${stack}.json`) && name.includes(".bak");
-  for (const name of names.filter(isCopy)) await rm(join(folder, name), { force: true });
+  const copies = filesOf(stack).filter((file) => basename(file).includes(".bak"));
+  for (const file of copies) await rm(file, { force: true });
 }
 
 /**
@@ -110,8 +96,7 @@ export async function removeEmptyAttributes(env: NodeJS.ProcessEnv): Promise<boo
   const backend = env["PULUMI_BACKEND_URL"] ?? "";
   if (!backend.startsWith("file:///")) return false;
   const folder = join(fileURLToPath(backend), ".pulumi", "stacks", project);
-  const names = (await readdir(folder).catch(() => [])).filter((name) => name.endsWith(".attrs"));
-  const files = names.map((name) => join(folder, name));
+  const files = filesIn(folder).filter((file) => file.endsWith(".attrs"));
   // Another command may have removed one meanwhile.
   const empty = files.filter((file) => statSync(file, { throwIfNoEntry: false })?.size === 0);
   for (const file of empty) await rm(file, { force: true });
@@ -122,9 +107,6 @@ export async function removeEmptyAttributes(env: NodeJS.ProcessEnv): Promise<boo
 export async function archiveState(stack: string): Promise<string> {
   const folder = join(ownFolder, "aside", `${stack}-${Date.now()}`);
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  const from = dirname(stateFile(stack));
-  // Also files that belong to the state, such as the backup that Pulumi makes before each change.
-  const names = readdirSync(from).filter((name) => name.startsWith(`${stack}.json`));
-  for (const name of names) await rename(join(from, name), join(folder, name));
+  for (const file of filesOf(stack)) await rename(file, join(folder, basename(file)));
   return folder;
 }

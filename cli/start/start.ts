@@ -1,7 +1,7 @@
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import type { UpListener } from "./afterUp.ts";
 import type { CommandStack } from "../stack/arguments.ts";
-import { forget, recover } from "../stack/recovery.ts";
+import { removeEmptyStack, recover } from "../stack/recovery.ts";
 import { createStack } from "../stack/selection.ts";
 import { readState } from "../stack/state.ts";
 import { bringUp } from "./up.ts";
@@ -20,6 +20,7 @@ export async function startStack(
   if (code === 0 || exists) return code;
   const newState = await readState(stack, target.env, false);
   // A first start that was rejected created nothing, so remove the empty stack instead of requiring `npm stop`.
-  if (newState.exists && !readRecordedState(newState.resources).hasResources) await forget(target);
+  if (newState.exists && !readRecordedState(newState.resources).hasResources)
+    await removeEmptyStack(target);
   return code;
 }

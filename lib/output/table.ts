@@ -4,14 +4,12 @@ import { onOneLine } from "./printable.ts";
 /** A table with aligned columns; the first row is the heading. No cell can look like a row or a column of its own. */
 export function formatTable(texts: readonly (readonly string[])[]): string {
   const rows = texts.map((row) => row.map(escapeCell));
-  const widths = widthsOf(rows);
+  const [heading = []] = rows;
+  const widths = heading.map((_, column) =>
+    Math.max(...rows.map((row) => row[column]?.length ?? 0)),
+  );
   const lines = rows.map((row) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)));
   return lines.map((line) => line.join("  ").trimEnd()).join("\n");
-}
-
-function widthsOf(rows: readonly (readonly string[])[]): number[] {
-  const [heading = []] = rows;
-  return heading.map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
 }
 
 /** Escapes repeated spaces, except leading ones, so that only columns are separated by several spaces. */
@@ -34,25 +32,8 @@ export function markdownTable(rows: readonly (readonly string[])[]): string {
   const [heading = [], ...body] = rows.map((row) =>
     row.map((cell) => escapePipes(inertLine(cell))),
   );
-  return markdownRows([heading, heading.map(() => "---"), ...body]);
-}
-
-/** A Markdown table with its columns padded as Prettier does it, so that a document with it passes the format check. */
-export function paddedMarkdownTable(
-  rows: readonly (readonly string[])[],
-  isRight: (column: number) => boolean,
-): string {
-  const cells = rows.map((row) => row.map(escapePipes));
-  const widths = widthsOf(cells);
-  const pad = (cell: string, column: number) =>
-    isRight(column) ? cell.padStart(widths[column]!) : cell.padEnd(widths[column]!);
-  const [heading = [], ...body] = cells.map((row) => row.map(pad));
-  const rule = widths.map((width, column) => (isRight(column) ? ":" : "-").padStart(width, "-"));
-  return markdownRows([heading, rule, ...body]);
-}
-
-function markdownRows(rows: readonly (readonly string[])[]): string {
-  return rows.map((cells) => `| ${cells.join(" | ")} |`).join("\n");
+  const lines = [heading, heading.map(() => "---"), ...body];
+  return lines.map((cells) => `| ${cells.join(" | ")} |`).join("\n");
 }
 
 /** A backslash before the `|` would cancel the escaping backslash. */

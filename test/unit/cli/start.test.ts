@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { invoke } from "../../support/invoke.ts";
 import "../../../cli/start.ts";
-import { forget } from "../../../cli/stack/recovery.ts";
+import { removeEmptyStack } from "../../../cli/stack/recovery.ts";
 import { deploy, runPulumi } from "../../../cli/stack/stack.ts";
 import { resources } from "../support/deployed.ts";
 import { FakeEngine } from "../support/fakeEngine.ts";
@@ -22,7 +22,7 @@ const start = (exists: boolean) => invoke("start", [], { engines: [new FakeEngin
 
 test("an `up` that fails is no success", async () => {
   expect(await start(true)).toBe(255);
-  expect(forget).not.toHaveBeenCalled();
+  expect(removeEmptyStack).not.toHaveBeenCalled();
 });
 
 test.each([
@@ -31,5 +31,5 @@ test.each([
 ])("the state of a first `up` that fails %s", async (_, resources, removals) => {
   vi.mocked(runPulumi).mockResolvedValue(JSON.stringify({ deployment: { resources } }));
   expect(await start(false)).toBe(255);
-  expect(forget).toHaveBeenCalledTimes(removals);
+  expect(removeEmptyStack).toHaveBeenCalledTimes(removals);
 });

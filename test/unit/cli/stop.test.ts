@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { type GivenStack, invoke } from "../../support/invoke.ts";
 import "../../../cli/stop.ts";
-import { forget } from "../../../cli/stack/recovery.ts";
+import { removeEmptyStack } from "../../../cli/stack/recovery.ts";
 import { deploy, runPulumi } from "../../../cli/stack/stack.ts";
 import type { RecordedResource } from "../../../lib/naming/resourceTypes.ts";
 import { labels as stackLabels } from "../support/cluster.ts";
@@ -65,7 +65,7 @@ beforeEach(() => {
   vi.spyOn(console, "log").mockImplementation((line: string) => printed.push(line));
   // It removes nothing, as if it had wrongly considered everything deleted.
   vi.mocked(deploy).mockResolvedValue(0);
-  vi.mocked(forget).mockResolvedValue(true);
+  vi.mocked(removeEmptyStack).mockResolvedValue(true);
   pulumiExports([]);
 });
 
@@ -79,7 +79,7 @@ const remaining = () =>
 function expectUntouched(): void {
   expect(engine.changes).toEqual([]);
   expect(deploy).not.toHaveBeenCalled();
-  expect(forget).not.toHaveBeenCalled();
+  expect(removeEmptyStack).not.toHaveBeenCalled();
 }
 
 test("what Pulumi has left of the state is removed, and nothing of another state or stack", async () => {
@@ -106,14 +106,14 @@ test("the removal of a stack without resources is reported", async () => {
 test("a destroy that fails keeps the state, and nothing is removed behind its back", async () => {
   vi.mocked(deploy).mockResolvedValue(255);
   expect(await stop()).toBe(255);
-  expect(forget).not.toHaveBeenCalled();
+  expect(removeEmptyStack).not.toHaveBeenCalled();
   expect(remaining()).toEqual(everything);
 });
 
 test("a destroy that exits with 0 before it is done is no success", async () => {
   pulumiExports(stateWith());
   await expect(stop()).rejects.toThrow("Pulumi ended before it had removed all of stack test.");
-  expect(forget).not.toHaveBeenCalled();
+  expect(removeEmptyStack).not.toHaveBeenCalled();
   expect(remaining()).toEqual(everything);
 });
 

@@ -1,6 +1,5 @@
 /** Records what live tests measure, and writes it into the tables of the documents. */
 import { appendFileSync } from "node:fs";
-import { paddedMarkdownTable } from "../../../../lib/output/table.ts";
 
 /** A cell with what was measured. */
 interface Measured {
@@ -88,7 +87,14 @@ function render({ heading, rows }: PublishedTable, { values }: Results): string 
     row.map((cell) => (isText(cell) ? cell : formatted(values[cell.measure], cell.unit))),
   );
   const isRight = (column: number) => !isText(rows[0]![column]!);
-  return paddedMarkdownTable([heading, ...texts], isRight);
+  // Padded as Prettier does it, so that the document passes the format check.
+  const cells = [heading, ...texts].map((row) => row.map((cell) => cell.replaceAll("|", "\\|")));
+  const widths = heading.map((_, column) => Math.max(...cells.map((row) => row[column]!.length)));
+  const pad = (cell: string, column: number) =>
+    isRight(column) ? cell.padStart(widths[column]!) : cell.padEnd(widths[column]!);
+  const rule = widths.map((width, column) => (isRight(column) ? ":" : "-").padStart(width, "-"));
+  const lines = cells.map((row) => row.map(pad)).toSpliced(1, 0, rule);
+  return lines.map((row) => `| ${row.join(" | ")} |`).join("\n");
 }
 
 /** One value, or the smallest and the largest of several. */

@@ -27,7 +27,7 @@ test.each([
 ])("%s (%s)", (output, source, what, way) => {
   expect(passphraseError(output, source)).toEqual({
     what: `cannot be read: it is encrypted with ${what}`,
-    way: `to continue: ${way}`,
+    advice: `to continue: ${way}`,
   });
 });
 

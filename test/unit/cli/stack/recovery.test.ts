@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
-import { forget, recover } from "../../../../cli/stack/recovery.ts";
+import { removeEmptyStack, recover } from "../../../../cli/stack/recovery.ts";
 import { runPulumi } from "../../../../cli/stack/stack.ts";
 import { stackWith } from "../../../support/invoke.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
@@ -57,11 +57,11 @@ test("a lock is released only when its run has died, since two runs would overwr
 test("in a backend of the user's, no run is cancelled and no stack is removed", async () => {
   const stack = { ...stackIn("s3://team"), isInterrupted: true };
   await recover(stack);
-  expect(await forget(stack)).toBe(false);
+  expect(await removeEmptyStack(stack)).toBe(false);
   expect(runPulumi).not.toHaveBeenCalled();
 });
 
 test("a stack that is removed from the embedded backend keeps its configuration file", async () => {
-  expect(await forget(stackIn())).toBe(true);
+  expect(await removeEmptyStack(stackIn())).toBe(true);
   expect(vi.mocked(runPulumi).mock.calls[0]![0]).toContain("--preserve-config");
 });

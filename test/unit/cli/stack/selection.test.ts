@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { commandsByTopic } from "../../../../cli/commandLines/help.ts";
 import { command } from "../../../../cli/stack/arguments.ts";
 import { ask } from "../../../../cli/stack/question.ts";
-import { forget } from "../../../../cli/stack/recovery.ts";
+import { removeEmptyStack } from "../../../../cli/stack/recovery.ts";
 import { createStack, selectedStack } from "../../../../cli/stack/selection.ts";
 import { runPulumi } from "../../../../cli/stack/stack.ts";
 import type { Stack } from "../../../../cli/stack/state.ts";
@@ -159,7 +159,7 @@ test("a new dev is selected, unless another stack is", async () => {
 
 test("the selection outlasts the removal of another stack, but not its own", async () => {
   useEmbeddedBackend("staging", "demo");
-  const remove = (stack: string) => forget({ stack, env } as unknown as Stack);
+  const remove = (stack: string) => removeEmptyStack({ stack, env } as unknown as Stack);
   select("staging");
   await remove("demo");
   expect(pulumi.selected).toBe("staging");

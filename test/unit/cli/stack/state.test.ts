@@ -1,8 +1,8 @@
-import { createHash } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { runPulumi } from "../../../../cli/stack/stack.ts";
 import { readState, refuseUnusable, type Stack } from "../../../../cli/stack/state.ts";
 import { run } from "../../../../lib/system/run.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
@@ -11,10 +11,11 @@ const output = vi.hoisted(() => ({ text: "", hangs: false }));
 
 vi.mock("../../../../cli/stack/stack.ts", async (original) => ({
   ...(await original<object>()),
-  runPulumi: () =>
+  runPulumi: vi.fn(() =>
     output.hangs
       ? run("sleep", ["10"], { timeout: 10 })
       : run("sh", ["-c", 'echo "error: $0" >&2; exit 1', output.text]),
+  ),
 }));
 
 const before = process.cwd();
@@ -96,22 +97,12 @@ test("a renamed stack is recognized by the labels of its resources", () => {
   );
 });
 
-test.each([
-  ["an intact state", 3, true, false, false],
-  ["a state with its secrets", 3, true, true, true],
-  ["a state without its checksum", 3, false, false, true],
-  ["a state of a future version", 5, true, false, true],
-])("whether Pulumi has to read %s", async (_, version, hasChecksum, decrypts, needsPulumi) => {
-  const states = ".serf/state/.pulumi/stacks/serf";
-  mkdirSync(states, { recursive: true });
-  const latest = { resources: [{ urn: "a" }], pending_operations: [{}] };
-  const text = JSON.stringify({ version, checkpoint: { latest } });
-  const md5 = createHash("md5").update(text).digest("base64");
-  writeFileSync(`${states}/dev.json`, text);
-  writeFileSync(`${states}/dev.json.attrs`, hasChecksum ? JSON.stringify({ md5 }) : "");
-  output.text = "no stack named 'dev' found";
-  const env = { PULUMI_BACKEND_URL: pathToFileURL(".serf/state").href };
-  expect(await readState("dev", env, decrypts)).toMatchObject(
-    needsPulumi ? { exists: false } : { resources: latest.resources, isInterrupted: true },
-  );
+test("a state with pending operations counts as interrupted", async () => {
+  const deployment = { resources: [{ urn: "a" }], pending_operations: [{}] };
+  vi.mocked(runPulumi).mockResolvedValueOnce(JSON.stringify({ deployment }));
+  expect(await readState("dev", {})).toEqual({
+    resources: deployment.resources,
+    exists: true,
+    isInterrupted: true,
+  });
 });
