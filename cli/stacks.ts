@@ -4,7 +4,7 @@ import { UserError } from "../lib/system/errors.ts";
 import { keptVolumeNotes } from "../lib/cluster/observe/leftovers.ts";
 import { deployCommands } from "./commandLines/deploy.ts";
 import { command } from "./stack/arguments.ts";
-import { jsonOf, prune, readStacks, tableOf } from "./stacks/stacks.ts";
+import { prune, readStacks, tableOf } from "./stacks/stacks.ts";
 import { print, printNote } from "../lib/output/printable.ts";
 
 await command(deployCommands.stacks, async ({ options, env, engine }) => {
@@ -16,7 +16,7 @@ await command(deployCommands.stacks, async ({ options, env, engine }) => {
   await requireEngine(engine);
   const { stacks, kept } = await readStacks(engine, env);
   if (isPruning) return await prune(engine, stacks, env, yes, volumes);
-  print(json ? jsonOf(stacks) : tableOf(stacks));
+  print(json ? JSON.stringify(stacks, null, 2) : tableOf(stacks));
   // With --json, notes go to standard error, because another program parses the output.
   for (const note of keptVolumeNotes(kept)) (json ? printNote : print)(note);
   return 0;

@@ -52,7 +52,7 @@ export async function enginesOf(
   return { engines, engine: answering ?? first };
 }
 
-/** The commands of older states do not have their engine in their own environment, so Pulumi has to pass it on. */
+/** A recorded command of an early state format does not have its engine in its environment, so Pulumi passes it on. */
 export function pulumiEnvironment(
   env: NodeJS.ProcessEnv,
   { engine, engines }: StackEngines,
@@ -99,7 +99,7 @@ export function replacedImages(isSet: (key: "builderImage" | "runtimeImage") => 
 /** Warns on standard error if the displayed cluster belongs to somebody else's stack of the same name. */
 export async function warnIfForeignCluster({ stack, env, engine }: Stack): Promise<void> {
   if (isInOtherProgram()) return;
-  const { lease: ownershipRecord } = namesOf(project, stack);
+  const { ownership: ownershipRecord } = namesOf(project, stack);
   const [state] = statesOf(
     (await listVolumes(engine)).filter(({ name }) => name === ownershipRecord),
   );

@@ -250,7 +250,7 @@ export function keptVolumes(
       ({ type, retainOnDelete, id = "" }) =>
         type === volumeType && retainOnDelete && !holdsData(id),
     );
-  const { volumes, lease: ownershipRecord } = namesFromLabels(labels);
+  const { volumes, ownership: ownershipRecord } = namesFromLabels(labels);
   const engines = [undefined, ...settings.engines.map(({ name }) => name)];
   const recreated = [
     ownershipRecord,

@@ -64,12 +64,6 @@ interface EngineStack {
   readonly hasEnded: boolean;
 }
 
-/** One release printed `hasEnded` as `hasExited`, so scripts read either key. */
-export function jsonOf(stacks: readonly ListedStack[]): string {
-  const rows = stacks.map((stack) => ({ ...stack, hasExited: stack.hasEnded }));
-  return JSON.stringify(rows, null, 2);
-}
-
 export function tableOf(stacks: readonly ListedStack[]): string {
   if (stacks.length === 0) return "The engine has no stacks.";
   return formatTable([
@@ -161,7 +155,9 @@ export function stacksIn(
   const { containers, networks, volumes, swarmOwnershipRecords } = content;
   const members = agentsAmong(containers);
   const ownershipRecords = [
-    ...volumes.filter((object) => object.name === namesOf(project, stackOf(object) ?? "").lease),
+    ...volumes.filter(
+      (object) => object.name === namesOf(project, stackOf(object) ?? "").ownership,
+    ),
     ...swarmOwnershipRecords.map((labels) => ({ labels })),
   ];
   const names = new Set(

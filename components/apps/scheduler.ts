@@ -5,6 +5,7 @@ import type { Engine } from "../../lib/docker/engine.ts";
 import { defaultSocket } from "../../lib/docker/host.ts";
 import { jobRole, roleLabel, schedulerRole } from "../../lib/naming/labels.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
+import { schedulerId } from "../../lib/naming/names.ts";
 import { declareAppImage } from "./appImages.ts";
 import { supportArgs, type SupportContainer } from "./supportContainer.ts";
 
@@ -41,7 +42,7 @@ export class Scheduler extends pulumi.ComponentResource {
       return new docker.Container(
         container.resource,
         {
-          ...supportArgs(container, schedulerRole, "clock", { memory: 64, cpus: 0.5 }),
+          ...supportArgs(container, schedulerRole, schedulerId, { memory: 64, cpus: 0.5 }),
           image: image.idOn(engine.name),
           envs: Object.entries(filters).map(([name, filter]) =>
             orUnknown(`${name}=${JSON.stringify(filter)}`),

@@ -1,6 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { replacedMembers } from "../../lib/cluster/rollout/plan.ts";
 import { unlessRolling, type StackPlan } from "../planning/model/stackPlan.ts";
+import { ownershipId } from "../../lib/naming/names.ts";
 import type { ClusterBase } from "./clusterBase.ts";
 import { ClusterNetwork } from "./clusterNetwork.ts";
 import { ClusterSecrets } from "./clusterSecrets.ts";
@@ -16,7 +17,7 @@ import { refuseFurtherChildren } from "./resourceOptions.ts";
 export function declareBase(plan: StackPlan, images: Images): ClusterBase {
   const { agents, labels, nameOf } = plan;
   const secrets = new ClusterSecrets(nameOf("secrets"), plan);
-  const ownership = new Ownership(nameOf("lease"), plan, plan.link);
+  const ownership = new Ownership(nameOf(ownershipId), plan, plan.link);
   // Before the network, so that a destroy deletes it last. The volumes do not wait: the provider pauses after each deletion.
   const cleanup = declareCleanup(plan);
   const dependsOn = beforeNetwork(plan, images).then((needed) => [cleanup, ...needed]);

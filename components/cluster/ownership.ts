@@ -10,7 +10,7 @@ export class Ownership extends pulumi.ComponentResource {
   constructor(name: string, plan: StackPlan, opts: pulumi.ComponentResourceOptions) {
     super("serf:cluster:Lease", name, plan.ownership, opts);
 
-    const volume = plan.names.lease;
+    const volume = plan.names.ownership;
     const generation = plan.generations.ofVolume(volume);
     const labels = labelList({
       ...ownershipLabels(plan.labels, plan.ownership),

@@ -18,6 +18,7 @@ import {
 } from "../runtime/outputs.ts";
 import { ScriptComponent, type ScriptInput, toJson } from "../runtime/runScript.ts";
 import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
+import { ownershipId } from "../../lib/naming/names.ts";
 import { AgentSecrets } from "./agentSecrets.ts";
 import { AgentService } from "./agentService.ts";
 import type { SecretFile } from "./files.ts";
@@ -57,7 +58,7 @@ export function declareServices(
   const images = declareImages(plan);
   const secrets = new ClusterSecrets(nameOf("secrets"), plan);
   const { gossipKey, rpcToken } = secrets;
-  const ownership = new SwarmOwnership(nameOf("lease"), plan, link);
+  const ownership = new SwarmOwnership(nameOf(ownershipId), plan, link);
   const networkArgs = { plan, images: images.ready };
   const network = new OverlayNetwork(nameOf("network"), networkArgs, optionsAfter(plan, ownership));
   // The running members rotate their key before the services get the new secret: a task with only the new key could not

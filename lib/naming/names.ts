@@ -18,21 +18,31 @@ export function namePart(text: string): string {
     .replace(/^-|-$/g, "");
 }
 
+// The resource names of the ownership record and of the job scheduler.
+export const ownershipId = "lease";
+export const schedulerId = "clock";
+
 /**
  * The names of everything that a stack creates on the engine and on the host. They differ between stacks, so that
  * several stacks can share an engine, and never change during a stack's life, since a member's name is its identity in
  * Serf.
  */
-export function namesOf(project: string, stack: string): Names {
+export function namesOf(project: string, stack: string) {
   const prefix = `${project}-${stack}`;
   return {
+    /** The first part of every other name. */
     prefix,
     network: prefix,
+    /** The groups' configurations, and the agents' data, which outlives their containers. */
     volumes: { config: `${prefix}-config`, data: `${prefix}-data` },
-    lease: `${prefix}-lease`,
+    /** Nothing mounts this volume: its labels hold the ownership record. */
+    ownership: `${prefix}-${ownershipId}`,
     seed: `${prefix}-seed`,
+    /** The member name of the host agent. */
     host: `${prefix}-host`,
-    clock: `${prefix}-clock`,
+    /** The job scheduler's container in a single-engine stack. */
+    scheduler: `${prefix}-${schedulerId}`,
+    /** The folder of the host agent's files, relative to the project. */
     hostAgentDir: `${ownFolder}/host/${stack}`,
   };
 }
@@ -41,22 +51,7 @@ export function namesFromLabels(labels: Labels): Names {
   return namesOf(labels[projectLabel], labels[stackLabel]);
 }
 
-export interface Names {
-  /** The first part of every other name. */
-  readonly prefix: string;
-  readonly network: string;
-  /** The groups' configurations, and the agents' data, which outlives their containers. */
-  readonly volumes: { readonly config: string; readonly data: string };
-  /** Nothing mounts this volume: its labels hold the ownership record. */
-  readonly lease: string;
-  readonly seed: string;
-  /** The member name of the host agent. */
-  readonly host: string;
-  /** The scheduler's container in a single-engine stack. */
-  readonly clock: string;
-  /** The folder of the host agent's files, relative to the project. */
-  readonly hostAgentDir: string;
-}
+export type Names = Readonly<ReturnType<typeof namesOf>>;
 
 /**
  * The volume with the data folder of one agent beside a workload. The dots keep it from reading as a group's data,

@@ -44,10 +44,13 @@ function tagsOf(group: AppGroup, { swarm }: Settings): Record<string, string> {
 }
 
 /** The names of the scheduler, the group proxies and the port proxies on a single engine. */
-function supportContainerNames({ groups, balancer }: Settings, { clock, prefix }: Names): string[] {
+function supportContainerNames(
+  { groups, balancer }: Settings,
+  { scheduler, prefix }: Names,
+): string[] {
   const ports = balancer === undefined ? [] : proxiedPorts(balancer, balancedApps(groups));
   return [
-    ...(groups.some(({ app }) => app?.schedule !== undefined) ? [clock] : []),
+    ...(groups.some(({ app }) => app?.schedule !== undefined) ? [scheduler] : []),
     ...groups
       .filter(({ count, app }) => count > 0 && app && hasInstances(app) && !app.schedule)
       .map(({ name, app }) => `${prefix}-${proxyId(name, app!.network)}`),

@@ -49,7 +49,7 @@ export async function findSeveralEnginesErrors(
   const where = "one of the engines";
   return [
     ...nameConflicts(where, "container", containers, foreign.containers),
-    ...nameConflicts(where, "volume", [...volumes, names.lease], foreign.volumes),
+    ...nameConflicts(where, "volume", [...volumes, names.ownership], foreign.volumes),
     ...nameConflicts(where, "network", [names.network], foreignNetworks(owner, networks)),
     ...subnetErrors(wanted, networks, await isEngineOnThisHost(engines[0])),
     ...guests,

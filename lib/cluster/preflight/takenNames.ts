@@ -28,7 +28,7 @@ export function takenNames(
       (name) => `rename it with \`docker rename ${name} NAME\`, remove it`,
     ),
     ...nameConflicts("the engine", "network", [names.network], foreignNetworks(owner, networks)),
-    ...nameConflicts("the engine", "volume", [config, names.lease], foreign.volumes),
+    ...nameConflicts("the engine", "volume", [config, names.ownership], foreign.volumes),
     ...nameConflicts(
       "the engine",
       "volume",

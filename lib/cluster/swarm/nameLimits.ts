@@ -2,6 +2,7 @@
 import { byUsage } from "../../output/advice.ts";
 import { automaticName, type NamingContext } from "../../naming/autonaming.ts";
 import { secretType, serviceConfigType, serviceType } from "../../naming/resourceTypes.ts";
+import { ownershipId } from "../../naming/names.ts";
 import type { PlannedService } from "./plan.ts";
 
 const limits = {
@@ -38,7 +39,7 @@ export function clusterObjects(
   };
   return [
     { type: secretType, resource: nameOf("swarm-secrets-rpc-config") },
-    { type: serviceConfigType, resource: nameOf("lease") },
+    { type: serviceConfigType, resource: nameOf(ownershipId) },
     ...services.flatMap(objectsOf),
   ];
 }

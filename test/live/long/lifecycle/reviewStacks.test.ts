@@ -116,7 +116,7 @@ test("without a terminal and --yes nothing is destroyed, and what would be is li
 test("stacks past their ttl are destroyed, except protected and foreign ones", async () => {
   // The newest stack. A fast machine gets here before its minute is up.
   const youngest = async () => (await listed()).find(({ name }) => name === foreign);
-  const ended = { hasEnded: true, hasExited: true };
+  const ended = { hasEnded: true };
   await expect.poll(youngest, { timeout: 60_000, interval: 2000 }).toMatchObject(ended);
   const output = await project.exit(1, "stacks", "--prune", "--yes");
   expect(output).toMatch(

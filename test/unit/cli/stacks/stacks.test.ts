@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import {
   ageText,
-  jsonOf,
   type ListedStack,
   planPruning,
   describeExpiry,
@@ -88,11 +87,4 @@ test("stacks are destroyed one at a time, and a signal skips the rest", async ()
     left: ["three", "four"],
   });
   expect(await takeDown(["one"], run)).toEqual({ failed: [], left: [] });
-});
-
-test("the JSON says whether a ttl has expired under both released keys", () => {
-  expect(JSON.parse(jsonOf([stack("dev", {}), stack("pr-1", ended)]))).toMatchObject([
-    { name: "dev", hasEnded: false, hasExited: false },
-    { name: "pr-1", hasEnded: true, hasExited: true },
-  ]);
 });

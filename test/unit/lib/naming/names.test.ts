@@ -6,11 +6,11 @@ describe("names", () => {
     expect(namesOf("serf", "dev")).toEqual({
       prefix: "serf-dev",
       network: "serf-dev",
-      lease: "serf-dev-lease",
+      ownership: "serf-dev-lease",
       volumes: { config: "serf-dev-config", data: "serf-dev-data" },
       seed: "serf-dev-seed",
       host: "serf-dev-host",
-      clock: "serf-dev-clock",
+      scheduler: "serf-dev-clock",
       hostAgentDir: ".serf/host/dev",
     });
   });

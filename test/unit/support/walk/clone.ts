@@ -249,7 +249,7 @@ export class Clone {
       network: network ?? net.id,
     });
     return [
-      thing("volume", names.lease, this.isFormer ? { "serf.owner": "anna" } : lease),
+      thing("volume", names.ownership, this.isFormer ? { "serf.owner": "anna" } : lease),
       net,
       thing("volume", names.volumes.config),
       thing("volume", names.volumes.data),
