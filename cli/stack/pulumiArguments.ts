@@ -17,8 +17,9 @@ export function parseArguments(args: readonly string[]) {
   } as const;
   const { positionals, values } = parseArgs({ args: [...args], options, strict: false });
   const [group = "", command = "", key, value] = positionals;
-  const stack = typeof values.stack === "string" ? values.stack : undefined;
+  // Pulumi also takes `-s=NAME`.
+  const stack = typeof values.stack === "string" ? values.stack.replace(/^=/, "") : undefined;
   // `stack select` has the option --create.
   const created = group === "stack" && /^(init|select)$/.test(command) ? (key ?? stack) : undefined;
-  return { ...values, stack, created, command: `${group} ${command}`, key, value };
+  return { ...values, stack, created, group, command: `${group} ${command}`, key, value };
 }
