@@ -8,6 +8,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { hasOrganizations } from "../../lib/pulumi/backend.ts";
+import { runningStack, withOrganization } from "../../lib/pulumi/organization.ts";
 import { readYaml, stackFileOf, stackOfFile } from "../../lib/pulumi/projectFiles.ts";
 import { readText } from "../../lib/system/localFiles.ts";
 import { replaceFile, withTemporaryFolder } from "../../lib/system/writtenFiles.ts";
@@ -22,6 +23,8 @@ export async function withConfigCopy<T>(
   run: (options: readonly string[]) => Promise<T>,
 ): Promise<T> {
   const file = stackFileOf(stack);
+  // An argument that was mistaken for the stack's name must not give Pulumi an empty configuration.
+  if (!existsSync(file) && withOrganization(stack) !== runningStack()) return await run([]);
   const text = existsSync(file) ? readYaml(file) : "";
   // Pulumi Cloud needs no salt, and another secrets provider has to save its key.
   const hasOtherProvider = hasOrganizations(env) || /^secretsprovider:/m.test(text);

@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { prepareForPlainPulumi } from "../../../../cli/stack/configuring.ts";
 import { keepingStackFile, withConfigCopy } from "../../../../cli/stack/salt.ts";
+import { commandStackVariable } from "../../../../lib/pulumi/organization.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 const [foreign, own] = ["encryptionsalt: v1:a+b=:v1:c:d\n", "encryptionsalt: v1:e/f=:v1:g:h\n"];
@@ -29,6 +30,7 @@ beforeEach(() => {
 afterEach(() => {
   process.chdir(folder);
   vi.restoreAllMocks();
+  vi.unstubAllEnvs();
 });
 
 const rewritten = `config:\n  serf:joiners: "3"\n${own}`;
@@ -62,6 +64,7 @@ test.each(["", foreign])(
 );
 
 test("a stack without a file gets none", async () => {
+  vi.stubEnv(commandStackVariable, "dev");
   rmSync("Pulumi.dev.yaml", { force: true });
   expect(await up((file) => writeFileSync(file, own))).toBe("");
   await keepingStackFile("dev", env, () => Promise.resolve(own).then(write));

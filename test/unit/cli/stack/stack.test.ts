@@ -58,7 +58,7 @@ test("a state that stays unreadable is an error, and any other error fails immed
 test.each([
   [["up", "--stack", "prod"], true],
   [["up", "-s=prod"], true],
-  [["--non-interactive", "-v=1", "preview", "-sprod"], true],
+  [["preview", "-v=1", "-sprod"], true],
   [["up", "-mfixes", "--yes"], false],
   [["up", "--stack", "prod", "--config-file", "other.yaml"], false],
   [["config", "set", "a", "b", "--stack", "prod"], false],
