@@ -4,55 +4,37 @@ import * as pulumi from "@pulumi/pulumi";
 import { mayPassSecrets, programBehind, secretsEntrypoint } from "../../lib/apps/entrypoint.ts";
 import { readUploads } from "../../lib/cluster/files/uploads.ts";
 import { checkOf } from "../../lib/apps/instances.ts";
-import type { AppImagePlan } from "../../lib/apps/plan/images.ts";
+import { planAppImage } from "../../lib/apps/plan/images.ts";
 import type { PlannedAppService } from "../../lib/apps/plan/services.ts";
 import { describeAppTask, serviceSpec } from "../../lib/apps/plan/task.ts";
 import type { ServiceTraffic } from "../../lib/apps/serviceTraffic.ts";
 import { assignments } from "../../lib/cluster/containers/userContainer.ts";
 import { serviceDataLosses } from "../../lib/cluster/data/imageFolders.ts";
 import { EngineError } from "../../lib/docker/api.ts";
-import { secretPath } from "../../lib/docker/secrets.ts";
-import { labelList, type Labels, specLabel } from "../../lib/naming/labels.ts";
+import { maskedValues, secretPath } from "../../lib/docker/secrets.ts";
+import { labelList, specLabel } from "../../lib/naming/labels.ts";
+import { appServiceName } from "../../lib/naming/names.ts";
 import { appServiceType } from "../../lib/naming/resourceTypes.ts";
 import { secretsOf } from "../../lib/settings/program/usedSecrets.ts";
-import type { ImageEngine } from "../cluster/pulledImage.ts";
 import { encryptedOutputs, secretIf } from "../cluster/userContainer.ts";
 import { knownValue } from "../runtime/outputValues.ts";
 import { readImageFolders, refuseLosses } from "../planning/checks/dataChecks.ts";
 import { isUnitTest } from "../runtime/runMode.ts";
 import { runScript } from "../runtime/runScript.ts";
+import type { SwarmBase } from "../swarm/declareServices.ts";
 import { declareConfig, type SwarmSecret } from "../swarm/files.ts";
+import { serviceAuth } from "../swarm/registryLogin.ts";
 import { declareServiceImage } from "./appImages.ts";
+import type { AppsPlan } from "./layer.ts";
 
 export interface AppServiceArgs {
   /** The app's settings, and how many instances it has. */
   readonly service: PlannedAppService;
-  /** The app's image. */
-  readonly image: AppImagePlan;
-  /** The Swarm's manager. */
-  readonly engine: ImageEngine;
-  /** The name of the service's resource, from which Pulumi makes the service's name. */
-  readonly resource: string;
-  /** The cluster's network. */
-  readonly network: { readonly id: pulumi.Input<string>; readonly name: string };
+  readonly plan: AppsPlan;
+  /** The network, and the first agents, which send the health checks. */
+  readonly base: SwarmBase;
   /** The entries of the setting `secrets`, by name. */
   readonly secrets: ReadonlyMap<string, SwarmSecret>;
-  /** The values of the app's secrets, which are masked in its log. */
-  readonly secretValues: readonly string[];
-  /** The inputs of all readiness waits after the last `up`. */
-  readonly recordedWaits: readonly ServiceTraffic[];
-  /** The login to the image's registry. Default: the provider's. */
-  readonly auth?: docker.types.input.ServiceAuth | undefined;
-  /** The service's arguments after the last `up`, for a preview without an engine. */
-  readonly recordedArguments: readonly string[] | undefined;
-  /** Completes when the first agents are running. They send the health checks. */
-  readonly running: pulumi.Resource;
-  /** Whether the stack has a balancer. */
-  readonly hasBalancer: boolean;
-  /** Seconds to wait for the service's tasks. */
-  readonly timeout: number;
-  /** The stack's labels. */
-  readonly labels: Labels;
 }
 
 /**
@@ -71,14 +53,17 @@ export class AppService extends pulumi.ComponentResource {
   readonly serve: (formation: pulumi.Resource) => local.Command;
 
   constructor(name: string, args: AppServiceArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { engine, resource, network, auth, running, labels } = args;
+    const { plan } = args;
+    const { labels, names, recordedApps, settings } = plan;
+    const { network, running } = args.base;
     const { group, app, replicas } = args.service;
     super(appServiceType, name, { group }, opts);
 
-    const image = {
-      ref: args.image.ref,
-      reference: declareServiceImage(name, args.image, engine, this),
-    };
+    const engine = { ...plan.engines[0], link: plan.link };
+    const resource = appServiceName(names.prefix, group);
+    const auth = serviceAuth(plan, resource, app.image);
+    const planned = planAppImage(plan, args.service);
+    const image = { ref: planned.ref, reference: declareServiceImage(name, planned, engine, this) };
     const task = describeAppTask(args.service, labels, image.ref);
     const owner = { fileUid: "0", fileGid: "0" };
     const configs = readUploads(app).map(({ content, path, isExecutable, mode }, index) => ({
@@ -99,7 +84,7 @@ export class AppService extends pulumi.ComponentResource {
         ...secrets.map(({ secretId }) => secretId),
         ...configs.map(({ configId }) => configId),
       ])
-      .apply((read) => serviceSpec(read, task, app, args.recordedWaits));
+      .apply((read) => serviceSpec(read, task, app, recordedApps.serviceWaits));
     const { spec } = version;
     const hasEnvFile = Boolean(app.fileVariables?.length);
     const entry = task.secretEnvironment && secretsEntrypoint(task.secretEnvironment);
@@ -110,7 +95,7 @@ export class AppService extends pulumi.ComponentResource {
       try {
         // The manager also has the image, under its original name unless its tag has moved since a plan was saved.
         const selected =
-          args.image.kind === "pulled" ? args.image.tagOn(engine.name).selected : undefined;
+          planned.kind === "pulled" ? planned.tagOn(engine.name).selected : undefined;
         return await programBehind(
           engine,
           selected?.id ?? image.ref,
@@ -120,8 +105,9 @@ export class AppService extends pulumi.ComponentResource {
         );
       } catch (error) {
         const isOffline = pulumi.runtime.isDryRun() && error instanceof EngineError;
-        if (!isOffline || args.recordedArguments === undefined) throw error;
-        return [...args.recordedArguments];
+        const recorded = recordedApps.appArguments.get(resource);
+        if (!isOffline || recorded === undefined) throw error;
+        return [...recorded];
       }
     };
     const checkedImage = image.reference.apply(async (reference) => {
@@ -171,7 +157,7 @@ export class AppService extends pulumi.ComponentResource {
     );
 
     const check = checkOf(app);
-    const hasBalancer = check !== undefined && args.hasBalancer;
+    const hasBalancer = check !== undefined && settings.balancer !== undefined;
     /** @param isBalanced whether to check the balancers instead of the app's instances. */
     const declareWait = (
       step: string,
@@ -182,9 +168,9 @@ export class AppService extends pulumi.ComponentResource {
       const input = pulumi.all([service.name, spec]).apply(([name, spec]): ServiceTraffic => ({
         group,
         services: [{ name, group, replicas, tags: {}, spec }],
-        network: network.name,
+        network: names.network,
         labels,
-        timeout: args.timeout,
+        timeout: settings.convergenceTimeout,
         isBalanced,
         check: isBalanced ? undefined : check,
         startTimeout: app.startTimeout,
@@ -209,10 +195,15 @@ export class AppService extends pulumi.ComponentResource {
  */
 async function withSecrets(
   wait: pulumi.Output<ServiceTraffic>,
-  { secretValues: secrets, recordedWaits }: AppServiceArgs,
+  { plan, service: { app } }: AppServiceArgs,
 ): Promise<pulumi.Output<ServiceTraffic>> {
+  // These are masked in the app's log.
+  const secrets = [
+    ...secretsOf(app).map((name) => plan.settings.secrets[name]!),
+    ...maskedValues(assignments(app.environment)),
+  ];
   const json = JSON.stringify(await knownValue(wait));
-  const hasRun = recordedWaits.some((other) => JSON.stringify(other) === json);
+  const hasRun = plan.recordedApps.serviceWaits.some((other) => JSON.stringify(other) === json);
   if (secrets.length === 0 || hasRun) return wait;
   return pulumi.secret(wait.apply((known) => ({ ...known, secrets })));
 }

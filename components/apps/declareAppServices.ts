@@ -1,64 +1,33 @@
 import { certificateFile } from "../../lib/apps/balancer/frontends.ts";
-import { planAppImage } from "../../lib/apps/plan/images.ts";
 import { planAppServices } from "../../lib/apps/plan/services.ts";
-import { usedSecrets } from "../../lib/apps/plan/swarmObjects.ts";
 import { assignments } from "../../lib/cluster/containers/userContainer.ts";
 import { taskFile } from "../../lib/cluster/swarm/description.ts";
 import { maskedValues } from "../../lib/docker/secrets.ts";
-import { appServiceName } from "../../lib/naming/names.ts";
-import { secretsOf } from "../../lib/settings/program/usedSecrets.ts";
-import type { App } from "../../lib/settings/apps/app.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { optionsAfter } from "../planning/model/stackPlan.ts";
 import type { SwarmBase, SwarmLayer } from "../swarm/declareServices.ts";
 import type { SwarmSecret } from "../swarm/files.ts";
-import { serviceAuth } from "../swarm/registryLogin.ts";
 import { AppService } from "./appService.ts";
 import { verifyServices } from "./completion.ts";
 import type { AppsPlan } from "./layer.ts";
 import { UserSecrets } from "./userSecrets.ts";
 
 /** Declares the apps as services of a Swarm, as `declareApps` does for containers. */
-export function declareAppServices(
-  plan: AppsPlan,
-  { network, login, running }: SwarmBase,
-): SwarmLayer {
-  const { engines, link, labels, names, nameOf, recordedApps, settings } = plan;
-  const userSecrets = declareUserSecrets(plan);
+export function declareAppServices(plan: AppsPlan, base: SwarmBase): SwarmLayer {
+  const { engines, link, nameOf, settings } = plan;
+  const hasSecrets = Object.keys(settings.secrets).length > 0;
+  const userSecrets = hasSecrets ? new UserSecrets(nameOf("app-secrets"), plan, link) : undefined;
   const secrets = userSecrets?.byName ?? new Map<string, SwarmSecret>();
   const apps = new Map<string, AppService>();
   for (const service of planAppServices(settings.groups)) {
-    const { group, app } = service;
-    const resource = appServiceName(names.prefix, group);
-    const args = {
-      service,
-      image: planAppImage(plan, service),
-      engine: { ...engines[0], link },
-      resource,
-      network: { id: network.id, name: names.network },
-      secrets,
-      secretValues: [
-        ...secretsOf(app).map((name) => settings.secrets[name]!),
-        ...maskedValuesOf(app),
-      ],
-      recordedWaits: recordedApps.serviceWaits,
-      auth: serviceAuth(plan, resource, app.image),
-      recordedArguments: recordedApps.appArguments.get(resource),
-      running,
-      hasBalancer: settings.balancer !== undefined,
-      timeout: settings.convergenceTimeout,
-      labels,
-    };
-    const before = app.after.map((other) => apps.get(other)?.healthy);
-    apps.set(
-      group,
-      new AppService(
-        nameOf(`${group}-app`),
-        args,
-        optionsAfter(plan, network.ready, login, ...before),
-      ),
-    );
+    const before = service.app.after.map((other) => apps.get(other)?.healthy);
+    const options = optionsAfter(plan, base.network.ready, base.login, ...before);
+    const name = nameOf(`${service.group}-app`);
+    apps.set(service.group, new AppService(name, { service, plan, base, secrets }, options));
   }
+  const masked = settings.groups.flatMap(({ app }) =>
+    maskedValues(assignments(app?.environment ?? {})),
+  );
   const services = [...apps.values()];
   const certificate = secrets.get(settings.balancer?.tls?.certificate ?? "");
   const balancer = {
@@ -73,25 +42,8 @@ export function declareAppServices(
         engines[0],
         services.map((app) => app.serve(formation)),
         formation.printed,
-        [
-          ...Object.values(settings.secrets),
-          ...settings.groups.flatMap(({ app }) => (app ? maskedValuesOf(app) : [])),
-        ],
+        [...Object.values(settings.secrets), ...masked],
       ),
     }),
   };
-}
-
-function maskedValuesOf({ environment }: App): string[] {
-  return maskedValues(assignments(environment));
-}
-
-function declareUserSecrets(plan: AppsPlan): UserSecrets | undefined {
-  const { secrets } = plan.settings;
-  if (Object.keys(secrets).length === 0) return undefined;
-  const args = {
-    secrets: new Map(usedSecrets(plan.settings).map((name) => [name, secrets[name]!])),
-    labels: plan.labels,
-  };
-  return new UserSecrets(plan.nameOf("app-secrets"), args, optionsAfter(plan));
 }

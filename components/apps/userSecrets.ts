@@ -1,25 +1,19 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { Labels } from "../../lib/naming/labels.ts";
+import { usedSecrets } from "../../lib/apps/plan/swarmObjects.ts";
 import { declareSecret, type SwarmSecret } from "../swarm/files.ts";
-
-export interface UserSecretsArgs {
-  /** The values, by name. */
-  readonly secrets: ReadonlyMap<string, string>;
-  /** The stack's labels. */
-  readonly labels: Labels;
-}
+import type { AppsPlan } from "./layer.ts";
 
 /** The entries of the setting `secrets` that apps and the balancer use, as Swarm secrets. */
 export class UserSecrets extends pulumi.ComponentResource {
   readonly byName: ReadonlyMap<string, SwarmSecret>;
 
-  constructor(name: string, args: UserSecretsArgs, opts?: pulumi.ComponentResourceOptions) {
+  constructor(name: string, { settings, labels }: AppsPlan, opts: pulumi.ComponentResourceOptions) {
     super("serf:swarm:UserSecrets", name, {}, opts);
 
     this.byName = new Map(
-      [...args.secrets].map(([key, value]) => [
+      usedSecrets(settings).map((key) => [
         key,
-        declareSecret(`${name}-${key}`, value, args.labels, this),
+        declareSecret(`${name}-${key}`, settings.secrets[key]!, labels, this),
       ]),
     );
     this.registerOutputs();

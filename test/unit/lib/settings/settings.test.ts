@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
+import { table } from "../../../../lib/settings/table.ts";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
 import { errorLike, settingsErrorsOf, place } from "../../support/settings.ts";
 
@@ -210,8 +211,8 @@ test("the defaults in Pulumi.yaml are the same as the program's", () => {
   const { config } = parse(readFileSync("Pulumi.yaml", "utf8")) as {
     config: Record<string, { default: unknown }>;
   };
-  // Pulumi's own settings, which have a namespace, do not reach the program.
-  const declared = Object.entries(config).filter(([key]) => !key.includes(":"));
+  // The file also has Pulumi's own settings, and may have a user's keys.
+  const declared = Object.entries(config).filter(([key]) => key in table);
   const values = declared.map(([key, { default: fallback }]) => [
     key,
     typeof fallback === "string" ? fallback : JSON.stringify(fallback),
