@@ -63,6 +63,8 @@ test("a stack is previewed, created, used and pruned in the organization that is
   await expect
     .poll(() => listed(...named), { timeout: 90_000, interval: 5000 })
     .toMatchObject({ state: "here", hasEnded: true });
+  // Pulumi looks up the selected stack whenever it lists the stacks.
+  await project.succeed("pulumi", "stack", "unselect");
   const pruned = await touchedBy(() => project.succeed("stacks", "--prune", "--yes", ...named));
   expect(pruned).toEqual([`acme/${stack}`]);
   expect(await remainsOf(stack)).toEqual([]);
