@@ -7,19 +7,8 @@ FROM ${BUILDER_IMAGE} AS build
 ARG SERF_VERSION
 ARG SERF_SUM
 ENV CGO_ENABLED=0 GOTOOLCHAIN=local GOSUMDB=off
-# SERF_SUM verifies the module, and the module's own go.sum verifies its dependencies, so no checksum database is
-# needed.
-RUN set -eu; \
-    found=$(go mod download -json "github.com/hashicorp/serf@v${SERF_VERSION}"); \
-    sum=$(printf '%s' "$found" | sed -n 's/^.*"Sum": "\(.*\)".*$/\1/p'); \
-    if [ "$sum" != "$SERF_SUM" ]; then \
-      echo "Serf ${SERF_VERSION}: the module's checksum is '$sum', expected '$SERF_SUM'" >&2; exit 1; \
-    fi; \
-    cd "$(printf '%s' "$found" | sed -n 's/^.*"Dir": "\(.*\)".*$/\1/p')"; \
-    version=github.com/hashicorp/serf/version; \
-    go build -trimpath -mod=readonly \
-      -ldflags "-s -w -X ${version}.Version=${SERF_VERSION} -X ${version}.VersionPrerelease=" \
-      -o /out/serf ./cmd/serf
+COPY compile-serf.sh /
+RUN sh /compile-serf.sh
 COPY member /src
 RUN cd /src && go build -trimpath -ldflags "-s -w" -o /out/serf-member .
 

@@ -31,7 +31,7 @@ export function declareApps(
 ): DeclaredLayer {
   const { nameOf, settings, agents, change, groupContainers } = plan;
   const beforeProxies = Promise.withResolvers<pulumi.Resource[]>();
-  const proxies = declareGroupProxies(plan, engines, beforeProxies.promise);
+  const proxies = declareGroupProxies(plan, images, engines, beforeProxies.promise);
   const portProxies = declarePortProxies(plan, images, engines, formed.agents);
 
   const balancer = agents.joiners.find(({ group }) => group === balancerGroup);
@@ -63,7 +63,7 @@ export function declareApps(
   // image of a member.
   const beforeJobs = needsRelease ? releases.map(({ release }) => release) : [formed.agents];
   const declaredJobs = jobs.map((job) => declare(job, ...beforeJobs));
-  const scheduler = declareScheduler(plan, jobs, engines, declaredJobs);
+  const scheduler = declareScheduler(plan, images, jobs, engines, declaredJobs);
   // Pulumi starts these through their dependencies. As tasks, they keep members from changing meanwhile.
   change.addTask({ name: "port proxies", after: [] }).report(whenCreated([portProxies]));
   change

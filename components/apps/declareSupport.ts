@@ -24,8 +24,10 @@ export function networkOf({ app }: GroupApp, [{ network }]: StackEngines): pulum
     : pulumi.interpolate`${network.networkName}-${app.network}`;
 }
 
+/** The images of proxies and of the scheduler wait for the Serf image, since only BuildKit shares a step that is still running. */
 export function declareGroupProxies(
   plan: AppsPlan,
+  images: Images,
   engines: StackEngines,
   after: GroupProxiesArgs["after"],
 ): GroupProxies | undefined {
@@ -66,7 +68,7 @@ export function declareGroupProxies(
     after,
     maxUnavailable: settings.maxUnavailable,
   };
-  return new GroupProxies(nameOf("proxies"), args, optionsAfter(plan));
+  return new GroupProxies(nameOf("proxies"), args, optionsAfter(plan, images.main));
 }
 
 /**
@@ -111,6 +113,7 @@ export function declarePortProxies(
 /** @param jobResources the scheduler stops before these are removed. */
 export function declareScheduler(
   plan: AppsPlan,
+  images: Images,
   jobs: readonly GroupApp[],
   engines: StackEngines,
   jobResources: readonly pulumi.Resource[],
@@ -127,7 +130,11 @@ export function declareScheduler(
     // Only the Docker engine knows the path of its socket.
     findSocket: plan.generations.isOffline ? undefined : engineSocket,
   };
-  return new Scheduler(plan.nameOf("clock"), args, optionsAfter(plan, ...jobResources));
+  return new Scheduler(
+    plan.nameOf("clock"),
+    args,
+    optionsAfter(plan, images.main, ...jobResources),
+  );
 }
 
 function enginesWith(apps: readonly GroupApp[], engines: StackEngines): StackEngine[] {

@@ -19,7 +19,7 @@ export function declareImageBuild(
   baseImages: readonly pulumi.Input<pulumi.Resource>[] = [],
 ): docker.RemoteImage {
   const { source, generation, builder, isBuilt } = build;
-  const { image, context, buildArgs, isCachedByTag = false } = source;
+  const { image, context, dockerfile, buildArgs, isCachedByTag = false } = source;
   const isCached = isBuilt && isCachedByTag;
   const labels = { ...build.labels, [generationLabel]: generation };
   // The provider removes images by name, which would also remove the replacement of a lost image. So a command removes
@@ -31,11 +31,11 @@ export function declareImageBuild(
     const args = {
       name: image,
       keepLocally: true,
-      build: { context, buildArgs, label: labels, labels },
+      build: { context, ...(dockerfile && { dockerfile }), buildArgs, label: labels, labels },
     };
     const ignoreChanges = [
       ...(isBuilt ? ["build.labels"] : []),
-      ...(isCached ? ["build.context"] : []),
+      ...(isCached ? ["build.context", "build.buildArgs"] : []),
     ];
     return new docker.RemoteImage(name, args, { ...opts, dependsOn, ignoreChanges });
   }

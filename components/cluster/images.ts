@@ -51,8 +51,8 @@ export function declareImages(plan: StackPlan): Images {
     const ref = refOf(plan, choice);
     if (!serfImages.has(ref)) serfImages.set(ref, declareSerfImage(plan, `image-${name}`, choice));
   }
-  const derived = extension.images.map(({ id, type, ref, context, buildArgs, outputs }) => {
-    const build = planBuild(plan, { image: ref, context, buildArgs, isCachedByTag: true });
+  const derived = extension.images.map(({ id, type, source, outputs }) => {
+    const build = planBuild(plan, source);
     return new MemberImage(nameOf(id), { type, build, baseImages: [main], outputs }, plan.link);
   });
   const workloads = new Map(declareWorkloadImages(plan, serfImages));

@@ -68,13 +68,11 @@ func removeAll(root string) error {
 	files := make(chan string)
 	var workers sync.WaitGroup
 	for range 16 {
-		workers.Add(1)
-		go func() {
-			defer workers.Done()
+		workers.Go(func() {
 			for file := range files {
 				_ = syscall.Unlink(file)
 			}
-		}()
+		})
 	}
 	_ = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() {

@@ -21,8 +21,7 @@ const (
 // A balancer runs HAProxy with the current configuration. HAProxy is not started until there is one: a release writes the
 // first when the apps are healthy. Only the goroutine of run changes anything; others may read the atomic fields.
 type balancer struct {
-	children *processes
-	tracker  *tracker
+	tracker *tracker
 	// Receives HAProxy's exit code.
 	exited chan int
 	turns  chan func()
@@ -43,8 +42,8 @@ type balancer struct {
 
 // startBalancer continues without HAProxy if the configuration is invalid. The container keeps running, so that it can be
 // given a corrected one.
-func startBalancer(children *processes) *balancer {
-	b := &balancer{children: children, tracker: newTracker(), exited: make(chan int, 1), turns: make(chan func())}
+func startBalancer() *balancer {
+	b := &balancer{tracker: newTracker(), exited: make(chan int, 1), turns: make(chan func())}
 	var err error
 	if isConfigured() {
 		err = b.start()
@@ -98,7 +97,7 @@ func (b *balancer) start() error {
 	var servers map[server]target
 	if err == nil {
 		servers = b.tracker.firstServers(cfg)
-		started, err = startHAProxy(b.children, cfg, servers)
+		started, err = startHAProxy(cfg, servers)
 	}
 	if err != nil {
 		err = fmt.Errorf("HAProxy is not started: %w", err)
@@ -107,7 +106,7 @@ func (b *balancer) start() error {
 	}
 	b.startFailure.Store(nil)
 	b.haproxy.Store(started)
-	go func() { b.exited <- <-started.exited }()
+	go func() { b.exited <- started.Wait() }()
 	b.config, b.readyBy = cfg, time.Now().Add(maxReadinessWait)
 	b.tracker.reset(servers)
 	err = awaitWorkerAfter("")
@@ -159,7 +158,7 @@ func (b *balancer) change() error {
 		log.Printf("HAProxy has to reload: %s", err)
 	}
 	servers := b.tracker.serversAfterReload(next)
-	if err := prepareReload(b.children, next, servers); err != nil {
+	if err := prepareReload(next, servers); err != nil {
 		return err
 	}
 	err = b.haproxy.Load().reload()
@@ -190,7 +189,7 @@ func (b *balancer) retryOrders() error {
 
 func (b *balancer) stop(timeout time.Duration) {
 	if started := b.haproxy.Load(); started != nil {
-		started.stop(timeout, b.exited)
+		started.stop(timeout)
 	}
 }
 

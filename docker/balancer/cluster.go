@@ -1,18 +1,17 @@
 package main
 
 import (
-	"os"
-	"strings"
 	"time"
 
 	"github.com/hashicorp/serf/client"
+
+	"serf-member/internal/container"
+	"serf-member/internal/disk"
+	"serf-member/internal/wait"
 )
 
-const (
-	tokenPath = "/etc/serf/config/rpc-token"
-	// The local agent responds within milliseconds, unless the host is busy.
-	rpcTimeout = 2 * time.Second
-)
+// The local agent responds within milliseconds, unless the host is busy.
+const rpcTimeout = 2 * time.Second
 
 // cluster reads the members from this container's agent.
 type cluster struct {
@@ -41,19 +40,11 @@ func (c *cluster) apps() ([]client.Member, error) {
 }
 
 func (c *cluster) connect() error {
-	token, err := os.ReadFile(tokenPath)
+	token, err := disk.ReadWord(container.TokenPath)
 	if err != nil {
 		return err
 	}
-	address := os.Getenv("SERF_RPC_ADDR")
-	if address == "" {
-		address = "127.0.0.1:7373"
-	}
-	agent, err := client.ClientFromConfig(&client.Config{
-		Addr:    address,
-		AuthKey: strings.TrimSpace(string(token)),
-		Timeout: rpcTimeout,
-	})
+	agent, err := client.ClientFromConfig(&client.Config{Addr: container.RPCAddress(), AuthKey: token, Timeout: rpcTimeout})
 	if err != nil {
 		return err
 	}
@@ -69,7 +60,7 @@ func (c *cluster) connect() error {
 			if event["Event"] == "query" {
 				go handleQuery(agent, event)
 			} else {
-				notify(c.changed)
+				wait.Notify(c.changed)
 			}
 		}
 	}()

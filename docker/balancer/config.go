@@ -12,6 +12,9 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+
+	"serf-member/internal/container"
+	"serf-member/internal/disk"
 )
 
 const (
@@ -35,11 +38,10 @@ func configPath() string {
 
 var runFolder = writableFolder()
 
-// writableFolder returns the folder for this container's files. A Swarm task has only one writable folder; docker/member
-// explains why.
+// writableFolder returns the folder for this container's files.
 func writableFolder() string {
-	if _, err := os.Stat(taskFolder); err == nil {
-		return taskFolder
+	if disk.Exists(container.TaskFolder) {
+		return container.TaskFolder
 	}
 	return "/run/serf"
 }

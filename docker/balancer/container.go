@@ -7,13 +7,14 @@ import (
 	"os/signal"
 	"syscall"
 	"time"
+
+	"serf-member/internal/container"
+	"serf-member/internal/proc"
 )
 
 const (
 	agentPath = "/usr/local/bin/agent"
 	taskPath  = "/usr/local/bin/task"
-	// The writable folder of a Swarm task.
-	taskFolder = "/serf"
 	// Docker kills a container 10 s after the stop signal, and the agent takes up to 3 s of that to leave.
 	defaultStopTimeout = 4 * time.Second
 	// After a crash, or without a second balancer, the site is down while the last requests finish.
@@ -33,7 +34,7 @@ func configuredStopTimeout() time.Duration {
 // runTask is runContainer for a Swarm task.
 func runTask(arguments []string) int {
 	// The same value that docker/member/task.go gives the agent.
-	os.Setenv("SERF_DATA", taskFolder+"/data")
+	os.Setenv("SERF_DATA", container.TaskFolder+"/data")
 	// The balancers of the other nodes serve meanwhile.
 	return runContainer(taskPath, arguments, func() time.Duration { return defaultStopTimeout })
 }
@@ -55,12 +56,11 @@ func runContainer(agentPath string, arguments []string, stopTimeout func() time.
 	if err := prepareReadiness(); err != nil {
 		fail(err)
 	}
-	children := watchProcesses()
-	balancer := startBalancer(children)
+	balancer := startBalancer()
 	go serveRequests(listener, balancer.handle)
 	command := exec.Command(agentPath, arguments...)
 	command.Stdout, command.Stderr = os.Stdout, os.Stderr
-	agent, err := children.start(command)
+	agent, err := proc.Start(command)
 	if err != nil {
 		fail(err)
 	}
@@ -69,22 +69,21 @@ func runContainer(agentPath string, arguments []string, stopTimeout func() time.
 		case received := <-signals:
 			switch received {
 			case syscall.SIGUSR1, syscall.SIGUSR2:
-				agent.signal(received.(syscall.Signal))
+				agent.Signal(received.(syscall.Signal))
 			case syscall.SIGHUP:
 				// People send it to reload a proxy, and by default it would end the container.
 			default:
 				markStopping()
 				// HAProxy keeps serving until the agent has left, which takes seconds.
-				agent.signal(syscall.SIGTERM)
-				code := <-agent.exited
+				code := agent.Stop(syscall.SIGTERM)
 				balancer.stop(stopTimeout())
 				return code
 			}
-		case code := <-agent.exited:
-			log.Printf("the agent exited with code %d", code)
+		case <-agent.Exited:
+			log.Printf("the agent exited with code %d", agent.Code)
 			markStopping()
 			balancer.stop(shortStopTimeout)
-			return code
+			return agent.Code
 		case code := <-balancer.exited:
 			// A graceful leave would add seconds of downtime. The agent restarts before other members miss it.
 			log.Printf("HAProxy exited with code %d", code)

@@ -47,7 +47,7 @@ func (b *balancer) handle(r request) (any, error) {
 	case "connections":
 		return readUpstreams()
 	case "check":
-		return checkConfig(b.children, r.Config)
+		return checkConfig(r.Config)
 	case "apply":
 		return nil, b.inTurn(func() error { return b.apply(r.Checked) })
 	case "retryOrders":

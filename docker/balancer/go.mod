@@ -1,4 +1,5 @@
-module balancer
+// Below the member's path, which lets it import the member's internal packages.
+module serf-member/balancer
 
 go 1.26.0
 
@@ -8,7 +9,10 @@ require (
 	github.com/mholt/acmez/v3 v3.2.0
 	github.com/miekg/dns v1.1.74
 	go.uber.org/zap v1.28.0
+	serf-member v0.0.0
 )
+
+replace serf-member => ../member
 
 require (
 	github.com/caddyserver/zerossl v0.1.6 // indirect

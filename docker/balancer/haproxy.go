@@ -12,6 +12,9 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"serf-member/internal/proc"
+	"serf-member/internal/wait"
 )
 
 // How often a stopping HAProxy is checked for requests. The first check waits too, since requests may be about to
@@ -31,25 +34,23 @@ const noState = "1\n"
 var haproxyFile, stateFile = runFolder + "/haproxy.cfg", runFolder + "/haproxy.state"
 
 // haproxy is HAProxy's master process. It runs the workers, and starts a new one on each reload.
-type haproxy struct {
-	process
-}
+type haproxy struct{ *proc.Process }
 
-func startHAProxy(children *processes, cfg config, servers map[server]target) (*haproxy, error) {
-	if err := writeFiles(children, cfg, servers, noState); err != nil {
+func startHAProxy(cfg config, servers map[server]target) (*haproxy, error) {
+	if err := writeFiles(cfg, servers, noState); err != nil {
 		return nil, err
 	}
-	started, err := runHAProxy(children, "-W", "-S", masterSocket, "-f", haproxyFile)
+	started, err := runHAProxy("-W", "-S", masterSocket, "-f", haproxyFile)
 	return &haproxy{started}, err
 }
 
 // prepareReload writes the files for the next worker, with the servers' current states.
-func prepareReload(children *processes, next config, servers map[server]target) error {
+func prepareReload(next config, servers map[server]target) error {
 	state, err := current.run("show servers state")
 	if err != nil {
 		return err
 	}
-	return writeFiles(children, next, servers, withoutMaintenance(state)+"\n")
+	return writeFiles(next, servers, withoutMaintenance(state)+"\n")
 }
 
 // reload starts a new worker. The old one hands over the listening sockets, and exits when its last connection closes.
@@ -68,7 +69,7 @@ func (h *haproxy) reload() error {
 	}
 	limitConnections(previous, frontends, func(row) string { return "1" })
 	time.Sleep(holdBackTime)
-	h.signal(syscall.SIGUSR2)
+	h.Signal(syscall.SIGUSR2)
 	if err = awaitWorkerAfter(previous); err != nil {
 		limitConnections(previous, frontends, func(frontend row) string { return frontend["slim"] })
 	}
@@ -119,24 +120,19 @@ func awaitWorkerAfter(previous worker) error {
 
 // stop closes the listening sockets, and waits up to the timeout for requests to finish. It does not wait for idle
 // connections.
-func (h *haproxy) stop(timeout time.Duration, exited <-chan int) {
+func (h *haproxy) stop(timeout time.Duration) {
 	workers, err := allWorkers()
-	h.signal(syscall.SIGUSR1)
+	h.Signal(syscall.SIGUSR1)
 	for deadline := time.Now().Add(timeout); time.Now().Before(deadline); {
-		select {
-		case <-exited:
-			return
-		case <-time.After(stopPollInterval):
-		}
-		if err == nil && !slices.ContainsFunc(workers, worker.isBusy) {
+		if wait.ClosesWithin(h.Exited, stopPollInterval) || err == nil && !slices.ContainsFunc(workers, worker.isBusy) {
 			break
 		}
 	}
-	h.signal(syscall.SIGTERM)
+	h.Signal(syscall.SIGTERM)
 }
 
 // writeFiles fails if HAProxy refuses the files.
-func writeFiles(children *processes, cfg config, servers map[server]target, state string) error {
+func writeFiles(cfg config, servers map[server]target, state string) error {
 	text, err := cfg.render(servers)
 	if err != nil {
 		return err
@@ -149,7 +145,7 @@ func writeFiles(children *processes, cfg config, servers map[server]target, stat
 	if err := errors.Join(os.WriteFile(stateFile, []byte(state), 0o600), os.WriteFile(haproxyFile, []byte(text), 0o600)); err != nil {
 		return err
 	}
-	found, err := validate(children, text)
+	found, err := validate(text)
 	if err == nil && found != nil {
 		err = errors.New(found.Cause)
 	}
@@ -161,10 +157,10 @@ var routineMessages = regexp.MustCompile(
 	`leaving forced|forced drain mode|changed from CLI|enters drain state|enters maintenance|for maintenance`)
 
 // runHAProxy starts HAProxy and copies its output to the container's log, except for the routine messages.
-func runHAProxy(children *processes, arguments ...string) (process, error) {
+func runHAProxy(arguments ...string) (*proc.Process, error) {
 	messages, output, err := os.Pipe()
 	if err != nil {
-		return process{}, err
+		return nil, err
 	}
 	defer output.Close()
 	command := exec.Command("haproxy", arguments...)
@@ -177,5 +173,5 @@ func runHAProxy(children *processes, arguments ...string) (process, error) {
 			}
 		}
 	}()
-	return children.start(command)
+	return proc.Start(command)
 }

@@ -7,12 +7,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"log"
-	"os"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/hashicorp/serf/client"
+
+	"serf-member/internal/container"
+	"serf-member/internal/disk"
 )
 
 const (
@@ -46,11 +48,11 @@ func handleQuery(agent *client.RPCClient, query map[string]any) {
 }
 
 func runCommand(payload string) error {
-	token, err := os.ReadFile(tokenPath)
+	token, err := disk.ReadWord(container.TokenPath)
 	if err != nil {
 		return err
 	}
-	r, err := verifyQuery(payload, strings.TrimSpace(string(token)), time.Now())
+	r, err := verifyQuery(payload, token, time.Now())
 	if err != nil {
 		return err
 	}

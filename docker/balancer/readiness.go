@@ -6,6 +6,9 @@ import (
 	"os"
 	"sync/atomic"
 	"time"
+
+	"serf-member/internal/container"
+	"serf-member/internal/disk"
 )
 
 // The readiness marker, for port proxies in front of several balancers. HAProxy has a Unix socket for each host port in
@@ -20,7 +23,7 @@ const (
 
 // dataPath returns a path in this member's folder on the shared data volume.
 func dataPath(name string) string {
-	return os.Getenv("SERF_DATA") + "/" + name
+	return container.DataFolder() + "/" + name
 }
 
 // prepareReadiness removes a marker that a crash left behind, and creates the folder for HAProxy's sockets.
@@ -49,7 +52,4 @@ func markStopping() {
 	_ = os.Remove(dataPath(markerName))
 }
 
-func isReady() bool {
-	_, err := os.Stat(dataPath(markerName))
-	return err == nil
-}
+func isReady() bool { return disk.Exists(dataPath(markerName)) }

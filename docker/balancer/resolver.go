@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
+
+	"serf-member/internal/wait"
 )
 
 const (
@@ -97,7 +99,7 @@ func (r *resolver) lookUp(host string) {
 	delete(r.pending, host)
 	if isAnswered && !slices.Equal(found, r.answers[host]) {
 		r.answers[host] = found
-		notify(r.changed)
+		wait.Notify(r.changed)
 	}
 }
 
@@ -121,12 +123,4 @@ func queryDNS(nameserver, host string) (addresses []netip.Addr, isAnswered bool)
 	}
 	slices.SortFunc(addresses, netip.Addr.Compare)
 	return addresses, true
-}
-
-// notify never blocks: one pending value is enough.
-func notify(changed chan<- struct{}) {
-	select {
-	case changed <- struct{}{}:
-	default:
-	}
 }

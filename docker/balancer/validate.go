@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"regexp"
 	"strings"
+
+	"serf-member/internal/proc"
 )
 
 // A refusal is why HAProxy does not accept a configuration.
@@ -24,7 +26,7 @@ type refusedLine struct {
 }
 
 // checkConfig validates the content of a configuration file, and changes nothing.
-func checkConfig(children *processes, content string) (*refusal, error) {
+func checkConfig(content string) (*refusal, error) {
 	cfg, err := parseConfig([]byte(content))
 	if err != nil {
 		return nil, err
@@ -38,11 +40,11 @@ func checkConfig(children *processes, content string) (*refusal, error) {
 	if err != nil {
 		return nil, err
 	}
-	return validate(children, text)
+	return validate(text)
 }
 
 // validate returns nil if HAProxy accepts the text.
-func validate(children *processes, text string) (*refusal, error) {
+func validate(text string) (*refusal, error) {
 	file, err := os.CreateTemp(runFolder, "check")
 	if err != nil {
 		return nil, err
@@ -59,13 +61,13 @@ func validate(children *processes, text string) (*refusal, error) {
 	defer messages.Close()
 	command := exec.Command("haproxy", "-c", "-f", file.Name())
 	command.Stderr = output
-	check, err := children.start(command)
+	check, err := proc.Start(command)
 	output.Close()
 	if err != nil {
 		return nil, err
 	}
 	printed, err := io.ReadAll(messages)
-	code := <-check.exited
+	code := check.Wait()
 	if err != nil || code == 0 {
 		return nil, err
 	}

@@ -169,7 +169,7 @@ func TestATaskIsNamedAndTaggedBySwarm(t *testing.T) {
 	seed := startSeed(t)
 	task := newMember(t, "web.2.abc", seed)
 	delete(task.config, "rpc_auth")
-	task.config["keyring_file"] = taskFolder + "/keyring"
+	task.config["keyring_file"] = container.TaskFolder + "/keyring"
 	task.deploy()
 	task.write(container.ConfigFolder+"/rpc.json", toJSON(object{"rpc_auth": rpcToken}), 0o444)
 	expect.Equal(t, "without SERF_TASK", task.run("task", "seed", "192.0.2.0/24", "1").code, 2)
@@ -180,7 +180,7 @@ func TestATaskIsNamedAndTaggedBySwarm(t *testing.T) {
 	task.launch(container.LinkFolder+"/task", "seed", "192.0.2.0/24", "1", "-tag", "more=1")
 	seed.awaitTags(task, object{"role": "test", "host": "node-1", "task": "abc", "slot": "2", "more": "1"})
 	expect.Text(t, seed.succeed("serf", "members"), containerAddress+":7946")
-	if task.has("/run/serf/keyring") || task.has("/var/lib/serf/snapshot") || !task.has(taskFolder+"/data/snapshot") {
+	if task.has("/run/serf/keyring") || task.has("/var/lib/serf/snapshot") || !task.has(container.TaskFolder+"/data/snapshot") {
 		t.Error("the task writes outside its only writable folder")
 	}
 	task.write(container.TokenPath, "wrong", 0o444)

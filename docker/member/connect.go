@@ -2,7 +2,6 @@ package main
 
 import (
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -10,11 +9,13 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/exit"
+	"serf-member/internal/logs"
+	"serf-member/internal/wait"
 )
 
 const connectTimeout = 5 * time.Second
@@ -27,35 +28,19 @@ func connect(arguments []string) int {
 	}
 	connection, err := net.DialTimeout("tcp", arguments[0], connectTimeout)
 	if err != nil {
-		fmt.Println("tunnel: failed:", connectionError(err))
+		fmt.Println("tunnel: failed:", strings.Replace(logs.CauseOf(err), "i/o timeout", "connection timed out", 1))
 		return 1
 	}
 	fmt.Println("tunnel: connected")
-	closed := make(chan struct{})
-	forward := func(to io.Writer, from io.Reader) {
+	forward := func(to io.Writer, from io.Reader) <-chan struct{} {
 		// The wrappers keep io.Copy from using splice, which locks a pipe while it waits for the socket.
-		io.Copy(struct{ io.Writer }{to}, struct{ io.Reader }{from})
-		closed <- struct{}{}
+		return wait.Start(func() { io.Copy(struct{ io.Writer }{to}, struct{ io.Reader }{from}) })
 	}
-	go forward(connection, os.Stdin)
-	go forward(os.Stdout, connection)
-	<-closed
+	select {
+	case <-forward(connection, os.Stdin):
+	case <-forward(os.Stdout, connection):
+	}
 	return 0
-}
-
-// connectionError returns the reason without the address.
-func connectionError(err error) string {
-	var number syscall.Errno
-	var lookup *net.DNSError
-	switch {
-	case errors.As(err, &number):
-		return number.Error()
-	case errors.As(err, &lookup):
-		return lookup.Err
-	case os.IsTimeout(err):
-		return "connection timed out"
-	}
-	return err.Error()
 }
 
 // connectToAgent is connect for the RPC of this container's agent. It first prints each file at or directly in the given
@@ -73,11 +58,11 @@ func connectToAgent(paths []string) int {
 			return nil
 		})
 	}
-	token, err := os.ReadFile(container.TokenPath)
+	token, err := disk.ReadWord(container.TokenPath)
 	if err != nil {
 		fmt.Println("tunnel: failed:", err)
 		return 1
 	}
-	fmt.Println("token", strings.TrimSpace(string(token)))
+	fmt.Println("token", token)
 	return connect([]string{container.RPCAddress()})
 }

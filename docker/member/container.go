@@ -36,10 +36,10 @@ func runAgent(arguments []string) int {
 		return runWithWorkload(serfAgent, command, signals, reloads)
 	}
 	if err := startMetrics(serfAgent); err != nil {
-		return exit.Failure(err)
+		return exit.Of(err)
 	}
 	if err := serfAgent.Start(os.Stdout); err != nil {
-		return exit.Failure(err)
+		return exit.Of(err)
 	}
 	go serfAgent.ReloadOn(reloads)
 	go serfAgent.StayInCluster()

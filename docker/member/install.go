@@ -26,10 +26,7 @@ func install([]string) int {
 		steps = append(steps, link("handle"), link("agent"), link("task"), addUser(), eachHandlerFile(makeReadable))
 		steps = append(steps, os.MkdirAll("/tmp", 0o777), os.Chmod("/tmp", 0o777|os.ModeSticky))
 	}
-	if err := errors.Join(append(steps, edition.Install())...); err != nil {
-		return exit.Failure(err)
-	}
-	return 0
+	return exit.Of(errors.Join(append(steps, edition.Install())...))
 }
 
 func installWorkload(program string) error {

@@ -54,7 +54,7 @@ func TestMain(m *testing.M) {
 	switch os.Getenv(stageVariable) {
 	case "probe":
 		if err := prepareSandbox(); err != nil {
-			os.Exit(exit.Failure(err))
+			os.Exit(exit.Of(err))
 		}
 		return
 	case "sandbox":
@@ -87,10 +87,7 @@ func exitOn(exitSignal os.Signal) {
 func runInSandbox() int {
 	command := sandboxCommand("sandbox", os.Args[1:]...)
 	command.Stdout, command.Stderr = os.Stdout, os.Stderr
-	if err := command.Run(); err != nil {
-		return exit.Failure(err)
-	}
-	return 0
+	return exit.Of(command.Run())
 }
 
 // sandboxCommand runs the test binary as the agents' user. As the first process of its namespace, it leaves no other behind.

@@ -13,15 +13,13 @@ import (
 // runSerf is Serf's command line, with the RPC token of this container's agent. It is for users, handlers and workloads.
 func runSerf(arguments []string) int {
 	serfrpc.UseToken()
-	return exit.Failure(syscall.Exec(container.SerfPath, append([]string{"serf"}, arguments...), os.Environ()))
+	return exit.Of(syscall.Exec(container.SerfPath, append([]string{"serf"}, arguments...), os.Environ()))
 }
 
 // reportResponsive is the health check of a Swarm's seed: it succeeds if the agent answers.
 func reportResponsive([]string) int {
-	if _, err := serfrpc.Local().Stats(); err != nil {
-		return exit.Failure(err)
-	}
-	return 0
+	_, err := serfrpc.Local().Stats()
+	return exit.Of(err)
 }
 
 // reportJoined is the health check of the other Swarm tasks: it succeeds if the agent knows another member.
@@ -30,8 +28,5 @@ func reportJoined([]string) int {
 	if err == nil && len(members) < 2 {
 		err = errors.New("the agent knows no other member")
 	}
-	if err != nil {
-		return exit.Failure(err)
-	}
-	return 0
+	return exit.Of(err)
 }

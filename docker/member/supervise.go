@@ -29,23 +29,23 @@ func runWithWorkload(serfAgent *agent.Agent, command []string, signals chan os.S
 	debug.SetGCPercent(25)
 	program, err := workload.Load()
 	if err != nil {
-		return exit.Failure(err)
+		return exit.Of(err)
 	}
 	log, err := logs.Share()
 	if err != nil {
-		return exit.Failure(err)
+		return exit.Of(err)
 	}
 	defer log.Close()
 	group.LinkCount(serfAgent.File)
 	if err := serfAgent.StartBesideWorkload(log.Agent, program.Port, program.HasReadyTag()); err != nil {
-		return exit.Failure(err)
+		return exit.Of(err)
 	}
 	if _, isRunning := serfAgent.AwaitTags(); !isRunning {
 		return serfAgent.Code
 	}
 	// Serf has read its keys by now. A deployment would take those of an isolated agent for drift.
 	if err := keyring.Copy(); err != nil {
-		return exit.Failure(err)
+		return exit.Of(err)
 	}
 	go serfAgent.ReloadOn(reloads)
 	return supervise(serfAgent, program, command, log, signals)

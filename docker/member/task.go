@@ -10,9 +10,6 @@ import (
 	"serf-member/internal/exit"
 )
 
-// The only writable folder of a task. Swarm mounts it with its mode only where the image has no folder.
-const taskFolder = "/serf"
-
 // runTask is runAgent for a task of a Swarm service.
 //
 // SERF_TASK has what only Swarm knows: the task's name, its slot, the name of its node, and its ID. It is one variable
@@ -29,17 +26,17 @@ func runTask(arguments []string) int {
 	group, cpus := arguments[0], arguments[2]
 	_, subnet, err := net.ParseCIDR(arguments[1])
 	if err != nil {
-		return exit.Failure(err)
+		return exit.Of(err)
 	}
 	// A task has one more interface, whose addresses repeat on each node.
 	address, err := container.OwnAddress(subnet.Contains)
 	if err != nil {
-		return exit.Failure(fmt.Errorf("%w in %s", err, subnet))
+		return exit.Of(fmt.Errorf("%w in %s", err, subnet))
 	}
 	os.Setenv("GOMAXPROCS", cpus)
-	os.Setenv("SERF_RUN", taskFolder)
-	os.Setenv("SERF_DATA", taskFolder+"/data")
-	os.Setenv("TMPDIR", taskFolder)
+	os.Setenv("SERF_RUN", container.TaskFolder)
+	os.Setenv("SERF_DATA", container.TaskFolder+"/data")
+	os.Setenv("TMPDIR", container.TaskFolder)
 	identity := []string{
 		group + ".json", "-config-file=" + container.ConfigFolder + "/rpc.json", "-node=" + name, "-bind=" + address + ":7946",
 		"-tag", "host=" + node, "-tag", "task=" + id,

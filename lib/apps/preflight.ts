@@ -70,7 +70,7 @@ async function buildErrors(wanted: DesiredApps): Promise<string[]> {
   for (const { name: group, app } of wanted.settings.groups) {
     const build = app?.build;
     if (build === undefined || neededFeature(build) === undefined) continue;
-    if (wanted.recorded.images.has(builtImage(wanted, { group }, build).ref)) continue;
+    if (wanted.recorded.images.has(builtImage(wanted, group, build).ref)) continue;
     await chooseBuilder(engine, build, `groups.${group}.app.build`).catch((error: unknown) => {
       if (!(error instanceof UserError)) throw error;
       errors.push(error.message);
@@ -88,7 +88,7 @@ async function shellErrors(
   if (requestedRollback() !== undefined) return [];
   const apps = wanted.apps.filter(({ app }) => Object.keys(app.secretEnvironment).length > 0);
   const errors = apps.map(async ({ group, app, instances: [first] }) => {
-    const image = app.image ?? builtImage(wanted, { group }, app.build!).ref;
+    const image = app.image ?? builtImage(wanted, group, app.build!).ref;
     const engine = engineNamed(wanted.engines, first!.engine);
     const there = containers.filter(isOn(engine));
     const isMissing = await lacksShell(engine, image, there, wanted.owner.labels);

@@ -1,4 +1,4 @@
-import { hashBuild } from "../docker/images/buildContext.ts";
+import { contextFiles, hashBuild } from "../docker/images/buildContext.ts";
 import { hashFiles, readHandlerFolder } from "../docker/images/handlerFiles.ts";
 import { ownPath } from "../pulumi/packageFolder.ts";
 import { imageName } from "../naming/names.ts";
@@ -12,8 +12,22 @@ export interface ImageChoice {
   readonly swarm?: string;
 }
 
+type BuildArgs = Readonly<Record<string, string>>;
+
 /** The build context of the images. Relative, so that the state contains no path of a particular machine. */
 export const buildContext = ownPath("docker");
+
+/** The folders of the build context that have an image of their own. All other files belong to the Serf image. */
+const programs = ["attributes", "balancer", "proxy", "scheduler"] as const;
+
+type Program = (typeof programs)[number];
+
+/** Hashes only the files of one image, so that an edit of the balancer replaces no other member. */
+export function hashOwnImage(program: Program | undefined, args: BuildArgs): string {
+  const programOf = (file: string) => programs.find((name) => file.startsWith(`${name}/`));
+  const files = contextFiles(buildContext).filter((file) => programOf(file) === program);
+  return hashBuild(buildContext, args, {}, files);
+}
 
 /** Fills in the fallbacks for base images that are not set. */
 export function imageChoice(choice: ImageChoice, fallbacks: FallbackImages): ImageChoice {
@@ -31,12 +45,35 @@ export function imageRef(prefix: string, choice: ImageChoice): string {
   const { handlerFolder } = choice;
   const handlers =
     handlerFolder === undefined ? {} : { handlers: hashFiles(readHandlerFolder(handlerFolder)) };
-  return imageName(prefix, hashBuild(buildContext, { ...buildArgsOf(choice), ...handlers }));
+  return imageName(prefix, hashOwnImage(undefined, { ...buildArgsOf(choice), ...handlers }));
 }
 
 export function serfBuild(prefix: string, choice: ImageChoice) {
   const [image, buildArgs] = [imageRef(prefix, choice), buildArgsOf(choice)];
   return { image, context: buildContext, buildArgs, handlerFolder: choice.handlerFolder };
+}
+
+/**
+ * The build of a program that is compiled on top of the stack's Serf; see docker/compile-serf.sh. Serf's version changes
+ * nothing in the program, and so does not count for the tag.
+ *
+ * @param name the image's name, to which the hash is added.
+ */
+export function programBuild(
+  program: Exclude<Program, "attributes">,
+  name: string,
+  choice: ImageChoice,
+  ownArgs: BuildArgs = {},
+) {
+  const buildArgs = { ...buildArgsOf({ ...choice, runtimeImage: undefined }), ...ownArgs };
+  const hash = hashOwnImage(program, { BUILDER_IMAGE: choice.builderImage ?? "", ...ownArgs });
+  return {
+    image: `${name}-${hash}`,
+    context: buildContext,
+    dockerfile: `${program}/Dockerfile`,
+    buildArgs,
+    isCachedByTag: true,
+  };
 }
 
 export function buildArgsOf({ serfVersion, builderImage, runtimeImage }: ImageChoice) {
@@ -56,7 +93,7 @@ export interface FallbackImages {
 
 /**
  * Recorded with the image, so that an upgrade from an earlier image is recognized. Raise it with the first change of
- * `docker/` after a release. Version 0.6.0 has 5, 0.5.0 has 4, 0.4.0 has 3, 0.3.0 has 2, and earlier ones have none.
+ * its files after a release. Version 0.6.0 has 5, 0.5.0 has 4, 0.4.0 has 3, 0.3.0 has 2, and earlier ones have none.
  */
 export const imageLayout = 6;
 

@@ -72,7 +72,7 @@ async function checkProgram(
   const { build: source } = program;
   if ((source?.secrets ?? source?.ssh) || containsUnknown([program.image, source, program.user]))
     throw new NotChecked(`${setting} needs secrets or SSH keys for its image.`);
-  const built = source && userBuild(source, builtImage(context, { group }, source), {});
+  const built = source && userBuild(source, builtImage(context, group, source), {});
   const image = built?.image ?? program.image!;
   if (built) await build(context, { ...built, setting: `${setting}.build` });
   else await pull(context, image, `${setting}.image`);

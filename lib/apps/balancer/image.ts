@@ -2,34 +2,10 @@
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { hashBuild } from "../../docker/images/buildContext.ts";
 import { ownPath } from "../../pulumi/packageFolder.ts";
-import { imageName } from "../../naming/names.ts";
 import { balancerImageType, type RecordedResource } from "../../naming/resourceTypes.ts";
 
-/** Relative, so that the state contains no path of a particular machine. */
-export const balancerContext = ownPath("docker/balancer");
-
-/** What goes into the image beside the folder. */
-interface BalancerBuildArgs {
-  readonly prefix: string;
-  /** The name of the stack's image on the engine that builds. */
-  readonly serfImage: string;
-  /** Undefined for the images that the Dockerfile pins. */
-  readonly builderImage: string | undefined;
-  readonly haproxyImage: string | undefined;
-}
-
-/** The image's name with the tag, which is known before the build, and its build arguments. */
-export function balancerBuild(args: BalancerBuildArgs) {
-  const { prefix, serfImage, builderImage, haproxyImage } = args;
-  const buildArgs = {
-    SERF_IMAGE: serfImage,
-    ...(builderImage !== undefined && { BUILDER_IMAGE: builderImage }),
-    ...(haproxyImage !== undefined && { HAPROXY_IMAGE: haproxyImage }),
-  };
-  return { ref: imageName(prefix, `balancer-${hashBuild(balancerContext, buildArgs)}`), buildArgs };
-}
+export const balancerFolder = ownPath("docker/balancer");
 
 /** The fallback for the pinned HAProxy image that the last `up` chose; undefined if the stack had no balancer. */
 export function recordedHaproxyFallback(
@@ -43,8 +19,8 @@ export function recordedHaproxyFallback(
  * The label that replaces a port proxy when a version brings another HAProxy or another `port.cfg`. A port proxy uses
  * nothing else of the balancer's image, and its replacement closes the port, so it does not follow that image.
  */
-export function portProxyLabels(context = balancerContext): Record<string, string> {
-  const linesOf = (file: string) => readFileSync(join(context, file), "utf8").split("\n");
+export function portProxyLabels(folder = balancerFolder): Record<string, string> {
+  const linesOf = (file: string) => readFileSync(join(folder, file), "utf8").split("\n");
   const lines = [
     ...linesOf("Dockerfile").filter((line) => line.startsWith("ARG HAPROXY_IMAGE=")),
     ...linesOf("port.cfg").filter((line) => /^\s*[^\s#]/.test(line)),

@@ -12,7 +12,7 @@ import type { Container } from "../../cluster/state/addresses.ts";
 import type { RecordedState } from "../../cluster/state/recorded.ts";
 import { type Engine, engineNamed, type Engines } from "../../docker/engine.ts";
 import { groupLabel } from "../../naming/labels.ts";
-import { joinerName, serviceName } from "../../naming/names.ts";
+import { imageName, joinerName, serviceName } from "../../naming/names.ts";
 import {
   balancerImageType,
   containerType,
@@ -20,7 +20,7 @@ import {
   type RecordedResource,
 } from "../../naming/resourceTypes.ts";
 import { configFolder } from "../../serf/config.ts";
-import { imageChoice, imageRef } from "../../serf/image.ts";
+import { imageChoice, imageRef, programBuild } from "../../serf/image.ts";
 import type { BalancedApp } from "../../settings/apps/balancedApps.ts";
 import { type Balancer, balancerLimits } from "../../settings/apps/balancer.ts";
 import { appNetworks, balancedApps, balancerGroup } from "../../settings/apps/groups.ts";
@@ -32,7 +32,6 @@ import {
   maxStopTimeout,
 } from "../balancer/config.ts";
 import { whyNotReady } from "../balancer/control.ts";
-import { balancerBuild, balancerContext } from "../balancer/image.ts";
 import { balancerPorts, keepTcpPorts, portProxyName } from "../balancer/ports.ts";
 import { sharedHost } from "./services.ts";
 
@@ -93,17 +92,17 @@ export function planBalancer(input: BalancerPlanInput): BalancerPlan | undefined
 
 function planImage(input: BalancerPlanInput, balancer: Balancer): DerivedImage {
   const { settings, names, fallbacks, haproxyFallback } = input;
-  const source = {
-    prefix: names.prefix,
-    serfImage: imageRef(names.prefix, imageChoice(settings, fallbacks)),
-    builderImage: settings.builderImage ?? fallbacks.builderImage,
-    haproxyImage: balancer.image ?? haproxyFallback,
-  };
+  const choice = imageChoice(settings, fallbacks);
+  const haproxyImage = balancer.image ?? haproxyFallback;
+  const source = programBuild("balancer", imageName(names.prefix, "balancer"), choice, {
+    SERF_IMAGE: imageRef(names.prefix, choice),
+    ...(haproxyImage !== undefined && { HAPROXY_IMAGE: haproxyImage }),
+  });
   return {
     id: "balancer-image",
     type: balancerImageType,
-    ...balancerBuild(source),
-    context: balancerContext,
+    ref: source.image,
+    source,
     outputs: { standIn: haproxyFallback },
   };
 }

@@ -3,16 +3,14 @@
  * version.
  */
 import { isDeepStrictEqual } from "node:util";
-import { planBuild, type PlannedBuild } from "../../cluster/builds/builds.ts";
-import type { ImageBuild } from "../../docker/images/build.ts";
-import type { ImageSource } from "../../docker/images/buildContext.ts";
+import { type BuildSource, planBuild, type PlannedBuild } from "../../cluster/builds/builds.ts";
 import { loginFor, type RegistryLogin } from "../../docker/images/logins.ts";
 import type { ImagePullInput } from "../../docker/images/pull.ts";
 import { type Registry, registryOf } from "../../docker/images/registry.ts";
 import type { RunningImage } from "../../docker/images/runningImage.ts";
-import { ownPath } from "../../pulumi/packageFolder.ts";
 import { appLabel, engineLabel, groupLabel } from "../../naming/labels.ts";
-import { perEngineName } from "../../naming/names.ts";
+import { imageName, perEngineName } from "../../naming/names.ts";
+import { imageChoice, programBuild } from "../../serf/image.ts";
 import type { App } from "../../settings/apps/app.ts";
 import { builtImage, userBuild } from "../../cluster/builds/builtImage.ts";
 import type { ResolvedTag, TagLookup } from "../../docker/images/tags.ts";
@@ -64,8 +62,8 @@ export function planAppImage(context: AppContext, source: AppSource): AppImagePl
   const wanted = imageToPull(context, source);
   if (wanted === undefined) {
     const build = app.build!;
-    const image = { ...builtImage(context, source, build), setting: `groups.${group}.app.build` };
-    return { ...planBuiltImage(context, build, image), isVersioned: true };
+    const image = { ...builtImage(context, group, build), setting: `groups.${group}.app.build` };
+    return planBuiltImage(context, userBuild(build, image, context.settings.secrets), true);
   }
   const { ref, image, setting, login } = wanted;
   const { recordedApps, tags, generations } = context;
@@ -115,28 +113,35 @@ function deployedInstance(
   );
 }
 
-/** Plans the image of one of this project's Go programs in `docker`. */
+/** Plans the image of one of this project's Go programs. It has the builder of the Serf image, and so that builder's cache. */
 export function planSupportImage(
   context: AppContext,
   name: string,
-  folder: string,
+  program: "proxy" | "scheduler",
 ): BuiltImagePlan {
-  const builderImage = context.settings.builderImage ?? context.fallbacks.builderImage;
-  const buildArgs = builderImage === undefined ? {} : { BUILDER_IMAGE: builderImage };
-  const source = { context: ownPath(`docker/${folder}`), args: {} };
-  const image = builtImage(context, { group: name, buildArgs }, source);
-  return { ...planBuiltImage(context, source, image), isVersioned: false };
+  const { names, settings, fallbacks } = context;
+  const choice = imageChoice(settings, fallbacks);
+  return planBuiltImage(
+    context,
+    programBuild(program, imageName(names.prefix, name), choice),
+    false,
+  );
 }
 
 function planBuiltImage(
   context: AppContext,
-  source: ImageSource,
-  image: Pick<ImageBuild, "buildArgs" | "setting"> & { readonly ref: string },
-): Omit<BuiltImagePlan, "isVersioned"> {
+  source: BuildSource,
+  isVersioned: boolean,
+): BuiltImagePlan {
   const { settings } = context;
-  const build = planBuild(context, userBuild(source, image, settings.secrets));
   const registry = settings.registry === undefined ? undefined : registryOf(settings);
-  return { kind: "built", ref: image.ref, build, registry };
+  return {
+    kind: "built",
+    ref: source.image,
+    build: planBuild(context, source),
+    registry,
+    isVersioned,
+  };
 }
 
 export interface WantedImage extends Pick<TagLookup, "image" | "setting" | "login" | "followsTag"> {
@@ -163,7 +168,9 @@ export function imageToPull(context: ImageContext, source: AppSource): WantedIma
 
 /** The name with the tag of an app's image. */
 export function imageRefOf(context: ImageContext, source: AppSource): string {
-  return imageToPull(context, source)?.ref ?? builtImage(context, source, source.app.build!).ref;
+  return (
+    imageToPull(context, source)?.ref ?? builtImage(context, source.group, source.app.build!).ref
+  );
 }
 
 /** The name of the resource of an app's pulled image, without the cluster's prefix. */
@@ -181,7 +188,7 @@ function isDeployedAs(
   const named = recorded.filter((other) => other.name === name);
   if (named.length === 0) return false;
   const { image, build } = source.app;
-  const configured = build === undefined ? image : builtImage(context, source, build).ref;
+  const configured = build === undefined ? image : builtImage(context, source.group, build).ref;
   if (name !== configured) return false;
   // The name alone is not enough: a tag can move, and a folder that is built again can yield another image.
   const wanted = reference.split("@").at(-1);

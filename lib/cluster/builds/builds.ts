@@ -10,7 +10,7 @@ export interface BuildSource extends Omit<ImageBuild, "labels"> {
   /** Whether the image must be built by the docker client. Default: the stack's builder is used. */
   readonly needsClient?: boolean;
   /**
-   * Whether a built image is reused after its folder moves or a secret changes, as in Docker's cache. Default: false.
+   * Whether a built image is reused whatever changes beside its tag, such as its folder or a secret. Default: false.
    */
   readonly isCachedByTag?: boolean;
   /** The values of `secrets`, in the same order. Default: none. */

@@ -20,10 +20,7 @@ const hashes = new WeakMap<ImageSource, string>();
  */
 export function builtImage(
   { names, fallbacks: { runtimeImage } }: ImageNaming,
-  {
-    group,
-    buildArgs: explicitArgs,
-  }: { readonly group: string; readonly buildArgs?: ImageSource["args"] },
+  group: string,
   build: ImageSource,
 ): { readonly ref: string; readonly buildArgs: ImageSource["args"] } {
   const { context, args, pull } = build;
@@ -32,7 +29,7 @@ export function builtImage(
     runtimeImage === undefined || pull || hasOwnRuntimeImage(build)
       ? {}
       : { RUNTIME_IMAGE: runtimeImage };
-  const buildArgs = explicitArgs ?? { ...fallbackArgs, ...args };
+  const buildArgs = { ...fallbackArgs, ...args };
   const hash = hashes.get(build) ?? hashBuild(expandHome(context), buildArgs, build);
   hashes.set(build, hash);
   return { ref: imageName(names.prefix, `${group}-${hash}`), buildArgs };

@@ -2,6 +2,7 @@
 import type { Engine } from "../../docker/engine.ts";
 import type { ContainerLimits } from "../../docker/limits.ts";
 import type { PublishedPort } from "../../settings/program/publishedPorts.ts";
+import type { BuildSource } from "../builds/builds.ts";
 import type { AgentContainer } from "../containers/description.ts";
 
 export interface ClusterExtension {
@@ -68,8 +69,7 @@ export interface DerivedImage {
   readonly type: string;
   /** The name with the tag. */
   readonly ref: string;
-  readonly context: string;
-  readonly buildArgs: Readonly<Record<string, string>>;
+  readonly source: BuildSource;
   /** What the next run reads from the state. */
   readonly outputs: Readonly<Record<string, unknown>>;
 }

@@ -44,7 +44,7 @@ export function planWorkloadImage(
   const built = () => {
     const build = workload!.build!;
     const image = {
-      ...builtImage(context, { group: tags.base }, build),
+      ...builtImage(context, tags.base, build),
       setting: `${setting}.build`,
     };
     return { kind: "built", source: userBuild(build, image, settings.secrets) } as const;

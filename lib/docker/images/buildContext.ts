@@ -23,16 +23,21 @@ export interface ImageSource {
   readonly bases?: Readonly<Record<string, string>> | undefined;
 }
 
-/** 12 hexadecimal digits, the same for the same inputs on every machine, wherever the folder is. */
+/**
+ * 12 hexadecimal digits, the same for the same inputs on every machine, wherever the folder is.
+ *
+ * @param files default: all that are sent to the engine.
+ */
 export function hashBuild(
   contextDir: string,
   buildArgs: Readonly<Record<string, string>>,
   { dockerfile, target, bases }: Pick<ImageSource, "dockerfile" | "target" | "bases"> = {},
+  files = contextFiles(contextDir, dockerfile),
 ): string {
   const hash = createHash("sha256");
   // The length before each part keeps, for example, "ab" + "c" different from "a" + "bc".
   const add = (part: string | Buffer) => hash.update(`${part.length}:`).update(part);
-  for (const file of contextFiles(contextDir, dockerfile)) {
+  for (const file of files) {
     const path = join(contextDir, file);
     const stat = lstatSync(path);
     const isLink = stat.isSymbolicLink();

@@ -2,6 +2,8 @@
 import { pinnedImage } from "../../../cli/setup/parts/baseImages.ts";
 import { toolchain } from "../../../cli/setup/toolchain.ts";
 import { clientEngine } from "../../../lib/docker/engine.ts";
+import { buildImage } from "../../../lib/docker/images/build.ts";
+import { defaultSerfVersion, programBuild } from "../../../lib/serf/image.ts";
 
 export async function busyboxImage(): Promise<string> {
   const { env } = await toolchain(clientEngine());
@@ -24,3 +26,18 @@ export const bareImageSteps = [
   "COPY --from=0 /bare /",
   'ENTRYPOINT ["/busybox"]',
 ];
+
+/** Builds the image of one of the project's Go programs, as a default stack does. */
+export async function buildProgram(
+  program: Parameters<typeof programBuild>[0],
+  image: string,
+  args: Readonly<Record<string, string>> = {},
+): Promise<void> {
+  const builderImage = (await toolchain(clientEngine())).env["SERF_BUILDER_IMAGE"];
+  const choice = { serfVersion: defaultSerfVersion, builderImage, runtimeImage: undefined };
+  await buildImage(clientEngine(), {
+    ...programBuild(program, "", choice, args),
+    image,
+    labels: {},
+  });
+}

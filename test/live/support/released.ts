@@ -84,7 +84,7 @@ export async function update(project: Project, commit = releasedFirst): Promise<
 
 /** Makes room for the files of a released image, beside the current balancer, proxy and scheduler. */
 export function removeMemberImage(project: Project): void {
-  for (const name of ["Dockerfile", "workload.Dockerfile", "handlers", "member"])
+  for (const name of ["Dockerfile", "workload.Dockerfile", "compile-serf.sh", "handlers", "member"])
     rmSync(project.path("docker", name), { recursive: true });
 }
 

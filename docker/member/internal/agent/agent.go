@@ -165,12 +165,7 @@ func (a *Agent) Leave() int {
 	wait.ClosesWithin(locked, leaveDelay)
 	code := a.Stop(syscall.SIGTERM)
 	// The event of a running handler counts as handled.
-	ended := make(chan struct{})
-	go func() {
-		events.EndHandlers()
-		close(ended)
-	}()
-	wait.ClosesWithin(ended, handlerGrace)
+	wait.ClosesWithin(wait.Start(func() { events.EndHandlers() }), handlerGrace)
 	return code
 }
 
@@ -251,10 +246,7 @@ func (a *Agent) reload() error {
 // ReloadOn reloads once for each request. It may wait for the agent, so it must not hold up other signals.
 func (a *Agent) ReloadOn(requests <-chan os.Signal) {
 	for range requests {
-		select {
-		case a.Reloaded <- struct{}{}:
-		default:
-		}
+		wait.Notify(a.Reloaded)
 		if err := a.reload(); err != nil {
 			logs.Printf("ERR", "the configuration was not reloaded: %v", err)
 		}

@@ -17,6 +17,7 @@ import (
 	"regexp"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"serf-member/internal/container"
@@ -60,7 +61,7 @@ func (a *Agent) firstEventClock() int {
 // Their agents then drop the other side's past events themselves, which also keeps those from the clients of the RPC.
 func prepareContact(peer string) {
 	// The seed and a deployment may both be joining the peer, and neither must cut the other's wait short.
-	lock, err := disk.OpenLocked(filepath.Join(container.RunFolder(), "contact"), os.O_CREATE)
+	lock, err := disk.Lock(filepath.Join(container.RunFolder(), "contact"), os.O_CREATE, syscall.LOCK_EX)
 	logs.WarnOf(err, "two first contacts may overlap")
 	defer lock.Close()
 	theirs, peerErr := syncWith(peer, gossip.SerfState{})

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"serf-member/internal/container"
@@ -141,8 +142,7 @@ func joinAny(addresses []string, replays bool) error {
 
 // lockJoins keeps all other processes and goroutines of this program from joining. The agent runs one join at a time anyway.
 func lockJoins() (unlock func() error) {
-	lock, err := disk.OpenLocked(filepath.Join(container.RunFolder(), "join"), os.O_CREATE)
+	lock, err := disk.Lock(filepath.Join(container.RunFolder(), "join"), os.O_CREATE, syscall.LOCK_EX)
 	logs.WarnOf(err, "a join may overlap with a leave")
-	// Closing no file does no harm.
 	return lock.Close
 }

@@ -113,7 +113,7 @@ func (w *departureWatch) haveHappened() bool {
 // ReportPeers joins the given peers if necessary, and prints the error for each as JSON, by nameOf: empty if it is a member.
 func ReportPeers(peers []string) int {
 	if _, err := serfrpc.Local().Members(); err != nil {
-		return exit.Failure(err)
+		return exit.Of(err)
 	}
 	report := map[string]string{}
 	var mutex sync.Mutex
@@ -138,18 +138,10 @@ func ReportPeers(peers []string) int {
 			}
 		})
 	}
-	done := make(chan struct{})
-	go func() {
-		attempts.Wait()
-		close(done)
-	}()
-	wait.ClosesWithin(done, peerTimeout)
+	wait.ClosesWithin(wait.Start(attempts.Wait), peerTimeout)
 	mutex.Lock()
 	defer mutex.Unlock()
-	if err := json.NewEncoder(os.Stdout).Encode(report); err != nil {
-		return exit.Failure(err)
-	}
-	return 0
+	return exit.Of(json.NewEncoder(os.Stdout).Encode(report))
 }
 
 // joinPeer does nothing if a live member has the address.

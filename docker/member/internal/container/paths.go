@@ -18,6 +18,8 @@ const (
 	WorkloadFolder = "/var/cache/serf"
 	TokenPath      = ConfigFolder + "/rpc-token"
 	ShellPath      = "/bin/sh"
+	// The only writable folder of a Swarm task. Swarm mounts it with its mode only where the image has no folder.
+	TaskFolder = "/serf"
 	// The user ID and group ID that own the agent's files.
 	AgentID = 7946
 )

@@ -42,13 +42,13 @@ func Exists(path string) bool {
 	return err == nil
 }
 
-// OpenLocked waits until no other process or goroutine has the file open in this way.
-func OpenLocked(path string, flags int) (*os.File, error) {
-	file, err := os.OpenFile(path, os.O_RDWR|flags, 0o600)
+// Lock opens a file or a folder, and locks it as in flock(2) until it is closed. Closing the nil of a failure does no harm.
+func Lock(path string, flags, how int) (*os.File, error) {
+	file, err := os.OpenFile(path, flags, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX); err != nil {
+	if err := syscall.Flock(int(file.Fd()), how); err != nil {
 		file.Close()
 		return nil, &os.PathError{Op: "lock", Path: path, Err: err}
 	}
@@ -74,6 +74,12 @@ func NumberIn(path, prefix string) int64 {
 		}
 	}
 	return 0
+}
+
+// ReadWord returns a file's content without the space around it.
+func ReadWord(path string) (string, error) {
+	content, err := os.ReadFile(path)
+	return strings.TrimSpace(string(content)), err
 }
 
 func ReadJSON(path string, target any) error {

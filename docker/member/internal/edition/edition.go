@@ -17,6 +17,7 @@ import (
 	"serf-member/internal/container"
 	"serf-member/internal/disk"
 	"serf-member/internal/exit"
+	"serf-member/internal/group"
 	"serf-member/internal/logs"
 )
 
@@ -41,8 +42,7 @@ func Follow(file string) {
 	reloads := make(chan os.Signal, 1)
 	signal.Notify(reloads, container.ReloadSignal)
 	os.MkdirAll(container.RunFolder(), 0o700)
-	pointer := filepath.Join(container.ConfigFolder, strings.TrimSuffix(file, ".json")+".edition")
-	report(replaceWithLink(pointerPath(), pointer))
+	report(replaceWithLink(pointerPath(), group.BesideConfig(file, ".edition")))
 	report(Switch())
 	go func() {
 		for range reloads {
@@ -93,7 +93,7 @@ func Remove(names []string) int {
 			err = errors.Join(os.RemoveAll(path), folder.Close())
 		}
 		if err != nil && !errors.Is(err, syscall.EWOULDBLOCK) {
-			return exit.Failure(err)
+			return exit.Of(err)
 		}
 	}
 	return 0
@@ -104,24 +104,14 @@ func Before(command func([]string) int) func([]string) int {
 	return func(arguments []string) int {
 		if declared() != "" {
 			if err := Switch(); err != nil {
-				return exit.Failure(fmt.Errorf("cannot add the scripts of handlerFolder: %w", err))
+				return exit.Of(fmt.Errorf("cannot add the scripts of handlerFolder: %w", err))
 			}
 		}
 		return command(arguments)
 	}
 }
 
-func lock(path string, how int) (*os.File, error) {
-	folder, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	if err := syscall.Flock(int(folder.Fd()), how); err != nil {
-		folder.Close()
-		return nil, err
-	}
-	return folder, nil
-}
+func lock(folder string, how int) (*os.File, error) { return disk.Lock(folder, os.O_RDONLY, how) }
 
 func report(err error) {
 	if err != nil {

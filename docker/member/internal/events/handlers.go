@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 )
 
 // Serf does not tell which events wait for a handler. So each handler locks a file while it runs, and touches it afterwards.
@@ -23,11 +24,7 @@ func handlersPath() string { return filepath.Join(container.RunFolder(), "handle
 
 // lockHandlers returns nil if it cannot.
 func lockHandlers(how int) *os.File {
-	file, err := os.OpenFile(handlersPath(), os.O_CREATE|os.O_RDONLY, 0o600)
-	if err != nil || syscall.Flock(int(file.Fd()), how) != nil {
-		file.Close()
-		return nil
-	}
+	file, _ := disk.Lock(handlersPath(), os.O_CREATE, how)
 	return file
 }
 

@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"syscall"
 	"time"
 
 	"serf-member/internal/container"
@@ -74,7 +75,7 @@ func CreateRecord(position Position) error {
 // updateEventRecord does nothing in a member that has no record.
 func updateEventRecord(update func(*eventRecord)) {
 	const consequence = "handlers may run past events"
-	file, err := disk.OpenLocked(eventRecordPath(), 0)
+	file, err := disk.Lock(eventRecordPath(), os.O_RDWR, syscall.LOCK_EX)
 	if err != nil {
 		logs.WarnOf(disk.UnlessMissing(err), consequence)
 		return

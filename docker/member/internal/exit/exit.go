@@ -21,8 +21,11 @@ func Usage(synopsis string) int {
 	return 2
 }
 
-// Failure prints an error and returns the exit code for it.
-func Failure(err error) int {
+// Of returns the exit code for a command's error, which it prints, or for nil.
+func Of(err error) int {
+	if err == nil {
+		return 0
+	}
 	fmt.Fprintln(os.Stderr, "serf-member:", err)
 	return 1
 }

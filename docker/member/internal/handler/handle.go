@@ -169,6 +169,6 @@ func RunAsShell(arguments []string) int {
 			return Run(strings.Fields(rest))
 		}
 	}
-	exit.Failure(errors.New("this image has no shell"))
+	exit.Of(errors.New("this image has no shell"))
 	return exit.NotRun
 }

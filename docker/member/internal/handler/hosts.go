@@ -30,14 +30,14 @@ func WriteHosts([]string) int {
 	for {
 		members, err := serfrpc.Local().Members()
 		if err != nil {
-			return exit.Failure(err)
+			return exit.Of(err)
 		}
 		text := hostsText(self, members)
 		if current, _ := os.ReadFile(hostsPath()); string(current) == text {
 			return 0
 		}
 		if err := disk.ReplaceFile(hostsPath(), []byte(text), 0o644); err != nil {
-			return exit.Failure(err)
+			return exit.Of(err)
 		}
 	}
 }

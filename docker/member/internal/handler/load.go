@@ -13,7 +13,7 @@ import (
 func PrintLoad([]string) int {
 	content, err := os.ReadFile("/proc/loadavg")
 	if err != nil {
-		return exit.Failure(err)
+		return exit.Of(err)
 	}
 	averages := strings.Join(strings.Fields(string(content))[:3], " ")
 	fmt.Printf("load %s, memory %d of %d MiB\n", averages, memory.Usage()>>20, memory.Limit()>>20)

@@ -12,7 +12,7 @@ import (
 func PruneMembers([]string) int {
 	members, err := serfrpc.Local().Members()
 	if err != nil {
-		return exit.Failure(err)
+		return exit.Of(err)
 	}
 	for _, name := range replacedMembers(members) {
 		// It fails if the announcement takes long to send, but the announcement is sent all the same.

@@ -66,7 +66,7 @@ func WarnOf(err error, consequence string) {
 type Shared struct {
 	WorkloadOut, WorkloadErr, Agent *os.File
 	// Closed when all that was written to the respective pipe is in the log.
-	workloadOutCopied, workloadErrCopied, agentCopied chan struct{}
+	workloadOutCopied, workloadErrCopied, agentCopied <-chan struct{}
 	stdout, stderr                                    *logStream
 }
 
@@ -124,16 +124,9 @@ func (l *Shared) Close() {
 	l.stderr.endLine()
 }
 
-func pipeTo(write func([]byte)) (writer *os.File, copied chan struct{}, err error) {
+func pipeTo(write func([]byte)) (writer *os.File, copied <-chan struct{}, err error) {
 	reader, writer, err := os.Pipe()
-	copied = make(chan struct{})
-	if err == nil {
-		go func() {
-			CopyLines(reader, write)
-			close(copied)
-		}()
-	}
-	return writer, copied, err
+	return writer, wait.Start(func() { CopyLines(reader, write) }), err
 }
 
 // CopyLines passes on whole lines. Only a line of more than maxPieceSize comes in pieces, and the last may have no end.

@@ -83,11 +83,16 @@ func (p *Process) Signal(signal syscall.Signal) {
 	}
 }
 
-// Stop sends a signal, and returns the exit code once the process has exited.
-func (p *Process) Stop(signal syscall.Signal) int {
-	p.Signal(signal)
+// Wait returns the exit code.
+func (p *Process) Wait() int {
 	<-p.Exited
 	return p.Code
+}
+
+// Stop sends a signal, and waits.
+func (p *Process) Stop(signal syscall.Signal) int {
+	p.Signal(signal)
+	return p.Wait()
 }
 
 // EndGroup sends a signal to the group of a process that leads one, and kills what is left of it after the grace.

@@ -5,14 +5,12 @@ package results
 // encrypted with the RPC token, which only the members of one stack share, and anything else gets no reply.
 
 import (
-	"bytes"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"net"
-	"os"
 
 	"serf-member/internal/container"
 	"serf-member/internal/disk"
@@ -86,11 +84,11 @@ func replyTo(packet []byte, member, configPath string) ([]byte, error) {
 }
 
 func stackKey() (cipher.AEAD, error) {
-	token, err := os.ReadFile(container.TokenPath)
+	token, err := disk.ReadWord(container.TokenPath)
 	if err != nil {
 		return nil, err
 	}
-	key := sha256.Sum256(append([]byte("results "), bytes.TrimSpace(token)...))
+	key := sha256.Sum256([]byte("results " + token))
 	// This fails only for a key of another length.
 	block, _ := aes.NewCipher(key[:])
 	return cipher.NewGCMWithRandomNonce(block)

@@ -45,14 +45,14 @@ type Reply struct {
 func Ask([]string) int {
 	key, err := stackKey()
 	if err != nil {
-		return exit.Failure(err)
+		return exit.Of(err)
 	}
 	fmt.Println("tunnel: connected")
 	slots := make(chan struct{}, maxParallel)
 	for requests := json.NewDecoder(os.Stdin); requests.More(); {
 		var request Request
 		if err := requests.Decode(&request); err != nil {
-			return exit.Failure(err)
+			return exit.Of(err)
 		}
 		asked := question{request.Event, Digest(request.Payload), request.From, request.To}
 		replies := make([]Reply, len(request.Members))
@@ -67,7 +67,7 @@ func Ask([]string) int {
 		}
 		all.Wait()
 		if err := json.NewEncoder(os.Stdout).Encode(replies); err != nil {
-			return exit.Failure(err)
+			return exit.Of(err)
 		}
 	}
 	return 0

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/msgpack"
 )
 
@@ -71,7 +72,7 @@ func (c *Client) connect() error {
 	if c.connection != nil {
 		return nil
 	}
-	token, err := readToken(c.TokenPath)
+	token, err := disk.ReadWord(c.TokenPath)
 	if err != nil {
 		return err
 	}
@@ -119,14 +120,9 @@ func (c *Client) disconnect() {
 	}
 }
 
-func readToken(path string) (string, error) {
-	token, err := os.ReadFile(path)
-	return strings.TrimSpace(string(token)), err
-}
-
 // UseToken puts the RPC token into the environment of this process, if its user may read the token.
 func UseToken() {
-	if token, err := readToken(container.TokenPath); err == nil {
+	if token, err := disk.ReadWord(container.TokenPath); err == nil {
 		os.Setenv("SERF_RPC_AUTH", token)
 	}
 }

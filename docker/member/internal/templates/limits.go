@@ -57,15 +57,12 @@ func RunRender([]string) int {
 	os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0)
 	var request render.Request
 	if err := json.NewDecoder(os.Stdin).Decode(&request); err != nil {
-		return exit.Failure(err)
+		return exit.Of(err)
 	}
 	results := make(chan render.Result)
 	go func() { results <- render.Execute(request) }()
 	go func() { results <- render.Result{Error: "it was stopped after using " + awaitLimit()} }()
-	if err := json.NewEncoder(os.Stdout).Encode(<-results); err != nil {
-		return exit.Failure(err)
-	}
-	return 0
+	return exit.Of(json.NewEncoder(os.Stdout).Encode(<-results))
 }
 
 // awaitLimit returns the first limit that this process exceeds.

@@ -96,17 +96,14 @@ func (t *templates) writeReport(files []*renderedFile, agentError error) {
 // Command prints a templateReport, or runs apply.
 func Command(arguments []string) int {
 	if slices.Equal(arguments, []string{"apply"}) {
-		if err := apply(); err != nil {
-			return exit.Failure(err)
-		}
-		return 0
+		return exit.Of(apply())
 	}
 	content, err := os.ReadFile(templateReportPath())
 	if errors.Is(err, fs.ErrNotExist) {
 		content, err = json.Marshal(templateReport{Problems: []templateProblem{}})
 	}
 	if err != nil {
-		return exit.Failure(err)
+		return exit.Of(err)
 	}
 	os.Stdout.Write(content)
 	return 0

@@ -84,13 +84,11 @@ func (t *templates) follow(requests <-chan net.Conn) {
 		var running sync.WaitGroup
 		stop := make(chan struct{})
 		for _, files := range t.batches() {
-			running.Add(1)
-			go func() {
-				defer running.Done()
+			wait.Go(&running, func() {
 				for t.update(files); !wait.ClosesWithin(stop, memberPollInterval); {
 					t.update(files)
 				}
-			}()
+			})
 		}
 		var request net.Conn
 		for isDue := false; !isDue; {

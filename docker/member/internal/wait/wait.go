@@ -1,4 +1,4 @@
-// Package wait has helpers for goroutines, and for channels that are only ever closed.
+// Package wait has helpers for goroutines, and for channels that carry no data.
 package wait
 
 import (
@@ -31,4 +31,22 @@ func Go(group *sync.WaitGroup, work func()) {
 		defer group.Done()
 		work()
 	}()
+}
+
+// Start runs the work in a goroutine, and returns a channel that is closed afterwards.
+func Start(work func()) <-chan struct{} {
+	done := make(chan struct{})
+	go func() {
+		work()
+		close(done)
+	}()
+	return done
+}
+
+// Notify never blocks: one pending value is enough.
+func Notify(changed chan<- struct{}) {
+	select {
+	case changed <- struct{}{}:
+	default:
+	}
 }

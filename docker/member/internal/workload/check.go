@@ -55,7 +55,7 @@ func (s Settings) dialPort(dialer net.Dialer) (*net.TCPConn, Reason) {
 }
 
 // checkPort resets the connection instead of completing the handshake, so that the workload neither logs nor counts it;
-// see checkPort in components/apps/images/proxy/instance.go.
+// see checkPort in docker/proxy/instance.go.
 func (s Settings) checkPort() Reason {
 	connection, failure := s.dialPort(net.Dialer{Control: func(_, _ string, raw syscall.RawConn) error {
 		return raw.Control(func(socket uintptr) { syscall.SetsockoptInt(int(socket), syscall.IPPROTO_TCP, syscall.TCP_QUICKACK, 0) })

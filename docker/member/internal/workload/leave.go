@@ -43,11 +43,7 @@ func runLeaveCommand(path string, arguments []string) (int, error) {
 		return 0, err
 	}
 	defer process.EndGroup(syscall.SIGTERM, leaveGrace)
-	abandoned := make(chan struct{})
-	go func() {
-		io.Copy(io.Discard, os.Stdin)
-		close(abandoned)
-	}()
+	abandoned := wait.Start(func() { io.Copy(io.Discard, os.Stdin) })
 	select {
 	case <-abandoned:
 		return 128 + int(syscall.SIGTERM), nil

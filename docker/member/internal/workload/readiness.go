@@ -128,10 +128,7 @@ func (w *Workload) FollowChecks() {
 		} else {
 			logs.Printf("WARN", "the member is no longer ready: %s", state.reason.Text)
 		}
-		select {
-		case updateTag <- struct{}{}:
-		default:
-		}
+		wait.Notify(updateTag)
 	}
 }
 

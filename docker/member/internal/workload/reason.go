@@ -58,7 +58,7 @@ func recordedReadiness() (reason Reason) {
 func ReportReadiness(arguments []string) int {
 	settings, err := readSettings()
 	if err != nil {
-		return exit.Failure(err)
+		return exit.Of(err)
 	}
 	reason := recordedReadiness()
 	if reason.isNone() && settings.Port != 0 && !settings.HasReadyTag() {

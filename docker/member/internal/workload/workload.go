@@ -171,7 +171,7 @@ func RunWithEnvironment(arguments []string) int {
 	}
 	if container.HasWorkload() {
 		if _, err := Load(); err != nil {
-			return exit.Failure(err)
+			return exit.Of(err)
 		}
 	}
 	path, err := exec.LookPath(arguments[0])
@@ -183,6 +183,6 @@ func RunWithEnvironment(arguments []string) int {
 	} else if err == nil {
 		err = syscall.Exec(path, arguments, os.Environ())
 	}
-	exit.Failure(err)
-	return 127
+	exit.Of(err)
+	return exit.NotRun
 }

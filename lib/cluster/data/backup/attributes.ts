@@ -3,15 +3,13 @@
  * mask, which is often more than before. The program in `docker/attributes` saves and restores them.
  */
 import { once } from "node:events";
-import { join } from "node:path";
 import { filesOfArchive, getArchive } from "../../../docker/archive.ts";
 import type { Engine } from "../../../docker/engine.ts";
 import { buildImage } from "../../../docker/images/build.ts";
-import { hashBuild } from "../../../docker/images/buildContext.ts";
 import { findImage } from "../../../docker/images/pull.ts";
 import { startContainer, awaitExitCode } from "../../../docker/requests.ts";
-import { packageFolder } from "../../../pulumi/packageFolder.ts";
 import { onOneLine, printNote } from "../../../output/printable.ts";
+import { buildContext, hashOwnImage } from "../../../serf/image.ts";
 
 /** Files that have something in common. */
 interface Finding {
@@ -44,13 +42,13 @@ export async function provideAttributesImage(
   engine: Engine,
   chooseBuilder: () => Promise<string | undefined>,
 ): Promise<string> {
-  const context = join(packageFolder, "docker/attributes");
-  const image = `serf-base/attributes:${hashBuild(context, {})}`;
+  const image = `serf-base/attributes:${hashOwnImage("attributes", {})}`;
   if ((await findImage(engine, image)) !== undefined) return image;
   const builder = await chooseBuilder();
   printNote(`Building ${image}, which backups and restores use. That is needed once.`);
   const buildArgs = builder === undefined ? {} : { BUILDER_IMAGE: builder };
-  await buildImage(engine, { context, image, buildArgs, labels: {} });
+  const source = { context: buildContext, dockerfile: "attributes/Dockerfile" };
+  await buildImage(engine, { ...source, image, buildArgs, labels: {} });
   return image;
 }
 

@@ -1,15 +1,13 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
-import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { drain } from "../../../../lib/apps/release/drain.ts";
 import { checkProxyImage, proxyCapability, routeTo } from "../../../../lib/apps/groupProxy.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
-import { buildImage } from "../../../../lib/docker/images/build.ts";
 import { pause, run } from "../../../../lib/system/run.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { docker } from "../../../support/docker.ts";
-import { busyboxImage } from "../../support/baseImages.ts";
+import { buildProgram, busyboxImage } from "../../support/baseImages.ts";
 import { addressesOf, fieldOf } from "../../support/inspect.ts";
 import { serve } from "../../long/apps/scripted.ts";
 
@@ -77,14 +75,7 @@ async function openConnection(host: string) {
 }
 
 beforeAll(async () => {
-  const { SERF_BUILDER_IMAGE: builder } = (await toolchain(clientEngine())).env;
-  const buildArgs = builder === undefined ? {} : { BUILDER_IMAGE: builder };
-  await buildImage(clientEngine(), {
-    image: name,
-    context: "docker/proxy",
-    buildArgs,
-    labels: {},
-  });
+  await buildProgram("proxy", name);
   await removeContainers();
   await docker(["network", "rm", name]).catch(() => undefined);
   await docker(["network", "create", name]);

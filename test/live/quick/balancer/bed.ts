@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { basename, resolve } from "node:path";
+import { basename } from "node:path";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import {
   configFile,
@@ -34,8 +34,7 @@ import {
 import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { docker } from "../../../support/docker.ts";
 import { Agents } from "../../support/agents.ts";
-
-const context = resolve(import.meta.dirname, "../../../../docker/balancer");
+import { buildProgram } from "../../support/baseImages.ts";
 
 /** @throws Error when a balancer cannot have these settings. */
 export function balancerWith(values: Readonly<Record<string, unknown>>): Balancer {
@@ -79,12 +78,12 @@ export class Bed extends Agents {
   override async build(): Promise<void> {
     await super.build();
     const { env } = await toolchain(clientEngine(), { haproxy: true });
+    const haproxy = process.env["SERF_TEST_HAPROXY"] ?? env["SERF_HAPROXY_IMAGE"];
     const args = {
       SERF_IMAGE: this.name,
-      BUILDER_IMAGE: env["SERF_BUILDER_IMAGE"],
-      HAPROXY_IMAGE: process.env["SERF_TEST_HAPROXY"] ?? env["SERF_HAPROXY_IMAGE"],
+      ...(haproxy !== undefined && { HAPROXY_IMAGE: haproxy }),
     };
-    await this.buildImage(this.#image, context, args);
+    await buildProgram("balancer", this.#image, args);
   }
 
   /** Gives the running balancer another configuration, as a deployment does, and returns the way to undo that. */

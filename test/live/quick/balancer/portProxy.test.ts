@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { balancerContext } from "../../../../lib/apps/balancer/image.ts";
+import { balancerFolder } from "../../../../lib/apps/balancer/image.ts";
 import { pause } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { ask } from "../../support/ask.ts";
@@ -62,7 +62,7 @@ beforeEach(async () => {
     BALANCER: "balancer",
     PORT: port,
     BALANCER_CONFIG: balancerConfig,
-    PROXY_CONFIG: readFileSync(join(balancerContext, "port.cfg"), "utf8"),
+    PROXY_CONFIG: readFileSync(join(balancerFolder, "port.cfg"), "utf8"),
   };
   const image = process.env["SERF_TEST_HAPROXY"] ?? (await haproxyImage());
   await docker([

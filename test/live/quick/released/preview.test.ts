@@ -70,20 +70,29 @@ const newImage = [
   "update seed ()",
 ];
 
-const rebuilt = (image: string) => [
-  `replace ${image} (name)`,
+/** The provider builds the images of the proxies and the scheduler, and no longer the docker client. */
+const newSupportImage = (image: string) => [
+  `replace ${image} (build, name, triggers.built)`,
   `replace ${image}-removal (stdin, triggers[0])`,
-  `update ${image}-build (stdin)`,
+  `delete ${image}-build ()`,
 ];
+
+/** The balancer is compiled on top of Serf, in the same build context. */
+const balancerBuild =
+  "build.buildArgs.SERF_SUM, build.buildArgs.SERF_VERSION, build.context, build.dockerfile";
 
 /** The mount that members without a workload get for their handlers. */
 const tmpfs = 'tmpfs["/etc/serf/handlers"]';
 
 /** Without an engine, the volumes of a workload's new container are unknown, and so is the input of its preparation. */
-const newWorkloadImage = (group: string) => rebuilt(`${group}-workload`);
-const newScheduler = [...rebuilt("clock-image"), "replace clock (image)"];
+const newWorkloadImage = (group: string) => [
+  `replace ${group}-workload (name)`,
+  `replace ${group}-workload-removal (stdin, triggers[0])`,
+  `update ${group}-workload-build (stdin)`,
+];
+const newScheduler = [...newSupportImage("clock-image"), "replace clock (image)"];
 const newProxies = [
-  ...rebuilt("group.proxy-image"),
+  ...newSupportImage("group.proxy-image"),
   ...["api", "db", "my_api", "web"].map((name) => `replace ${name}-proxy (image)`),
   "update proxy-check (stdin)",
 ];
@@ -95,14 +104,14 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
   // The balancer, its port proxies and the scheduler get the programs of this version.
   "released-apps": [
     "replace balancer-1 (image, labels[4], labels[5], volumes)",
-    "replace balancer-image (build.context, build.labels, name)",
+    `replace balancer-image (${balancerBuild}, build.labels, name)`,
     "replace balancer-image-removal (stdin, triggers[0])",
     "create storage-private ()",
   ],
   "released-site": [
     "replace balancer-1 (destroyGraceSeconds, image, labels[4], labels[5], stopTimeout, volumes)",
     "replace balancer-2 (destroyGraceSeconds, image, labels[4], labels[5], stopTimeout, volumes)",
-    "replace balancer-image (build.context, build.labels, name)",
+    `replace balancer-image (${balancerBuild}, build.labels, name)`,
     "replace balancer-image-removal (stdin, triggers[0])",
     "create storage-private ()",
     "replace balancer-port-18137 (labels[3])",
@@ -116,11 +125,11 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "create proxy-check ()",
     "replace api-proxy (destroyGraceSeconds, image, mustRun, networksAdvanced, start)",
     "replace balancer-1 (image, labels[4], labels[5], volumes)",
-    `replace balancer-image (${buildDefaults}, name)`,
+    `replace balancer-image (${balancerBuild}, name)`,
     "replace balancer-image-removal (stdin, triggers[0])",
     "create storage-private ()",
     "replace db-proxy (destroyGraceSeconds, image, mustRun, networksAdvanced, start)",
-    ...rebuilt("group.proxy-image"),
+    ...newSupportImage("group.proxy-image"),
     ...newScheduler,
     "replace web-proxy (destroyGraceSeconds, image, mustRun, networksAdvanced, start)",
     "update release (stdin)",
@@ -149,7 +158,7 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     ...["balancer-1"].map(
       (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs}, volumes)`,
     ),
-    "replace balancer-image (build.buildArgs.SERF_IMAGE, name)",
+    `replace balancer-image (build.buildArgs.SERF_IMAGE, ${balancerBuild}, name)`,
     "replace balancer-image-removal (stdin, triggers[0])",
     "create storage-private ()",
     "update release (stdin)",
@@ -179,7 +188,7 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     ...["balancer-1", "balancer-2"].map(
       (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs}, volumes)`,
     ),
-    "replace balancer-image (build.buildArgs.SERF_IMAGE, name)",
+    `replace balancer-image (build.buildArgs.SERF_IMAGE, ${balancerBuild}, name)`,
     "replace balancer-image-removal (stdin, triggers[0])",
     "create storage-private ()",
     "update host (stdin)",
@@ -212,13 +221,14 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
   "released-site-050": [
     ...newImage,
     ...newProxies,
+    ...newScheduler,
     ...["seed", "api-1", "db-1", "report-1", "web-1"].map(
       (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs})`,
     ),
     ...["balancer-1", "balancer-2"].map(
       (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs}, volumes)`,
     ),
-    "replace balancer-image (build.buildArgs.SERF_IMAGE, name)",
+    `replace balancer-image (build.buildArgs.SERF_IMAGE, ${balancerBuild}, name)`,
     "replace balancer-image-removal (stdin, triggers[0])",
     "create storage-private ()",
     "update host (stdin)",
@@ -251,13 +261,15 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
   // The app and the job with an env file stay.
   "released-site-060": [
     ...newImage,
+    ...newProxies,
+    ...newScheduler,
     ...["seed", "api-1", "db-1", "report-1", "web-1"].map(
       (member) => `replace ${member} (image, labels[4], labels[5])`,
     ),
     ...["balancer-1", "balancer-2"].map(
       (member) => `replace ${member} (image, labels[4], labels[5], volumes)`,
     ),
-    "replace balancer-image (build.buildArgs.SERF_IMAGE, name)",
+    `replace balancer-image (build.buildArgs.SERF_IMAGE, ${balancerBuild}, name)`,
     "replace balancer-image-removal (stdin, triggers[0])",
     "create storage-private ()",
     "update host (stdin)",
@@ -309,6 +321,6 @@ test.concurrent.for(recordedStacks)("%s changes only as listed", async (stack, {
   expect(review).toContain("the upgrade replaces every member once");
   expect(review).not.toContain("The handler");
   if (!stack.includes("site")) return;
-  expect(review.includes("The proxy of web is replaced")).toBe(stack !== "released-site-060");
-  expect(review.includes("The job scheduler is replaced")).toBe(!/-0[56]0$/.test(stack));
+  expect(review).toContain("The proxy of web is replaced");
+  expect(review).toContain("The job scheduler is replaced");
 });

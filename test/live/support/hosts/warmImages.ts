@@ -3,7 +3,7 @@
  * the project's Go programs from nothing, which takes many minutes.
  */
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { goPrograms } from "../../../../cli/development/goPrograms.ts";
 import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
@@ -48,16 +48,14 @@ async function buildWarmBuilder(image: string, context: string): Promise<void> {
   });
   const dockerfile = readFileSync("docker/Dockerfile", "utf8");
   const steps = [dockerfile.slice(0, dockerfile.indexOf("COPY member"))];
-  for (const program of goPrograms()) {
-    const name = basename(program);
-    const filter = (path: string) => !path.endsWith("_test.go");
-    cpSync(program, join(context, name), { recursive: true, filter });
-    // With `-trimpath`, as in the programs' Dockerfiles, the cache does not depend on the folder.
-    steps.push(
-      `COPY ${name} /warm/${name}`,
-      `RUN cd /warm/${name} && go build -trimpath -o /dev/null .`,
-    );
-  }
+  cpSync("docker", context, { recursive: true });
+  // With `-trimpath`, as in the programs' Dockerfiles, the cache does not depend on the folder.
+  steps.push(
+    "COPY . /warm/docker",
+    ...goPrograms().map(
+      (program) => `RUN cd /warm/${program} && go build -trimpath -o /dev/null .`,
+    ),
+  );
   writeFileSync(join(context, "Dockerfile"), steps.join("\n"));
   await buildImage(clientEngine(), { image, context, buildArgs, labels: {} });
 }

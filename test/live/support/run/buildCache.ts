@@ -1,11 +1,8 @@
-import { basename } from "node:path";
-import { goPrograms } from "../../../../cli/development/goPrograms.ts";
 import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
-import { buildImage } from "../../../../lib/docker/images/build.ts";
-import { hashBuild } from "../../../../lib/docker/images/buildContext.ts";
+import { buildImage, type ImageBuild } from "../../../../lib/docker/images/build.ts";
 import { imageNames } from "../../../../lib/docker/images/fallbackImages.ts";
-import { buildArgsOf, defaultSerfVersion } from "../../../../lib/serf/image.ts";
+import { defaultSerfVersion, programBuild, serfBuild } from "../../../../lib/serf/image.ts";
 import { docker } from "../../../support/docker.ts";
 
 /** The images stay on the engine, and tell the next run that it has nothing to build. */
@@ -19,28 +16,27 @@ export async function fillBuildCache(images: "member" | "all"): Promise<void> {
   const engine = clientEngine();
   const { env } = await toolchain(engine, { haproxy: images === "all" });
   const haproxyImage = env["SERF_HAPROXY_IMAGE"];
-  const memberArgs = buildArgsOf({
+  const choice = {
     serfVersion: defaultSerfVersion,
     builderImage: env["SERF_BUILDER_IMAGE"],
     runtimeImage: env["SERF_RUNTIME_IMAGE"],
-  });
-  const baseArgs = {
-    ...memberArgs,
-    ...(haproxyImage !== undefined && { HAPROXY_IMAGE: haproxyImage }),
   };
   const present = (await imageNames(engine)).filter((name) => name.startsWith(`${repository}:`));
-  const provide = async (context: string, buildArgs: Readonly<Record<string, string>>) => {
-    const image = `${repository}:${basename(context)}-${hashBuild(context, buildArgs)}`;
-    if (!present.includes(image))
-      await buildImage(engine, { image, context, buildArgs, labels: {} });
-    return image;
+  const provide = async (build: Omit<ImageBuild, "labels">) => {
+    if (!present.includes(build.image)) await buildImage(engine, { ...build, labels: {} });
+    return build.image;
   };
-  const serf = await provide("docker", memberArgs);
+  const serf = await provide(serfBuild(repository, choice));
   if (images === "member") return;
-  const contexts = goPrograms().filter((folder) => folder !== "docker/member");
-  const others = await Promise.all(
-    contexts.map((context) => provide(context, { ...baseArgs, SERF_IMAGE: serf })),
-  );
+  const balancerArgs = {
+    SERF_IMAGE: serf,
+    ...(haproxyImage !== undefined && { HAPROXY_IMAGE: haproxyImage }),
+  };
+  const others = await Promise.all([
+    provide(programBuild("balancer", `${repository}:balancer`, choice, balancerArgs)),
+    provide(programBuild("proxy", `${repository}:proxy`, choice)),
+    provide(programBuild("scheduler", `${repository}:scheduler`, choice)),
+  ]);
   const outdated = present.filter((image) => image !== serf && !others.includes(image));
   if (outdated.length > 0) await docker(["image", "rm", "--force", ...outdated]);
 }

@@ -1,6 +1,8 @@
+import type * as pulumi from "@pulumi/pulumi";
 import { expect, test, vi } from "vitest";
-import { labelsIn, ofType, stateOf, told, types } from "../../support/mocks.ts";
-import { deploy } from "../../support/program.ts";
+import { MemberImage } from "../../../../components/cluster/memberImage.ts";
+import { labelsIn, ofType, stateOf, types } from "../../support/mocks.ts";
+import { deploy, deployWatched } from "../../support/program.ts";
 
 /** Rolls an app back from its second version to the first. */
 async function rollBack(group: string, others: object = {}) {
@@ -27,7 +29,9 @@ test("the job scheduler keeps its own image when a group named clock is rolled b
   const images = ofType(declared, types.image);
   expect(images["clock-app"]!.inputs["name"]).toBe("site@sha256:1");
   expect(images["clock-image"]!.inputs["name"]).not.toBe("site@sha256:1");
-  expect(told(declared, "clock-image-build")["context"]).toBe("docker/scheduler");
+  expect(images["clock-image"]!.inputs["build"]).toMatchObject({
+    dockerfile: "scheduler/Dockerfile",
+  });
 });
 
 test("an app whose image is that of the previous version stays declared as it is in a rollback", async () => {
@@ -81,4 +85,23 @@ test("a built app stays declared as it is in a rollback only if its tag still na
   expect(await nameAfterRollbackTo("site@sha256:b")).toBe(name);
   expect(await nameAfterRollbackTo("sha256:1")).toBe("sha256:1");
   expect(await nameAfterRollbackTo("site@sha256:a")).toBe("site@sha256:a");
+});
+
+test("the project's own images have the builder of the Serf image, and wait for it", async () => {
+  const groups = JSON.stringify({
+    web: { count: 1, app: { image: "site", port: 80 } },
+    nightly: { count: 1, app: { image: "report", schedule: "0 3 * * *" } },
+  });
+  const waiting: string[] = [];
+  const spy: pulumi.ResourceTransformation = ({ name, opts }) => {
+    const isImage = (resource: unknown) => resource?.constructor.name === MemberImage.name;
+    if ([opts.dependsOn].flat().some(isImage)) waiting.push(name);
+    return undefined;
+  };
+  const declared = await deployWatched(spy, { config: { groups, balancer: '{"port": 8080}' } });
+  for (const name of ["image", "balancer-image", "group.proxy-image", "clock-image"])
+    expect(ofType(declared, types.image)[name]!.inputs["build"], name).toMatchObject({
+      context: "docker",
+    });
+  expect(waiting).toEqual(expect.arrayContaining(["balancer-image", "proxies", "clock"]));
 });

@@ -2,12 +2,12 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { balancerContext, portProxyLabels } from "../../../../../lib/apps/balancer/image.ts";
+import { balancerFolder, portProxyLabels } from "../../../../../lib/apps/balancer/image.ts";
 
 function labelsAfterEdit(file: string, from: string, to: string) {
   const context = mkdtempSync(join(tmpdir(), "balancer-"));
   onTestFinished(() => rmSync(context, { recursive: true }));
-  cpSync(balancerContext, context, { recursive: true });
+  cpSync(balancerFolder, context, { recursive: true });
   const text = readFileSync(join(context, file), "utf8");
   expect(text).toContain(from);
   writeFileSync(join(context, file), text.replace(from, to));

@@ -18,5 +18,5 @@ test.each([
   writeFileSync(join(context, "Dockerfile.prod"), `${line}\nFROM scratch\n`);
   const naming = { names: namesOf("serf", "dev"), fallbacks: { runtimeImage: "fallback" } };
   const build = { context, dockerfile: "Dockerfile.prod", args: {} };
-  expect(builtImage(naming, { group: "web" }, build).buildArgs["RUNTIME_IMAGE"]).toBe(expected);
+  expect(builtImage(naming, "web", build).buildArgs["RUNTIME_IMAGE"]).toBe(expected);
 });
