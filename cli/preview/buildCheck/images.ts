@@ -23,6 +23,8 @@ import type { Labels } from "../../../lib/naming/labels.ts";
 import { containsUnknown } from "../../../lib/naming/resourceTypes.ts";
 import { imageChoice, serfBuild } from "../../../lib/serf/image.ts";
 import type { AppGroup } from "../../../lib/settings/apps/groups.ts";
+import { handlersOf } from "../../../lib/settings/groups.ts";
+import { isBuiltIn } from "../../../lib/settings/handlers.ts";
 import type { Program } from "../../../lib/settings/program/program.ts";
 import type { Settings } from "../../../lib/settings/types.ts";
 
@@ -35,11 +37,19 @@ export interface CheckContext extends ImageNaming {
 /** The image needs something that a deployment may have, but this machine does not. */
 export class NotChecked extends Error {}
 
+/** Compiling Serf takes most of a check's time, and proves nothing about an image that is as this project ships it. */
+export function needsSerfImage(settings: Settings, { name, image, workload }: AppGroup): boolean {
+  const { builderImage, runtimeImage } = { ...settings, ...image };
+  const hasOwnHandlers = !handlersOf(settings, name).every(isBuiltIn);
+  return hasOwnHandlers || (workload ?? builderImage ?? runtimeImage) !== undefined;
+}
+
 export async function checkGroup(context: CheckContext, group: AppGroup): Promise<void> {
   const { engine, settings, labels, names, fallbacks } = context;
   const { name, app, workload } = group;
   const serf = serfBuild(names.prefix, imageChoice({ ...settings, ...group.image }, fallbacks));
-  if ((await findImage(engine, serf.image)) === undefined) await build(context, serf);
+  if (needsSerfImage(settings, group) && (await findImage(engine, serf.image)) === undefined)
+    await build(context, serf);
   const handlers = handlerCheckOf(context, [name], name);
   if (workload === undefined) {
     if (handlers) await checkHandlers(engine, { ...handlers, image: serf.image });

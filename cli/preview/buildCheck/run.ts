@@ -8,7 +8,7 @@ import { labelsOf } from "../../../lib/naming/labels.ts";
 import { imageName, namesOf, project } from "../../../lib/naming/names.ts";
 import { unknownString } from "../../../lib/naming/resourceTypes.ts";
 import { markdownReport } from "../../../lib/review/markdown.ts";
-import { balancerGroup } from "../../../lib/settings/apps/groups.ts";
+import { type AppGroup, balancerGroup } from "../../../lib/settings/apps/groups.ts";
 import type { Settings } from "../../../lib/settings/types.ts";
 import {
   imageConfig,
@@ -21,7 +21,7 @@ import { parseStack } from "../../import/importedStack.ts";
 import { interruptible } from "../../stack/interruptible.ts";
 import { reviewWriter } from "../preview.ts";
 import { replacedImages } from "../../stack/engineOfStack.ts";
-import { type CheckContext, checkGroup, NotChecked } from "./images.ts";
+import { type CheckContext, checkGroup, needsSerfImage, NotChecked } from "./images.ts";
 
 /** @returns the exit code. */
 export async function runBuildCheck(stack: string, markdown: string | undefined): Promise<number> {
@@ -57,8 +57,11 @@ function readWithoutSecrets(stack: string): Settings {
 
 async function contextOf(settings: Settings): Promise<CheckContext> {
   const engine = clientEngine();
+  const needsGo = groupsOf(settings).some((group) => needsSerfImage(settings, group));
   const { env } = await dockerTools(engine, {
-    replaced: replacedImages((key) => settings[key] !== undefined),
+    replaced: replacedImages(
+      (key) => settings[key] !== undefined || (key === "builderImage" && !needsGo),
+    ),
   });
   process.env["PATH"] = env["PATH"];
   const fallbacks = {
@@ -76,15 +79,18 @@ async function contextOf(settings: Settings): Promise<CheckContext> {
   };
 }
 
+function groupsOf({ groups }: Settings): AppGroup[] {
+  const seed = { name: "seed", count: 1, tags: {}, image: {}, on: {} };
+  return [seed, ...groups].filter(({ name, count }) => count > 0 && name !== balancerGroup);
+}
+
 /** By group. */
 async function findProblems(
   context: CheckContext,
   signal: AbortSignal,
 ): Promise<Map<string, Error>> {
   const problems = new Map<string, Error>();
-  const seed = { name: "seed", count: 1, tags: {}, image: {}, on: {} };
-  for (const group of [seed, ...context.settings.groups]) {
-    if (group.count === 0 || group.name === balancerGroup) continue;
+  for (const group of groupsOf(context.settings)) {
     print(`Checking ${group.name}`);
     await checkGroup(context, group).catch((error: unknown) =>
       problems.set(group.name, error as Error),

@@ -5,6 +5,7 @@ import { checkGroup, NotChecked } from "../../../../../cli/preview/buildCheck/im
 import { findStartErrors } from "../../../../../lib/cluster/containers/startCheck.ts";
 import { checkHandlers } from "../../../../../lib/cluster/imageChecks/handlerCheck.ts";
 import { checkTemplates } from "../../../../../lib/cluster/templates/check.ts";
+import { buildMemberImage } from "../../../../../lib/cluster/workloads/build.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
 import { FakeEngine, startable } from "../../../support/fakeEngine.ts";
@@ -29,14 +30,15 @@ const failures = {
   templates: () => vi.mocked(checkTemplates).mockRejectedValue(new Error("it fails")),
 };
 
-function check(kind: keyof typeof kinds): Promise<void> {
+const ownHandler = { handlerFolder: "examples/etcd", handlers: { "start-etcd": "user" } };
+
+function check(kind: keyof typeof kinds, others: object = ownHandler): Promise<void> {
   const engine = new FakeEngine();
   engine.addImage(image, startable);
   const settings = parseStack("check", {
     settings: {
       groups: { web: { count: 1, ...kinds[kind] } },
-      handlerFolder: "examples/etcd",
-      handlers: { "start-etcd": "user" },
+      ...others,
     },
     secrets: new Map(),
   });
@@ -66,4 +68,18 @@ test.for([
   const error = await check(kind).catch((caught: unknown) => caught);
   expect(error).toMatchObject({ message: "it fails" });
   expect(error).not.toBeInstanceOf(NotChecked);
+});
+
+test.for([
+  ["joiner", {}, false],
+  ["app", {}, false],
+  ["app", ownHandler, true],
+  ["joiner", { runtimeImage: "alpine" }, true],
+  ["joiner", { builderImage: "mirror/golang" }, true],
+  ["workload", {}, true],
+] as const)("for a %s with %j, Serf is compiled: %s", async ([kind, others, isCompiled]) => {
+  vi.mocked(buildMemberImage).mockClear();
+  await check(kind, others);
+  const builds = vi.mocked(buildMemberImage).mock.calls;
+  expect(builds.some(([, { buildArgs }]) => "SERF_VERSION" in buildArgs)).toBe(isCompiled);
 });
