@@ -145,3 +145,13 @@ func TestAMissingOrCutFileOfAttributesIsAnError(t *testing.T) {
 	writeRecords(t, root, `{"path":"`)
 	expectReport(t, runIn(t, root, "restore"), report{Error: "unexpected EOF"})
 }
+
+func TestAFileCountsOnceForAllItsAttributes(t *testing.T) {
+	var found finding
+	for _, name := range []string{"a", "a", "b", "b", "b", "c"} {
+		found.add(volumesFolder + "/" + name)
+	}
+	if found.Count != 3 || found.First != "a" {
+		t.Errorf("got %+v", found)
+	}
+}

@@ -131,7 +131,7 @@ func TestOneBadStatusIsTolerated(t *testing.T) {
 	for index, step := range []struct {
 		status  int32
 		isReady bool
-	}{{503, false}, {302, true}, {500, true}, {200, true}, {400, true}, {400, false}, {200, true}} {
+	}{{503, false}, {302, true}, {500, true}, {200, true}, {400, true}, {400, false}, {200, true}, {500, true}, {500, false}} {
 		status.Store(step.status)
 		if checked.refresh("web", allOnLoopback); checked.isReady != step.isReady {
 			t.Fatalf("after step %d, %v, isReady is %v", index, step, checked.isReady)

@@ -55,14 +55,17 @@ func startAgent(retries int) {
 	_ = agent.Start()
 }
 
-// serve counts failures in a row, as Docker does. It runs until the container stops, since the app adopts this process and
-// may never reap it.
+// serve runs until the container stops, since the app adopts this process and may never reap it.
 func serve(retries int) {
 	receiver, receiverErr := net.FileConn(os.NewFile(3, "results"))
 	listener, listenerErr := net.FileListener(os.NewFile(4, "answers"))
-	if receiverErr != nil || listenerErr != nil {
-		return
+	if receiverErr == nil && listenerErr == nil {
+		follow(receiver, listener, retries)
 	}
+}
+
+// follow counts failures in a row, as Docker does. Each read has one result.
+func follow(receiver io.Reader, listener net.Listener, retries int) {
 	var failures atomic.Int64
 	go answer(listener, func() bool { return failures.Load() < int64(retries) })
 	for result := make([]byte, len("false")); ; {

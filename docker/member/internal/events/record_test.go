@@ -30,3 +30,12 @@ func TestAnOlderStackIsALeapAhead(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheEventsThatSerfCanReplayStayUnsettled(t *testing.T) {
+	position := Position{Clock: 1000, Settled: 10, Handled: map[string]int{"old": 487, "recent": 488}}
+	position.settle(0)
+	expect.Equal(t, "after 512 events", fmt.Sprint(position.Settled, position.Handled), "488 map[recent:488]")
+	position.settle(900)
+	position.settle(800)
+	expect.Equal(t, "after a late call", fmt.Sprint(position.Settled, position.Handled), "900 map[]")
+}

@@ -59,4 +59,7 @@ func TestAnEndlessLineTakesLimitedMemory(t *testing.T) {
 	expect.Equal(t, "the held bytes", len(stream.held), maxHeldSize)
 	stream.endLine()
 	expect.Text(t, log.String()[maxHeldSize:], "16 bytes of this log were dropped")
+	log.Reset()
+	stream.Write([]byte("later\n"))
+	expect.Equal(t, "the next line", log.String(), "later\n")
 }

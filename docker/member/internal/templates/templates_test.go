@@ -5,8 +5,10 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"serf-member/internal/expect"
+	"serf-member/internal/group"
 )
 
 func TestAFileIsWrittenThroughItsLinks(t *testing.T) {
@@ -39,4 +41,26 @@ func TestMembersAreOrderedByNumber(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestThePauseBeforeARetryGrowsUntilTheFileIsAccepted(t *testing.T) {
+	file := &renderedFile{wanted: &group.Template{Target: filepath.Join(t.TempDir(), "file")}}
+	for range 2 {
+		for _, seconds := range []time.Duration{1, 2, 4, 8, 10, 10} {
+			file.fail(templateProblem{})
+			expect.Equal(t, "the pause", file.pause, seconds*time.Second)
+		}
+		file.accept(file.wanted)
+	}
+}
+
+func TestAReportNamesFiveLeftOutMembers(t *testing.T) {
+	file := &renderedFile{wanted: &group.Template{}, leftOut: map[string]string{}}
+	const five = "a (x), b (x), c (x), d (x), e (x)"
+	for _, name := range "abcde" {
+		file.leftOut[string(name)] = "x"
+	}
+	expect.Equal(t, "five members", file.problems()[0].Reason, five)
+	file.leftOut["f"], file.leftOut["g"] = "x", "x"
+	expect.Equal(t, "seven members", file.problems()[0].Reason, five+", and 2 more")
 }
