@@ -35,15 +35,12 @@ export interface RestartedInstance {
 export async function restartedInstances(
   containers: readonly FoundContainer[],
 ): Promise<RestartedInstance[]> {
-  const found = await queryContainers(
-    runningInstances(containers),
-    async ({ id, labels, engine }) => {
-      const state = await instanceState(engine, id);
-      const isLooping = state.restarts > 0 && isCrashLooping(state, await engineTime(engine));
-      return { member: labels[memberLabel]!, restarts: state.restarts, isCrashLooping: isLooping };
-    },
-  );
-  return found.filter(({ restarts }) => restarts > 0);
+  return await queryContainers(runningInstances(containers), async ({ id, labels, engine }) => {
+    const state = await instanceState(engine, id);
+    if (state.restarts === 0) return undefined;
+    const isLooping = isCrashLooping(state, await engineTime(engine));
+    return { member: labels[memberLabel]!, restarts: state.restarts, isCrashLooping: isLooping };
+  });
 }
 
 /** An instance that fails its health command. */
@@ -59,20 +56,16 @@ export interface UnhealthyInstance {
 export async function unhealthyInstances(
   containers: readonly FoundContainer[],
 ): Promise<UnhealthyInstance[]> {
-  const found = await queryContainers(
-    runningInstances(containers),
-    async ({ id, labels, engine }) => {
-      const { isReportedUnhealthy, healthCommand } = await instanceState(engine, id);
-      if (!isReportedUnhealthy) return [];
-      const { checks } = await latestRecord(readRecord(undefined), containers);
-      const check = checks?.[labels[groupLabel]!];
-      const failure = (await runHealthCommand(engine, id, healthCommand, check?.path))?.what;
-      if (failure === undefined) return [];
-      const getsRequests = Boolean(check) && !healthCommand!.hasAgent;
-      return [{ member: labels[memberLabel]!, failure, ...(getsRequests && { getsRequests }) }];
-    },
-  );
-  return found.flat();
+  return await queryContainers(runningInstances(containers), async ({ id, labels, engine }) => {
+    const { isReportedUnhealthy, healthCommand } = await instanceState(engine, id);
+    if (!isReportedUnhealthy) return undefined;
+    const { checks } = await latestRecord(readRecord(undefined), containers);
+    const check = checks?.[labels[groupLabel]!];
+    const failure = (await runHealthCommand(engine, id, healthCommand, check?.path))?.what;
+    if (failure === undefined) return undefined;
+    const getsRequests = Boolean(check) && !healthCommand!.hasAgent;
+    return { member: labels[memberLabel]!, failure, ...(getsRequests && { getsRequests }) };
+  });
 }
 
 /** The workloads that have exited, fail their checks, or have only just started. */
@@ -82,11 +75,10 @@ export async function unreadyWorkloads(
   const members = agentsAmong(containers).filter(hasWorkload);
   const restarting = members.filter(({ state }) => state === "restarting");
   const running = members.filter(({ isRunning, state }) => isRunning && state !== "restarting");
-  const found = await queryContainers([...restarting, ...running], async (container) => {
+  return await queryContainers([...restarting, ...running], async (container) => {
     const failure = await readWorkload(container).then(failureOf, () => "cannot be checked");
-    return failure === undefined ? [] : [{ member: container.name, failure }];
+    return failure === undefined ? undefined : { member: container.name, failure };
   });
-  return found.flat();
 }
 
 /** The exits come first: in a crash loop, the reason is only the step that the latest start has reached. */
@@ -109,11 +101,10 @@ export async function unboundContainers(
   containers: readonly FoundContainer[],
 ): Promise<UnboundContainer[]> {
   const exited = containers.filter(({ state }) => state === "exited");
-  const found = await queryContainers(exited, async (container) => {
+  return await queryContainers(exited, async (container) => {
     const address = await missingAddressOf(container);
-    return address === undefined ? [] : [{ name: container.name, address }];
+    return address === undefined ? undefined : { name: container.name, address };
   });
-  return found.flat();
 }
 
 function runningInstances(containers: readonly FoundContainer[]): FoundContainer[] {
@@ -125,15 +116,13 @@ function runningInstances(containers: readonly FoundContainer[]): FoundContainer
   );
 }
 
-/**
- * Queries each container. Skips containers that do not respond or that an `up` removes meanwhile.
- */
+/** Queries each container. Skips those that have no result, that do not respond, or that an `up` removes meanwhile. */
 export async function queryContainers<T>(
   containers: readonly FoundContainer[],
-  query: (container: FoundContainer) => Promise<T>,
+  query: (container: FoundContainer) => Promise<T | undefined>,
 ): Promise<T[]> {
   const results = await Promise.allSettled(containers.map(query));
-  return results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
+  return results.flatMap((result) => (result.status === "fulfilled" ? (result.value ?? []) : []));
 }
 
 /** What the balancers report together. */
