@@ -2,7 +2,6 @@
 // signals only the shell that it has started.
 //
 // This file and its imports must run on Node.js 18 or newer, before any package is installed.
-import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -93,26 +92,6 @@ function chooseNode() {
   process.exit(1);
 }
 
-/**
- * Exits early if NODE_OPTIONS would break the project's commands, each with a different error. The Node.js that runs
- * them may differ from the user's.
- *
- * @param {string} node
- */
-function checkNodeOptions(node) {
-  const { NODE_OPTIONS: options } = process.env;
-  if (!options) return;
-  const check = 'if (!process.features.typescript) throw new Error("TypeScript is turned off")';
-  const { status, stderr } = spawnSync(node, ["--eval", check], { encoding: "utf8" });
-  if (status === 0) return;
-  const [, reason = stderr.trim()] = /(?:Error|node): (.+)$/m.exec(stderr) ?? [];
-  console.error(
-    `error: NODE_OPTIONS is ${JSON.stringify(options)}, with which ${node} does not run this project: ${reason}. ` +
-      "Unset NODE_OPTIONS, or take that option out of it.",
-  );
-  process.exit(1);
-}
-
 /** The cache is in node_modules, whose owner could not run `npm ci` again if `sudo` had left files there. */
 function compileCacheOptions() {
   if (process.getuid && process.getuid() !== statSync(modules).uid) return [];
@@ -158,7 +137,6 @@ if (!isInstalled()) {
   }).catch(exitWithError);
 }
 const node = chooseNode();
-checkNodeOptions(node);
 // The program's children, above all Pulumi, must find the same Node.js.
 const PATH = [dirname(node), process.env["PATH"]].join(delimiter);
 process.exitCode = await foreground(node, [...compileCacheOptions(), ...typedArguments()], {

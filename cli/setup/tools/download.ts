@@ -1,11 +1,8 @@
 import { hash } from "node:crypto";
-import { createWriteStream } from "node:fs";
-import { readFile, rm, mkdir } from "node:fs/promises";
+import { mkdir, rm, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { text } from "node:stream/consumers";
-import { pipeline } from "node:stream/promises";
 import { UserError } from "../../../lib/system/errors.ts";
-import { poll, retry } from "../../../lib/system/poll.ts";
+import { retry } from "../../../lib/system/poll.ts";
 import { run } from "../../../lib/system/run.ts";
 import { installExecutables } from "./cache.ts";
 import { during } from "./progress.ts";
@@ -22,62 +19,33 @@ export class Unreachable extends Error {
  */
 const defaultTimeouts = { answer: 5_000, silence: 20_000, pause: 1_000 };
 
-const maxAttempts = 3;
-
 /** A failure that another attempt may not have. */
 class TransientFailure extends Error {}
 
+/** The server has begun to send the file, and so is no reason for a fallback. */
+class BrokenOff extends TransientFailure {}
+
 export async function fetchText(url: string, timeouts = defaultTimeouts): Promise<string> {
-  const chunks = await startDownload(url, timeouts);
-  return await text(chunks).catch((error: unknown) => {
-    throw new Unreachable(`${url}: ${reasonOf(error)}`, { cause: error });
-  });
+  return (await fetchContent(url, timeouts)).toString();
 }
 
-/**
- * Downloads a file and verifies it by SHA-256 or SHA-1, depending on the checksum's length.
- *
- * @throws Unreachable when the server does not answer or does not have the file.
- * @throws UserError when the transfer breaks off three times or the file is not the expected one.
- */
+/** Downloads a file as {@link fetchContent} does, and verifies it by SHA-256 or SHA-1, depending on the checksum's length. */
 export async function download(
   url: string,
   file: string,
   checksum: string,
   timeouts = defaultTimeouts,
 ): Promise<void> {
-  /** Returns the error with which the download has broken off. */
-  const transfer = async () => {
-    const chunks = await startDownload(url, timeouts);
-    try {
-      await pipeline(chunks, createWriteStream(file));
-      return undefined;
-    } catch (error) {
-      await rm(file, { force: true });
-      return error as NodeJS.ErrnoException;
-    }
-  };
-  const error = await poll(transfer, {
-    // Retrying does not help when the disk is full.
-    until: (error) => error === undefined || ["open", "write"].includes(error.syscall ?? ""),
-    attempts: maxAttempts,
-    interval: 0,
-  });
-  if (error !== undefined) {
-    throw new UserError(
-      `The download of ${url} broke off (${reasonOf(error)}). Run the command again.`,
-      { cause: error },
-    );
-  }
+  const content = await fetchContent(url, timeouts);
   const algorithm = checksum.length === 40 ? "SHA-1" : "SHA-256";
-  const actual = hash(algorithm, await readFile(file));
+  const actual = hash(algorithm, content);
   if (actual !== checksum) {
-    await rm(file, { force: true });
     throw new UserError(
       `${url} has the ${algorithm} checksum ${actual}, expected ${checksum}. It was not used. ` +
         "A proxy may have changed it; try again from another network.",
     );
   }
+  await writeFile(file, content);
 }
 
 /**
@@ -93,22 +61,26 @@ export function checksumIn(list: string, url: string): string {
 }
 
 /**
- * Starts a download and returns its chunks as they arrive.
+ * Makes three attempts if the server is slow or overloaded, or if the transfer breaks off.
  *
- * @throws Unreachable, after several attempts if the server is slow or overloaded.
- * @throws UserError if its certificate is not trusted. A fallback would hide that, and fail in the same way later.
+ * @throws Unreachable if the server does not answer or does not have the file.
+ * @throws UserError if the transfer breaks off, or the certificate is not trusted. A fallback would only hide that.
  */
-async function startDownload(url: string, timeouts: typeof defaultTimeouts) {
+async function fetchContent(url: string, timeouts: typeof defaultTimeouts): Promise<Buffer> {
   let attempt = 0;
   const start = () => request(url, timeouts.answer * 2 ** attempt++, timeouts.silence);
   try {
     return await retry(start, {
       isTransient: (error) =>
         error instanceof TransientFailure || transientCodes.includes(codeOf(error)),
-      attempts: maxAttempts,
+      attempts: 3,
       interval: (attempt) => attempt * timeouts.pause,
     });
   } catch (error) {
+    if (error instanceof BrokenOff)
+      throw new UserError(
+        `The download of ${url} broke off (${error.message}). Run the command again.`,
+      );
     if (/CERT|UNABLE_TO_VERIFY/.test(codeOf(error))) {
       throw new UserError(
         `The certificate of ${new URL(url).host} is not trusted (${reasonOf(error)}). If your network inspects TLS, set ` +
@@ -131,15 +103,12 @@ async function request(url: string, answer: number, silence: number) {
       transfer.abort(new TransientFailure(`no answer for ${milliseconds / 1000} s`));
     }, milliseconds);
   const timer = abortAfter(answer);
-  try {
-    const { ok, status, body } = await fetch(url, { signal: transfer.signal });
-    if (ok) return readChunks(body!, abortAfter(silence));
-    await body?.cancel();
-    const isTransient = status >= 500 || status === 408 || status === 429;
-    throw new (isTransient ? TransientFailure : Error)(`the server answers ${status}`);
-  } finally {
-    clearTimeout(timer);
-  }
+  const response = fetch(url, { signal: transfer.signal });
+  const { ok, status, body } = await response.finally(() => clearTimeout(timer));
+  if (ok) return await readBody(body!, abortAfter(silence));
+  await body?.cancel();
+  const isTransient = status >= 500 || status === 408 || status === 429;
+  throw new (isTransient ? TransientFailure : Error)(`the server answers ${status}`);
 }
 
 /** The code of the error that `fetch` has wrapped; empty if there is none. */
@@ -149,12 +118,16 @@ function codeOf(error: unknown): string {
 }
 
 /** @param timer restarts with each chunk. */
-async function* readChunks(body: ReadableStream<Uint8Array>, timer: NodeJS.Timeout) {
+async function readBody(body: ReadableStream<Uint8Array>, timer: NodeJS.Timeout): Promise<Buffer> {
+  const chunks = [];
   try {
     for await (const chunk of body) {
       timer.refresh();
-      yield chunk;
+      chunks.push(chunk);
     }
+    return Buffer.concat(chunks);
+  } catch (error) {
+    throw new BrokenOff(reasonOf(error));
   } finally {
     clearTimeout(timer);
   }

@@ -115,14 +115,6 @@ test.each([
   expect(JSON.parse(output)).toEqual(expected);
 });
 
-test("a NODE_OPTIONS that breaks the programs is refused by its name", () => {
-  const refused = () => start({ NODE_OPTIONS: "--no-experimental-strip-types" });
-  expect(refused).toThrow(
-    /error: NODE_OPTIONS is "--no-experimental-strip-types", with which \S+ does not run .*: TypeScript is turned off/,
-  );
-  expect(start({ NODE_OPTIONS: "--max-old-space-size=4096" })).toBe("it runs\n");
-});
-
 test.each([
   ["win32", "but this is Node.js for Windows; install Node.js inside WSL2"],
   ["freebsd", "but this is freebsd."],
