@@ -15,13 +15,13 @@ import { isAppImage, namesFromLabels } from "../../naming/names.ts";
 import { query } from "../api.ts";
 import { buildEnvironmentFor, type Engine } from "../engine.ts";
 import { listContainers, listImages } from "../inventory.ts";
-import { requestIfExists, requestIgnoringGone } from "../requests.ts";
+import { requestIfExists } from "../requests.ts";
 import { engineArchitecture, execFormatError } from "./architecture.ts";
 import type { ImageSource } from "./buildContext.ts";
 import { writeHandlerFolder } from "./handlerFiles.ts";
 import { expandHome } from "../../system/localFiles.ts";
 import { type Builder, chooseBuilder, dockerfileOf, sshSource } from "./builder.ts";
-import { removeKeptTags } from "./keptTags.ts";
+import { removeKeptTags, removeTag } from "./keptTags.ts";
 import { isPinned } from "./pinned.ts";
 
 export interface ImageBuild extends Omit<ImageSource, "args"> {
@@ -173,23 +173,10 @@ export async function removeImage(
   if (!isStackEmpty && isAppImage(prefix, image)) return;
   if (isStackEmpty) await removeKeptTags(engine, labels);
   // An image that a container still uses is kept.
-  for (const name of unusedNames(image, names, isStackEmpty)) await remove(engine, name, labels);
+  for (const name of unusedNames(image, names, isStackEmpty)) await removeTag(engine, name);
   // An image that was pushed still has its digest when its last name is gone.
   const untagged = (await listImages(engine, labels)).filter(({ names }) => names.length === 0);
-  for (const { id } of untagged) await remove(engine, id, labels);
-}
-
-/** @param reference a name, or the ID of an image without one. */
-async function remove(engine: Engine, reference: string, labels: Labels): Promise<void> {
-  try {
-    await requestIgnoringGone(engine, { method: "DELETE", path: `/images/${reference}` });
-  } catch (error) {
-    // A concurrent removal in the same destroy may have been faster, which the engine reports in several ways.
-    const remaining = (await listImages(engine, labels)).flatMap(({ id, names }) =>
-      names.length > 0 ? names : id,
-    );
-    if (remaining.includes(reference)) throw error;
-  }
+  for (const { id } of untagged) await removeTag(engine, id);
 }
 
 /** The names of the stack's images to remove. `isStackEmpty`: the stack has no containers left. */

@@ -15,7 +15,7 @@ import {
   withoutFrontend,
 } from "./dockerfile.ts";
 import { findImage, repositoryOf } from "./pull.ts";
-import { registryDigest } from "./registry.ts";
+import { queryRegistry } from "./registry.ts";
 
 export interface Builder {
   /** The docker client's executable. */
@@ -82,7 +82,7 @@ async function chooseFrontend(
   // A third-party frontend has no fallback.
   if (frontend === undefined || repositoryOf(frontend.split("@")[0]!) !== "docker/dockerfile")
     return {};
-  if ((await findImage(engine, frontend)) ?? (await registryDigest(engine, frontend))) {
+  if ((await findImage(engine, frontend)) ?? (await queryRegistry(engine, frontend)).digest) {
     return declaredFrontend === undefined ? { frontend } : {};
   }
   if (!isEngineTooOld) return { dockerfile: withoutFrontend(text) };

@@ -42,11 +42,7 @@ export async function addKeptTags(
     const image = await findImage(engine, id);
     if (image === undefined) continue;
     if (!isDeletedWhenUntagged(image) && !(await isUnlisted(engine, image))) continue;
-    const [repo, tag] = nameFor(labels, id).split(":");
-    await engine.client.request({
-      method: "POST",
-      path: `/images/${id}/tag?${query({ repo, tag })}`,
-    });
+    await addTag(engine, id, nameFor(labels, id));
   }
 }
 
@@ -57,15 +53,29 @@ export async function removeKeptTags(
   needed: readonly string[] = [],
 ): Promise<void> {
   const neededTags = needed.map((id) => nameFor(labels, id));
-  const stackTags = (await imageNames(engine)).filter((name) =>
-    name.startsWith(namePrefix(labels)),
-  );
-  for (const name of stackTags.filter((name) => !neededTags.includes(name))) {
-    await requestIgnoringGone(engine, { method: "DELETE", path: `/images/${name}` }).catch(
-      async (error: unknown) => {
-        // A concurrent removal in the same destroy may have deleted the tag already.
-        if ((await imageNames(engine)).includes(name)) throw error;
-      },
+  for (const name of await imageNames(engine)) {
+    if (name.startsWith(namePrefix(labels)) && !neededTags.includes(name))
+      await removeTag(engine, name);
+  }
+}
+
+export async function addTag(engine: Engine, id: string, name: string): Promise<void> {
+  const [repo, tag] = name.split(":");
+  await engine.client.request({
+    method: "POST",
+    path: `/images/${id}/tag?${query({ repo, tag })}`,
+  });
+}
+
+/** @param reference a name, or the ID of an image without one. */
+export async function removeTag(engine: Engine, reference: string): Promise<void> {
+  try {
+    await requestIgnoringGone(engine, { method: "DELETE", path: `/images/${reference}` });
+  } catch (error) {
+    // A concurrent removal in the same destroy may have been faster, which the engine reports in several ways.
+    const remaining = (await listImages(engine, {})).flatMap(({ id, names }) =>
+      names.length > 0 ? names : id,
     );
+    if (remaining.includes(reference)) throw error;
   }
 }

@@ -4,11 +4,10 @@
  */
 import { type Labels, ofAnyState, stateLabel } from "../../naming/labels.ts";
 import { imageName, namesFromLabels } from "../../naming/names.ts";
-import { query } from "../api.ts";
 import type { Engine } from "../engine.ts";
 import type { FoundImage } from "../found.ts";
 import { findContainers, listImages } from "../inventory.ts";
-import { requestIgnoringGone } from "../requests.ts";
+import { addTag, removeTag } from "./keptTags.ts";
 
 type Group = Partial<Record<"app" | "workload", { readonly image?: string | undefined }>>;
 
@@ -43,15 +42,13 @@ export async function pinNamedImages(
     // A tag of the user's keeps an image anyway.
     const references = own.length === image.names.length ? [image.id, ...own] : own;
     if (references.some((reference) => named.includes(reference))) {
-      const [repo, tag] = pin.split(":");
-      const path = `/images/${image.id}/tag?${query({ repo, tag })}`;
-      if (!isPinned(image, labels)) await engine.client.request({ method: "POST", path });
+      if (!isPinned(image, labels)) await addTag(engine, image.id, pin);
     } else if (
       mayUnpin &&
       isPinned(image, labels) &&
       image.labels[stateLabel] === labels[stateLabel]
     ) {
-      await requestIgnoringGone(engine, { method: "DELETE", path: `/images/${pin}` });
+      await removeTag(engine, pin);
     }
   }
 }

@@ -39,11 +39,6 @@ export async function queryRegistry(
   }
 }
 
-/** Undefined if the registry does not have the image, refuses the login or cannot be reached. */
-export async function registryDigest(engine: Engine, image: string): Promise<string | undefined> {
-  return (await queryRegistry(engine, image)).digest;
-}
-
 /** The registry from which the nodes of a Swarm pull the image, given validated settings. */
 export function registryOf(settings: {
   readonly registry: string | undefined;

@@ -144,10 +144,9 @@ export function recordedImage(outputs: Readonly<Record<string, unknown>>): Recor
  * @param current the result of `currentImage`; undefined if it is not known.
  */
 export function pullTriggers(
-  previous: RecordedImage | undefined,
+  previous: RecordedImage,
   current: CurrentImage | undefined,
 ): readonly string[] {
-  if (previous === undefined) return [];
   const isSame = current === undefined || [previous.digest, previous.id].includes(current.id);
   if (isSame) return previous.triggers;
   const triggers = [current.id, ...(current.isPulled ? [pulledMark] : [])];

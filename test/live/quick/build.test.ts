@@ -5,7 +5,7 @@ import { afterAll, beforeEach, expect, test } from "vitest";
 import { buildKitClient } from "../../../lib/docker/client.ts";
 import { clientEngine } from "../../../lib/docker/engine.ts";
 import { buildImage, type ImageBuild, secretVariable } from "../../../lib/docker/images/build.ts";
-import { registryDigest } from "../../../lib/docker/images/registry.ts";
+import { queryRegistry } from "../../../lib/docker/images/registry.ts";
 import { docker } from "../../support/docker.ts";
 import { busyboxImage } from "../support/baseImages.ts";
 import { skipFor } from "../support/describeUnless.ts";
@@ -66,7 +66,7 @@ test("an SSH key is offered by an agent", async () => {
 test("a heredoc builds, unless the engine neither supports it nor can fetch a parser", async () => {
   const isPossible =
     (await clientEngine().client.apiVersion()) > 41 ||
-    (await registryDigest(clientEngine(), "docker/dockerfile:1"));
+    (await queryRegistry(clientEngine(), "docker/dockerfile:1")).digest;
   const outcome = await build("COPY --chmod=755 <<END /result\n#!/bin/sh\necho here\nEND").catch(
     String,
   );

@@ -51,7 +51,6 @@ test("the volumes of a container are known by their folders", () => {
 test("Pulumi looks an image up again when its tag points to another image", () => {
   const pulled = recordedImage({ imageId: "sha256:01", repoDigest: "nginx@sha256:aa" });
   const named = (id: string, isPulled = false) => ({ id, isPulled });
-  expect(pullTriggers(undefined, named("sha256:aa"))).toEqual([]);
   for (const same of [undefined, named("sha256:aa"), named("sha256:01")]) {
     expect(pullTriggers(pulled, same)).toEqual([]);
   }
