@@ -58,7 +58,13 @@ export default {
     only("lib", ["lib"]),
     only("cli", ["cli", "lib"]),
     only("cli/setup", ["cli/setup", "lib/docker", ...plumbing]),
-    only("test/bench", ["test/bench", "test/support", "lib", "cli/setup"]),
+    only("test/bench", [
+      "test/bench",
+      "test/support",
+      "test/live/support/hosts",
+      "lib",
+      "cli/setup",
+    ]),
     only("github", ["github", "lib"]),
     // Policies state what must hold by themselves, so they do not know how the program describes it.
     only("policy", ["policy", "lib/naming", "lib/cluster/neighbourTable", ...plumbing]),

@@ -15,6 +15,7 @@ import { limit } from "./contenders/limit.ts";
 import { ours } from "./contenders/ours.ts";
 import { plainPulumi } from "./contenders/plainPulumi.ts";
 import { terraform } from "./contenders/terraform.ts";
+import { measureFirstUp } from "./firstUp/measure.ts";
 import { onCleanEngine } from "./measure/cleanEngine.ts";
 import { best, tryParallelisms } from "./measure/parallelism.ts";
 import { measureRounds } from "./measure/rounds.ts";
@@ -51,6 +52,10 @@ await main(async () => {
     throw new UserError(
       `The bench measures this machine's engine, but ${chosen!.source} names another one.`,
     );
+  }
+  if (options.isFirstUp) {
+    await measureFirstUp(options.scenarios, options.rounds);
+    return 0;
   }
   await interruptible(async () => {
     await claimEntries(clientEngine(), "bench", neighbours);

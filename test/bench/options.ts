@@ -1,12 +1,15 @@
 import { parseArgs } from "node:util";
 import { profiles } from "../../lib/serf/start.ts";
 import { UserError } from "../../lib/system/errors.ts";
+import { scenarios } from "./firstUp/scenarios.ts";
 import { contenderNames } from "./support/result.ts";
 
 /** The most joiners that fit into the bench's subnet. */
 const mostJoiners = 220;
 
 const options = {
+  "first-up": { type: "boolean", default: false },
+  scenario: { type: "string", multiple: true },
   large: { type: "boolean", default: false },
   rounds: { type: "string", default: "3" },
   only: { type: "string" },
@@ -28,13 +31,17 @@ export const takesValue = Object.fromEntries(
  * @throws UserError for an invalid argument, with what is allowed.
  */
 export function parseOptions(args: readonly string[]) {
-  const { large, rounds, only, contender, out, parallelism, profile, render } = valuesIn(args);
+  const values = valuesIn(args);
+  const { large, rounds, only, contender, out, parallelism, profile, render, scenario } = values;
+  const allScenarios = Object.keys(scenarios);
   const usual = [3, 20, 100, ...(large ? [200] : [])];
   return {
     sizes: only?.split(",").map((text) => count("only", text, mostJoiners)) ?? usual,
     rounds: count("rounds", rounds, 100),
     contenders:
       contender?.map((text) => oneOf("contender", text, contenderNames)) ?? contenderNames,
+    isFirstUp: values["first-up"],
+    scenarios: scenario?.map((text) => oneOf("scenario", text, allScenarios)) ?? allScenarios,
     out,
     profile: oneOf("profile", profile, profiles),
     parallelism: parallelism === undefined ? undefined : count("parallelism", parallelism, 64),
@@ -48,7 +55,7 @@ function valuesIn(args: readonly string[]) {
   } catch (error) {
     throw new UserError(
       `${(error as Error).message.replace(/\.?$/, ".")} The options are --large, --rounds R, ` +
-        "--only N,N…, --contender NAME, --out DIR, --parallelism P, --profile P and --render FILE.",
+        "--only N,N…, --contender NAME, --out DIR, --parallelism P, --profile P, --render FILE, --first-up and --scenario NAME.",
     );
   }
 }

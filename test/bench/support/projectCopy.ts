@@ -20,9 +20,9 @@ export const folderPrefix = "serf-bench-";
  *
  * @param env the toolchain's environment. Variables that only the npm scripts set are removed.
  */
-export async function copyProject(env: NodeJS.ProcessEnv): Promise<ProjectCopy> {
+export async function copyProject(env: NodeJS.ProcessEnv, parent = tmpdir()): Promise<ProjectCopy> {
   const root = resolve(import.meta.dirname, "../../..");
-  const dir = join(await mkdtemp(join(tmpdir(), folderPrefix)), "project");
+  const dir = join(await mkdtemp(join(parent, folderPrefix)), "project");
   const parts = ["cli", "components", "docker", "lib", "programs"];
   const files = ["index.ts", "package.json", "package-lock.json", "Pulumi.yaml"];
   for (const name of [...parts, ...files]) {
