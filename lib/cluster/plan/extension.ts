@@ -1,8 +1,8 @@
 /** The interface through which a layer, such as the apps, extends the cluster without the cluster depending on it. */
 import type { Engine } from "../../docker/engine.ts";
 import type { ContainerLimits } from "../../docker/limits.ts";
+import type { programBuild } from "../../serf/image.ts";
 import type { PublishedPort } from "../../settings/program/publishedPorts.ts";
-import type { BuildSource } from "../builds/builds.ts";
 import type { AgentContainer } from "../containers/description.ts";
 
 export interface ClusterExtension {
@@ -69,7 +69,7 @@ export interface DerivedImage {
   readonly type: string;
   /** The name with the tag. */
   readonly ref: string;
-  readonly source: BuildSource;
+  readonly source: ReturnType<typeof programBuild>;
   /** What the next run reads from the state. */
   readonly outputs: Readonly<Record<string, unknown>>;
 }
