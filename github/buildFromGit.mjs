@@ -8,7 +8,9 @@ import { join } from "node:path";
 
 const installed = "node_modules/serf-cluster";
 
-if (!existsSync(join(installed, "dist"))) {
+if (!existsSync(join(import.meta.dirname, "..", "dist"))) {
+  // In a workspace, the lock file and the packages are above the Pulumi project.
+  process.chdir(join(import.meta.dirname, "..", "..", ".."));
   const clone = mkdtempSync(join(tmpdir(), "serf-cluster-"));
   try {
     checkOut(lockedSource(), clone);

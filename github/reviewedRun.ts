@@ -84,7 +84,7 @@ async function findRun(commit: string, workflow: string): Promise<ReviewedRun | 
   if (run.actor?.login === dependabot) {
     return (
       `Pull request ${number} was previewed for Dependabot, which gets no secrets, so the preview has not seen the ` +
-      "deployed state: there is no reviewed plan. Somebody who closes and reopens a pull request gets one."
+      "deployed state: there is no reviewed plan. To get one, push a commit to Dependabot's branch before you merge."
     );
   }
   return { pullRequest: number, headCommit: head.sha, run: Number(run.id) };

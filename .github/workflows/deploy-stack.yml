@@ -24,7 +24,6 @@ permissions:
   contents: read
 
 env:
-  SERF_PULUMI: pinned
   PULUMI_DEFAULT_ORGANIZATION: ${{ vars.PULUMI_DEFAULT_ORGANIZATION }}
 
 jobs:
@@ -35,7 +34,9 @@ jobs:
     runs-on: ${{ vars.ENGINE_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 30
     # The environment that reaches the engine without waiting for reviewers.
-    environment: drift-${{ inputs.stack }}
+    environment:
+      name: drift-${{ inputs.stack }}
+      deployment: false
     permissions:
       contents: read
     # A plan that is made during a deployment would be outdated at once.
@@ -51,19 +52,16 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: 24
-      - run: npm ci --ignore-scripts --loglevel=error
+      - uses: ./.github/actions/serf-cluster
       - id: approval
         run: |
-          waiting="$(node github/waitingStacks.ts --stacks "[\"$STACK\"]")"
+          waiting="$(serf-cluster github/waitingStacks --stacks "[\"$STACK\"]")"
           echo "waiting=$waiting" >>"$GITHUB_OUTPUT"
       - name: Reach the engine
         env:
           ENGINE_SSH_KEY: ${{ secrets.ENGINE_SSH_KEY }}
           ENGINE_KNOWN_HOSTS: ${{ vars.ENGINE_KNOWN_HOSTS }}
-        run: .ci/reach-engine
+        run: reach-engine
       - name: Preview
         env:
           PULUMI_BACKEND_URL: ${{ vars.PULUMI_BACKEND_URL }}
@@ -73,15 +71,17 @@ jobs:
           PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
         run: |
           # A plan needs the stack in the backend. If that fails, the review says why.
-          npm run pulumi -- stack select --create "$STACK" || true
-          npm run preview -- --stack "$STACK" --markdown "review-$STACK.md" --save-plan "plan-$STACK.json"
+          serf-cluster pulumi stack select --create "$STACK" || true
+          serf-cluster preview --stack "$STACK" \
+            --markdown "$RUNNER_TEMP/review-$STACK.md" --save-plan "$RUNNER_TEMP/plan-$STACK.json"
       - name: Show the review
         if: ${{ !cancelled() }}
-        run: cat "review-$STACK.md" >>"$GITHUB_STEP_SUMMARY"
+        run: cat "$RUNNER_TEMP/review-$STACK.md" >>"$GITHUB_STEP_SUMMARY"
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: plan-${{ inputs.stack }}
-          path: plan-${{ inputs.stack }}.json
+          path: ${{ runner.temp }}/plan-${{ inputs.stack }}.json
+          overwrite: true
           if-no-files-found: error
       - name: Say how to approve the plan
         if: contains(fromJSON(steps.approval.outputs.waiting || '[]'), inputs.stack)
@@ -104,7 +104,7 @@ jobs:
     runs-on: ${{ vars.ENGINE_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 60
     environment: ${{ inputs.stack }}
-    # One at a time for each stack, and never cancelled half way. All others wait: by default only the newest does.
+    # One at a time for each stack, and none cancels another. All others wait: by default only the newest does.
     concurrency:
       group: deploy-${{ inputs.stack }}
       cancel-in-progress: false
@@ -114,13 +114,12 @@ jobs:
       actions: read
     env:
       STACK: ${{ inputs.stack }}
+      # The group's earlier jobs have ended, so a lock that one of them has left may be released.
+      SERF_CONCURRENCY_GROUP: deploy-${{ inputs.stack }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: 24
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           name: plan-${{ inputs.stack }}
@@ -128,18 +127,18 @@ jobs:
           path: ${{ runner.temp }}/plan
           run-id: ${{ inputs.fresh && github.run_id || inputs.run }}
           github-token: ${{ github.token }}
-      - run: npm ci --ignore-scripts --loglevel=error
+      - uses: ./.github/actions/serf-cluster
       - name: Check whose plan it is
         env:
           PLAN: ${{ runner.temp }}/plan/plan-${{ inputs.stack }}.json
           PULL_REQUEST: ${{ inputs.pull-request }}
           COMMIT: ${{ inputs.commit }}
-        run: node github/reviewedPlan.ts --pull-request "$PULL_REQUEST" --commit "$COMMIT" "$PLAN"
+        run: serf-cluster github/reviewedPlan --pull-request "$PULL_REQUEST" --commit "$COMMIT" "$PLAN"
       - name: Reach the engine
         env:
           ENGINE_SSH_KEY: ${{ secrets.ENGINE_SSH_KEY }}
           ENGINE_KNOWN_HOSTS: ${{ vars.ENGINE_KNOWN_HOSTS }}
-        run: .ci/reach-engine
+        run: reach-engine
       - name: Apply the plan
         env:
           PLAN: ${{ runner.temp }}/plan/plan-${{ inputs.stack }}.json
@@ -148,9 +147,14 @@ jobs:
           AWS_ACCESS_KEY_ID: ${{ env.AWS_ACCESS_KEY_ID || secrets.AWS_ACCESS_KEY_ID }}
           AWS_SECRET_ACCESS_KEY: ${{ env.AWS_SECRET_ACCESS_KEY || secrets.AWS_SECRET_ACCESS_KEY }}
           PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
-        run: npm start -- --stack "$STACK" --plan "$PLAN"
+        run: exec serf-cluster start --stack "$STACK" --plan "$PLAN"
+      # The runner kills the command when the job ends, and GitHub ends a cancelled job after five minutes.
+      - name: Finish the members that are being replaced
+        if: cancelled()
+        timeout-minutes: 4
+        run: while kill -0 "$(cat "$RUNNER_TEMP/serf-cluster.pid")" 2>/dev/null; do sleep 1; done
       - name: Say how to continue
-        if: failure()
+        if: failure() || cancelled()
         run: |
           echo "::error::Stack $STACK was not deployed; the log says why, and whether anything was changed. For a new plan," \
             "which also repairs members that are down, choose Actions → deploy → Run workflow, and name only the stack."

@@ -6,7 +6,8 @@ name: deploy
 
 on:
   push:
-    branches: [main]
+    # A filter cannot name the default branch, so the jobs check it.
+    branches: ["**"]
   workflow_dispatch:
     inputs:
       stack:
@@ -22,7 +23,9 @@ permissions:
 
 jobs:
   reviewed:
-    if: github.event_name == 'push' && vars.PULUMI_BACKEND_URL != ''
+    if: >-
+      github.event_name == 'push' && vars.PULUMI_BACKEND_URL != '' &&
+      github.ref == format('refs/heads/{0}', github.event.repository.default_branch)
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
@@ -42,26 +45,23 @@ jobs:
           # Back to the commit before the push.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: 24
-      - run: npm ci --ignore-scripts --loglevel=error
+      - uses: ./.github/actions/serf-cluster
       - id: concerned
         env:
           BEFORE: ${{ github.event.before }}
         run: |
-          stacks="$(node github/concernedStacks.ts --base "$BEFORE")"
+          stacks="$(serf-cluster github/concernedStacks --base "$BEFORE")"
           echo "stacks=$stacks" >>"$GITHUB_OUTPUT"
-          others="$(node github/concernedStacks.ts --base "$BEFORE" --except dev,prod)"
+          others="$(serf-cluster github/concernedStacks --base "$BEFORE" --except dev,prod)"
           echo "others=$others" >>"$GITHUB_OUTPUT"
-          waiting="$(node github/waitingStacks.ts --stacks "$stacks")"
+          waiting="$(serf-cluster github/waitingStacks --stacks "$stacks")"
           echo "waiting=$waiting" >>"$GITHUB_OUTPUT"
       - id: review
         if: steps.concerned.outputs.stacks != '[]'
         env:
           GITHUB_TOKEN: ${{ github.token }}
         run: |
-          found="$(node github/reviewedRun.ts --commit "$GITHUB_SHA" --workflow preview.yml)" || {
+          found="$(serf-cluster github/reviewedRun --commit "$GITHUB_SHA" --workflow preview.yml)" || {
             echo "::error::Nothing was deployed. Run this workflow by hand for each stack: it makes a plan and applies it."
             exit 1
           }
@@ -126,7 +126,8 @@ jobs:
 
   by-hand:
     if: >-
-      github.event_name == 'workflow_dispatch' && github.ref == 'refs/heads/main' && vars.PULUMI_BACKEND_URL != ''
+      github.event_name == 'workflow_dispatch' && vars.PULUMI_BACKEND_URL != '' &&
+      github.ref == format('refs/heads/{0}', github.event.repository.default_branch)
     permissions:
       contents: read
       actions: read

@@ -10,7 +10,6 @@ permissions:
   contents: read
 
 env:
-  SERF_PULUMI: pinned
   PULUMI_DEFAULT_ORGANIZATION: ${{ vars.PULUMI_DEFAULT_ORGANIZATION }}
 
 jobs:
@@ -24,13 +23,10 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: 24
-      - run: npm ci --ignore-scripts --loglevel=error
+      - uses: ./.github/actions/serf-cluster
       - id: all
         run: |
-          stacks="$(node github/concernedStacks.ts --all)"
+          stacks="$(serf-cluster github/concernedStacks --all)"
           echo "stacks=$stacks" >>"$GITHUB_OUTPUT"
 
   drift:
@@ -42,7 +38,9 @@ jobs:
         stack: ${{ fromJSON(needs.stacks.outputs.stacks) }}
     runs-on: ${{ vars.ENGINE_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 30
-    environment: drift-${{ matrix.stack }}
+    environment:
+      name: drift-${{ matrix.stack }}
+      deployment: false
     permissions:
       contents: read
       issues: write
@@ -52,15 +50,12 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: 24
-      - run: npm ci --ignore-scripts --loglevel=error
+      - uses: ./.github/actions/serf-cluster
       - name: Reach the engine
         env:
           ENGINE_SSH_KEY: ${{ secrets.ENGINE_SSH_KEY }}
           ENGINE_KNOWN_HOSTS: ${{ vars.ENGINE_KNOWN_HOSTS }}
-        run: .ci/reach-engine
+        run: reach-engine
       # 0: no drift, 1: drift. Anything else is no comparison, and fails the run.
       - name: Look for drift
         env:
@@ -71,12 +66,10 @@ jobs:
           PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
         run: |
           code=0
-          rows="$(npm run --silent drift -- --json --stack "$STACK")" || code=$?
-          # Not earlier: with `build: .`, a new file changes the image.
-          echo "$rows" >drift.json
+          serf-cluster drift --json --stack "$STACK" >"$RUNNER_TEMP/drift.json" || code=$?
           if [ "$code" -gt 1 ]; then exit "$code"; fi
       - name: Keep the issue
         env:
           GITHUB_TOKEN: ${{ github.token }}
           RUN_URL: ${{ github.server_url }}/${{ github.repository }}/actions/runs/${{ github.run_id }}
-        run: node github/driftIssue.ts --stack "$STACK" --file drift.json --run-url "$RUN_URL"
+        run: serf-cluster github/driftIssue --stack "$STACK" --file "$RUNNER_TEMP/drift.json" --run-url "$RUN_URL"

@@ -34,10 +34,7 @@ jobs:
         with:
           ref: ${{ github.event.repository.default_branch }}
           persist-credentials: false
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: 24
-      - run: npm ci --ignore-scripts --loglevel=error
+      - uses: ./.github/actions/serf-cluster
       # There is none where the change concerns no stack.
       - id: review
         uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
@@ -58,4 +55,4 @@ jobs:
           REVIEW: ${{ runner.temp }}/review
         run: |
           number="$(head -c 20 "$REVIEW/pull-request")" || exit 0
-          node github/comment.ts --pull-request "$number" --commit "$COMMIT" --run-url "$RUN_URL" "$REVIEW"/*.md
+          serf-cluster github/comment --pull-request "$number" --commit "$COMMIT" --run-url "$RUN_URL" "$REVIEW"/*.md

@@ -17,7 +17,6 @@ concurrency:
   cancel-in-progress: true
 
 env:
-  SERF_PULUMI: pinned
   PULUMI_DEFAULT_ORGANIZATION: ${{ vars.PULUMI_DEFAULT_ORGANIZATION }}
 
 jobs:
@@ -33,18 +32,15 @@ jobs:
           # The commit that merges the change, with its two parents; the first is the base.
           fetch-depth: 2
           persist-credentials: false
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: 24
-      - run: npm ci --ignore-scripts --loglevel=error
+      - uses: ./.github/actions/serf-cluster
       - id: concerned
         run: |
-          stacks="$(node github/concernedStacks.ts --base HEAD^1)"
+          stacks="$(serf-cluster github/concernedStacks --base HEAD^1)"
           echo "stacks=$stacks" >>"$GITHUB_OUTPUT"
       - id: dev
         name: Look for encrypted values, which the job fork cannot read
         run: |
-          if git grep --quiet --word-regexp 'secure:' HEAD HEAD^1 -- Pulumi.dev.yaml; then
+          if git -C "$SERF_PROJECT" grep --quiet --word-regexp 'secure:' HEAD HEAD^1 -- Pulumi.dev.yaml; then
             echo encrypted=true >>"$GITHUB_OUTPUT"
           fi
 
@@ -60,7 +56,9 @@ jobs:
         stack: ${{ fromJSON(needs.stacks.outputs.stacks) }}
     runs-on: ${{ vars.ENGINE_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 30
-    environment: preview-${{ matrix.stack }}
+    environment:
+      name: preview-${{ matrix.stack }}
+      deployment: false
     permissions:
       contents: read
     env:
@@ -73,16 +71,13 @@ jobs:
           # Back to the commit that is deployed, to tell whether the stack is behind the base.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: 24
-      - run: npm ci --ignore-scripts --loglevel=error
+      - uses: ./.github/actions/serf-cluster
       - name: Reach the engine
         if: env.OFFLINE == ''
         env:
           ENGINE_SSH_KEY: ${{ secrets.ENGINE_SSH_KEY }}
           ENGINE_KNOWN_HOSTS: ${{ vars.ENGINE_KNOWN_HOSTS }}
-        run: .ci/reach-engine
+        run: reach-engine
       - name: Preview
         env:
           PULUMI_BACKEND_URL: ${{ vars.PULUMI_BACKEND_URL }}
@@ -92,21 +87,23 @@ jobs:
           PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
         run: |
           # A plan needs the stack in the backend. If that fails, the review says why.
-          npm run pulumi -- stack select --create "$STACK" || true
-          npm run preview -- ${OFFLINE:+"$OFFLINE"} --stack "$STACK" \
-            --markdown "review-$STACK.md" --save-plan "plan-$STACK.json"
+          serf-cluster pulumi stack select --create "$STACK" || true
+          serf-cluster preview ${OFFLINE:+"$OFFLINE"} --stack "$STACK" \
+            --markdown "$RUNNER_TEMP/review-$STACK.md" --save-plan "$RUNNER_TEMP/plan-$STACK.json"
       - name: Show the review
         if: ${{ !cancelled() }}
-        run: cat "review-$STACK.md" >>"$GITHUB_STEP_SUMMARY"
+        run: cat "$RUNNER_TEMP/review-$STACK.md" >>"$GITHUB_STEP_SUMMARY"
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: ${{ !cancelled() }}
         with:
           name: review-${{ matrix.stack }}
-          path: review-${{ matrix.stack }}.md
+          path: ${{ runner.temp }}/review-${{ matrix.stack }}.md
+          overwrite: true
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: plan-${{ matrix.stack }}
-          path: plan-${{ matrix.stack }}.json
+          path: ${{ runner.temp }}/plan-${{ matrix.stack }}.json
+          overwrite: true
           if-no-files-found: error
 
   # Compared with the base, which is brought up here first. The other stacks need secrets of their own.
@@ -123,44 +120,41 @@ jobs:
         with:
           ref: ${{ github.event.pull_request.base.sha }}
           persist-credentials: false
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: 24
-      - run: npm ci --ignore-scripts --loglevel=error
+      - uses: ./.github/actions/serf-cluster
       - name: Use the runner's engine
-        run: sed -i '/^ *serf:docker\(Host\|CertPath\):/d' Pulumi.dev.yaml
+        run: sed -i '/^ *serf:docker\(Host\|CertPath\):/d' "$SERF_PROJECT/Pulumi.dev.yaml"
       - name: Bring the base up
         if: needs.stacks.outputs.encrypted != 'true'
-        run: npm start -- --stack dev
+        run: serf-cluster start --stack dev
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           # The state stays.
           clean: false
           persist-credentials: false
-      - run: npm ci --ignore-scripts --loglevel=error
+      - uses: ./.github/actions/serf-cluster
       - name: Use the runner's engine
-        run: sed -i '/^ *serf:docker\(Host\|CertPath\):/d' Pulumi.dev.yaml
+        run: sed -i '/^ *serf:docker\(Host\|CertPath\):/d' "$SERF_PROJECT/Pulumi.dev.yaml"
       - name: Preview
         if: needs.stacks.outputs.encrypted != 'true'
-        run: npm run preview -- --stack dev --markdown review-dev.md
+        run: serf-cluster preview --stack dev --markdown "$RUNNER_TEMP/review-dev.md"
       - name: Say why there is no preview
         if: needs.stacks.outputs.encrypted == 'true'
         run: |
-          cat >review-dev.md <<'END'
+          cat >"$RUNNER_TEMP/review-dev.md" <<'END'
           ### Stack `dev`
 
           **Not previewed, because its file has encrypted values, and this run has no passphrase.**
           END
       - name: Show the review
         if: ${{ !cancelled() }}
-        run: |
-          cat review-dev.md >>"$GITHUB_STEP_SUMMARY"
+        run: cat "$RUNNER_TEMP/review-dev.md" >>"$GITHUB_STEP_SUMMARY"
       # preview-comment.yml takes it from here.
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: ${{ !cancelled() }}
         with:
           name: review-dev
-          path: review-dev.md
+          path: ${{ runner.temp }}/review-dev.md
+          overwrite: true
 
   # Without secrets, since a Dockerfile can run anything.
   build:
@@ -179,24 +173,22 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: 24
-      - run: npm ci --ignore-scripts --loglevel=error
+      - uses: ./.github/actions/serf-cluster
       - name: Build and check the images
-        run: npm run preview -- --build --stack "$STACK" --markdown "build-$STACK.md"
+        run: serf-cluster preview --build --stack "$STACK" --markdown "$RUNNER_TEMP/build-$STACK.md"
       - name: Show the result, and say which pull request it is of
         if: ${{ !cancelled() }}
         run: |
-          echo "$NUMBER" >pull-request
-          cat "build-$STACK.md" >>"$GITHUB_STEP_SUMMARY"
+          echo "$NUMBER" >"$RUNNER_TEMP/pull-request"
+          cat "$RUNNER_TEMP/build-$STACK.md" >>"$GITHUB_STEP_SUMMARY"
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: ${{ !cancelled() }}
         with:
           name: review-of-images-${{ matrix.stack }}
           path: |
-            build-${{ matrix.stack }}.md
-            pull-request
+            ${{ runner.temp }}/build-${{ matrix.stack }}.md
+            ${{ runner.temp }}/pull-request
+          overwrite: true
 
   comment:
     needs: [stacks, deployed, fork, build]
@@ -216,10 +208,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: 24
-      - run: npm ci --ignore-scripts --loglevel=error
+      - uses: ./.github/actions/serf-cluster
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           pattern: review-*
@@ -235,7 +224,7 @@ jobs:
         run: |
           mkdir -p "$REVIEWS"
           shopt -s nullglob
-          node github/comment.ts --pull-request "$NUMBER" --commit "$COMMIT" --run-url "$RUN_URL" "$REVIEWS"/*.md
+          serf-cluster github/comment --pull-request "$NUMBER" --commit "$COMMIT" --run-url "$RUN_URL" "$REVIEWS"/*.md
 
   # The check to require, since the names of the others depend on the affected stacks. It runs only to fail: GitHub
   # counts a skipped job as passed.

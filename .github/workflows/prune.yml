@@ -11,7 +11,6 @@ permissions:
   contents: read
 
 env:
-  SERF_PULUMI: pinned
   PULUMI_DEFAULT_ORGANIZATION: ${{ vars.PULUMI_DEFAULT_ORGANIZATION }}
 
 jobs:
@@ -19,7 +18,9 @@ jobs:
     if: vars.PULUMI_BACKEND_URL != ''
     runs-on: ${{ vars.ENGINE_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 30
-    environment: review-stacks
+    environment:
+      name: review-stacks
+      deployment: false
     permissions:
       contents: read
       pull-requests: read
@@ -29,17 +30,14 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: 24
-      - run: npm ci --ignore-scripts --loglevel=error
+      - uses: ./.github/actions/serf-cluster
       # Review stacks are optional, and only a step's condition sees the environment's variables.
       - name: Reach the engine
         if: vars.DOCKER_HOST != ''
         env:
           ENGINE_SSH_KEY: ${{ secrets.ENGINE_SSH_KEY }}
           ENGINE_KNOWN_HOSTS: ${{ vars.ENGINE_KNOWN_HOSTS }}
-        run: .ci/reach-engine
+        run: reach-engine
       - name: List the stacks
         if: vars.DOCKER_HOST != ''
         env:
@@ -50,13 +48,13 @@ jobs:
           AWS_SECRET_ACCESS_KEY: ${{ env.AWS_SECRET_ACCESS_KEY || secrets.AWS_SECRET_ACCESS_KEY }}
           PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
         # Of a stack without a file: the file of dev may name another engine.
-        run: npm run --silent stacks -- --stack review --json >stacks.json
+        run: serf-cluster stacks --stack review --json >"$RUNNER_TEMP/stacks.json"
       - id: ended
         if: vars.DOCKER_HOST != ''
         env:
           GITHUB_TOKEN: ${{ github.token }}
         run: |
-          ended="$(node github/endedReviews.ts --stacks stacks.json --label review-stack)"
+          ended="$(serf-cluster github/endedReviews --stacks "$RUNNER_TEMP/stacks.json" --label review-stack)"
           echo "pull-requests=$ended" >>"$GITHUB_OUTPUT"
 
   down:
@@ -82,22 +80,21 @@ jobs:
       contains(fromJSON('["success", "failure", "skipped"]'), needs.down.result)
     runs-on: ${{ vars.ENGINE_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 60
-    environment: review-stacks
+    environment:
+      name: review-stacks
+      deployment: false
     permissions:
       contents: read
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: 24
-      - run: npm ci --ignore-scripts --loglevel=error
+      - uses: ./.github/actions/serf-cluster
       - name: Reach the engine
         env:
           ENGINE_SSH_KEY: ${{ secrets.ENGINE_SSH_KEY }}
           ENGINE_KNOWN_HOSTS: ${{ vars.ENGINE_KNOWN_HOSTS }}
-        run: .ci/reach-engine
+        run: reach-engine
       - name: Take down what has outlived its ttl
         env:
           DOCKER_HOST: ${{ vars.DOCKER_HOST }}
@@ -106,4 +103,4 @@ jobs:
           AWS_ACCESS_KEY_ID: ${{ env.AWS_ACCESS_KEY_ID || secrets.AWS_ACCESS_KEY_ID }}
           AWS_SECRET_ACCESS_KEY: ${{ env.AWS_SECRET_ACCESS_KEY || secrets.AWS_SECRET_ACCESS_KEY }}
           PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
-        run: npm run stacks -- --stack review --prune --volumes --yes
+        run: exec serf-cluster stacks --stack review --prune --volumes --yes

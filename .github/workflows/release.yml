@@ -26,6 +26,7 @@ jobs:
         with:
           name: package
           path: serf-cluster-*.tgz
+          overwrite: true
           if-no-files-found: error
 
   release:

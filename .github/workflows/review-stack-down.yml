@@ -12,14 +12,15 @@ permissions:
   contents: read
 
 env:
-  SERF_PULUMI: pinned
   PULUMI_DEFAULT_ORGANIZATION: ${{ vars.PULUMI_DEFAULT_ORGANIZATION }}
 
 jobs:
   down:
     runs-on: ${{ vars.ENGINE_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 45
-    environment: review-stacks
+    environment:
+      name: review-stacks
+      deployment: false
     permissions:
       contents: read
       pull-requests: write
@@ -28,19 +29,17 @@ jobs:
       cancel-in-progress: false
     env:
       STACK: pr-${{ inputs.pull-request }}
+      SERF_CONCURRENCY_GROUP: review-stack-${{ inputs.pull-request }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: 24
-      - run: npm ci --ignore-scripts --loglevel=error
+      - uses: ./.github/actions/serf-cluster
       - name: Reach the engine
         env:
           ENGINE_SSH_KEY: ${{ secrets.ENGINE_SSH_KEY }}
           ENGINE_KNOWN_HOSTS: ${{ vars.ENGINE_KNOWN_HOSTS }}
-        run: .ci/reach-engine
+        run: reach-engine
       - name: Take the stack down
         env:
           DOCKER_HOST: ${{ vars.DOCKER_HOST }}
@@ -50,10 +49,10 @@ jobs:
           AWS_SECRET_ACCESS_KEY: ${{ env.AWS_SECRET_ACCESS_KEY || secrets.AWS_SECRET_ACCESS_KEY }}
           PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
         run: |
-          npm stop -- --stack "$STACK" --volumes --yes
+          serf-cluster stop --stack "$STACK" --volumes --yes
           # A shared backend keeps the empty state. There is none if the stack was never created.
-          npm run pulumi -- stack rm --yes --stack "$STACK" || echo "::notice::No state was removed."
+          serf-cluster pulumi stack rm --yes --stack "$STACK" || echo "::notice::No state was removed."
       - name: Comment
         env:
           GITHUB_TOKEN: ${{ github.token }}
-        run: node github/comment.ts --review-stack --pull-request "${STACK#pr-}"
+        run: serf-cluster github/comment --review-stack --pull-request "${STACK#pr-}"

@@ -10,7 +10,6 @@ permissions:
   contents: read
 
 env:
-  SERF_PULUMI: pinned
   PULUMI_DEFAULT_ORGANIZATION: ${{ vars.PULUMI_DEFAULT_ORGANIZATION }}
 
 jobs:
@@ -31,19 +30,17 @@ jobs:
       cancel-in-progress: false
     env:
       STACK: pr-${{ github.event.pull_request.number }}
+      SERF_CONCURRENCY_GROUP: review-stack-${{ github.event.pull_request.number }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: 24
-      - run: npm ci --ignore-scripts --loglevel=error
+      - uses: ./.github/actions/serf-cluster
       - name: Reach the engine
         env:
           ENGINE_SSH_KEY: ${{ secrets.ENGINE_SSH_KEY }}
           ENGINE_KNOWN_HOSTS: ${{ vars.ENGINE_KNOWN_HOSTS }}
-        run: .ci/reach-engine
+        run: reach-engine
       - name: Bring the stack up
         env:
           DOCKER_HOST: ${{ vars.DOCKER_HOST }}
@@ -57,14 +54,14 @@ jobs:
           ADDRESS: ${{ vars.REVIEW_ADDRESS || '127.0.0.1' }}
         run: |
           : "${DOCKER_HOST:?is not set. Review stacks need that variable, with the address of their Docker engine.}"
-          npm run review -- --stack "$STACK" --from "$FROM" --address "$ADDRESS" --markdown "$STACK.md"
+          exec serf-cluster review --stack "$STACK" --from "$FROM" --address "$ADDRESS" --markdown "$RUNNER_TEMP/$STACK.md"
       - name: Comment
         if: ${{ !cancelled() }}
         env:
           GITHUB_TOKEN: ${{ github.token }}
           COMMIT: ${{ github.event.pull_request.head.sha }}
           RUN_URL: ${{ github.server_url }}/${{ github.repository }}/actions/runs/${{ github.run_id }}
-        run: node github/comment.ts --review-stack --pull-request "${STACK#pr-}" --commit "$COMMIT" --run-url "$RUN_URL" "$STACK.md"
+        run: serf-cluster github/comment --review-stack --pull-request "${STACK#pr-}" --commit "$COMMIT" --run-url "$RUN_URL" "$RUNNER_TEMP/$STACK.md"
 
   down:
     if: >-

@@ -19,6 +19,8 @@ env:
 
 jobs:
   shard:
+    # For this project's maintainers: it would use up the minutes of a private clone.
+    if: vars.LONG_TESTS == 'true' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     strategy:

@@ -6,7 +6,10 @@ export const toolCommands = {
     name: "init",
     summary: "Writes a Pulumi project with a stack dev into this folder.",
     example: "--github",
-    options: { github: { help: "also writes the GitHub workflows, or adds them to the project" } },
+    options: {
+      github: { help: "also writes the GitHub workflows, or lists those that are not up to date" },
+      force: { help: "with --github, overwrites those workflows" },
+    },
   },
   setup: {
     name: "setup",

@@ -1,31 +1,28 @@
 /** Checks that Pulumi finds what it needs in a project that has installed this package. */
-import { createRequire } from "node:module";
-import { resolve } from "node:path";
+import { readFileSync } from "node:fs";
 import { UserError } from "../../lib/system/errors.ts";
+import { findUpwards, packageManager } from "../../lib/system/packageManager.ts";
 
-/** The version of a package that the project's own code can import; undefined if there is none. */
-function versionOf(name: string): string | undefined {
-  try {
-    const manifest: unknown = createRequire(resolve("index.js"))(`${name}/package.json`);
-    return (manifest as { readonly version: string }).version;
-  } catch {
-    return undefined;
-  }
+/** Looks where Pulumi does. Node.js also follows NODE_PATH, in which pnpm lists the dependencies of dependencies. */
+export function installedFolder(name: string): string | undefined {
+  return findUpwards([`node_modules/${name}`]);
 }
 
 /** @throws UserError with the commands that complete the installation. */
 export function requireInstallation(): void {
+  const { name: manager } = packageManager();
   // npx also runs a package that it has only downloaded.
-  if (versionOf("serf-cluster") === undefined) {
+  if (installedFolder("serf-cluster") === undefined) {
+    const advice = manager === "yarn" ? ", with `nodeLinker: node-modules` in .yarnrc.yml" : "";
     throw new UserError(
-      "serf-cluster is not installed in this folder, so nothing was written; install it with `npm install` first.",
+      `serf-cluster is not installed in this folder, so nothing was written; install it with \`${manager} install\` first${advice}.`,
     );
   }
-  if (versionOf("@pulumi/pulumi") !== undefined) return;
-  const typescript = versionOf("typescript") ?? "";
-  if (!(Number.parseInt(typescript) >= 7)) {
+  if (installedFolder("@pulumi/pulumi") !== undefined) return;
+  const typescript = versionOf("typescript");
+  if (manager !== "npm" || !(Number.parseInt(typescript) >= 7)) {
     throw new UserError(
-      "Pulumi needs @pulumi/pulumi in this project's own node_modules, so nothing was written; add it with your package manager.",
+      `Pulumi needs its SDK in this project's own node_modules, so nothing was written; run \`${manager} add @pulumi/pulumi\`.`,
     );
   }
   throw new UserError(
@@ -34,4 +31,10 @@ export function requireInstallation(): void {
       "  npm pkg set 'overrides.@pulumi/pulumi.typescript=$typescript'\n" +
       "  npm install @pulumi/pulumi",
   );
+}
+
+/** Empty if the package is not installed. */
+function versionOf(name: string): string {
+  const file = findUpwards([`node_modules/${name}/package.json`]);
+  return file ? (JSON.parse(readFileSync(file, "utf8")) as { version: string }).version : "";
 }

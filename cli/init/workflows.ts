@@ -1,24 +1,49 @@
 /** This project's GitHub workflows, for a repository that has installed it as a package. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, readFileSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { parseDocument } from "yaml";
 import { packageFolder } from "../../lib/pulumi/packageFolder.ts";
+import { UserError } from "../../lib/system/errors.ts";
+import { findUpwards, packageManager } from "../../lib/system/packageManager.ts";
+import { installedFolder } from "./installation.ts";
 
 const workflows = [
   ...["preview", "preview-comment", "deploy", "deploy-stack", "drift"],
   ...["review-stacks", "review-stack-down", "prune"],
-];
+].map((name) => `.github/workflows/${name}.yml`);
 
-/** The contents by file name. Only the installation and the way in which commands are called differ. */
-export function workflowFiles(): Readonly<Record<string, string>> {
-  const installed = "node_modules/serf-cluster";
-  const entries = workflows.map((name) => {
-    const file = `.github/workflows/${name}.yml`;
-    const text = readFileSync(join(packageFolder, file), "utf8")
-      .replaceAll(/\bnpm (?:run )?(?:--silent )?(\w+) -- /g, "npx --no-install serf-cluster $1 ")
-      .replaceAll(/\bnode (github\/\w+)\.ts/g, `node ${installed}/dist/$1.js`)
-      .replaceAll(".ci/", `${installed}/.ci/`)
-      .replaceAll(/^( +- run: )npm ci .*\n/gm, `$&$1node ${installed}/github/buildFromGit.mjs\n`);
-    return [file, text] as const;
-  });
-  return Object.fromEntries(entries);
+const actionFile = ".github/actions/serf-cluster/action.yml";
+
+const readOwn = (file: string): string => readFileSync(join(packageFolder, file), "utf8");
+
+/** The contents by path from the current folder. GitHub reads them only in the repository's root. */
+export function workflowFiles(): Record<string, string> {
+  const root = dirname(findUpwards([".git"]) ?? ".git");
+  const { name, install } = packageManager();
+  const installed = installedFolder("serf-cluster")!;
+  if (name !== "npm") refuseGitSource(name);
+  const action = parseDocument(readOwn(actionFile));
+  const step = ["runs", "steps", 1];
+  action.setIn([...step, "working-directory"], relative(root, ".") || ".");
+  action.setIn([...step, "run"], `${install}\n${installed}/.ci/prepare-job\n`);
+  return {
+    ...Object.fromEntries(workflows.map((file) => [join(root, file), readOwn(file)])),
+    [join(root, actionFile)]: action.toString({ lineWidth: 0 }),
+  };
+}
+
+/** A job compiles a package from Git without install scripts only for npm; see github/buildFromGit.mjs. */
+function refuseGitSource(manager: string): void {
+  const manifest = readFileSync(findUpwards(["package.json"])!, "utf8");
+  if (!/"serf-cluster":\s*"(git|[^"]*(\.git"|#))/.test(manifest)) return;
+  throw new UserError(
+    `serf-cluster is installed from Git, which ${manager} compiles only by running install scripts, so nothing was written. ` +
+      `Install a release's tarball, or the one that \`npm pack\` makes in a clone: \`${manager} add TARBALL\`.`,
+  );
+}
+
+/** The files that exist with other content. Git on Windows may have changed the line ends. */
+export function outdatedFiles(files: Readonly<Record<string, string>>): string[] {
+  const read = (file: string) => readFileSync(file, "utf8").replaceAll("\r\n", "\n");
+  return Object.keys(files).filter((file) => existsSync(file) && read(file) !== files[file]);
 }

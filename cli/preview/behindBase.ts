@@ -1,17 +1,9 @@
 /** Tells a pull request's review that the stack has not yet received everything that is merged. */
-import { parseJson } from "../../lib/system/json.ts";
-import { run } from "../../lib/system/run.ts";
-import { affectedStacks } from "../../lib/review/affectedStacks.ts";
+import { stackFileOf } from "../../lib/pulumi/projectFiles.ts";
+import { affectedStacks, changedFiles } from "../../lib/review/affectedStacks.ts";
 import { proposedChange } from "../../lib/review/preview.ts";
-import { runPulumi } from "../stack/stack.ts";
+import { readHistory } from "../stack/stack.ts";
 import type { Stack } from "../stack/state.ts";
-
-/** The fields used here of an entry of `pulumi stack history --json`. */
-interface Update {
-  readonly kind: string;
-  readonly result: string;
-  readonly environment?: Readonly<Record<string, string>> | null;
-}
 
 /** The caution for a stack that is behind the pull request's base. Empty if it is not, or if that is unknown. */
 export async function behindBaseCautions(target: Stack): Promise<string[]> {
@@ -27,10 +19,9 @@ export async function behindBaseCautions(target: Stack): Promise<string[]> {
 
 /** Pulumi records the commit of every update, also of a plain `pulumi up`. */
 async function deployedCommit({ stack, env }: Stack): Promise<string | undefined> {
-  const args = ["stack", "history", "--json", "--page-size=50", "--stack", stack];
   // A backend's read-only role may lack the history, which must not fail the review.
-  const updates = parseJson(await runPulumi(args, env).catch(() => "")) as Update[] | undefined;
-  const last = updates?.find(({ kind, result }) => kind === "update" && result === "succeeded");
+  const updates = await readHistory(stack, env).catch(() => []);
+  const last = updates.find(({ kind, result }) => kind === "update" && result === "succeeded");
   const commit = last?.environment?.["git.head"] ?? "";
   return /^[0-9a-f]{40,}$/.test(commit) ? commit : undefined;
 }
@@ -38,7 +29,6 @@ async function deployedCommit({ stack, env }: Stack): Promise<string | undefined
 /** False also if the checkout lacks the commit: it is shallow, or the stack was deployed from another branch. */
 export async function isBehindBase(stack: string, deployed: string): Promise<boolean> {
   // GitHub checks out the commit that merges the pull request, whose first parent is the base.
-  const args = ["diff", "-z", "--name-only", "--no-renames", `${deployed}...HEAD^1`];
-  const changed = (await run("git", args).catch(() => "")).split("\0").filter(Boolean);
-  return affectedStacks([`Pulumi.${stack}.yaml`], changed).stacks.includes(stack);
+  const changed = await changedFiles(deployed, "HEAD^1").catch(() => []);
+  return affectedStacks([stackFileOf(stack)], changed).stacks.includes(stack);
 }

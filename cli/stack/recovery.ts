@@ -1,30 +1,49 @@
 /** Cleans up after an interrupted run, so that the next one can work. */
 import { existsSync, readFileSync } from "node:fs";
 import { readdir, readFile } from "node:fs/promises";
+import { hostname } from "node:os";
 import { join } from "node:path";
 import { project } from "../../lib/naming/names.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { print } from "../../lib/output/printable.ts";
+import { hasOrganizations } from "../../lib/pulumi/backend.ts";
 import { ownFolder } from "../../lib/pulumi/ownFolder.ts";
 import { pause } from "../../lib/system/run.ts";
 import { startTimeOf } from "../../lib/system/startTime.mjs";
+import { concurrencyGroup, jobTag, parseJobTag } from "./jobTag.ts";
 import { selectedStack } from "./selection.ts";
-import { runPulumi } from "./stack.ts";
+import { isLockedBy, readHistory, runPulumi } from "./stack.ts";
 import { editDeployment, type Stack } from "./state.ts";
 import { hasEmbeddedBackend, removeCopies } from "./stateFiles.ts";
 
 /**
  * Releases the lock of a run that died, and clears its pending operations: the program detects leftovers itself, and
- * Pulumi would warn in every later run. Only the embedded backend reveals which process holds a lock.
+ * Pulumi would warn in every later run. In a shared backend, only a GitHub job can know that a run has died.
  */
 export async function recover(target: Stack): Promise<void> {
   const { stack, env, exists, isInterrupted } = target;
-  if (!exists || !hasEmbeddedBackend(env)) return;
-  if ((await staleLocks(stack)).length > 0) {
+  if (!exists) return;
+  const isEmbedded = hasEmbeddedBackend(env);
+  if (!isEmbedded && !(await isLockedByEndedJob(target))) return;
+  if (!isEmbedded || (await staleLocks(stack)).length > 0) {
     print(`Releasing the lock of an earlier run on stack ${stack} that was interrupted.`);
     await runPulumi(["cancel", "--yes", "--stack", stack], env);
   }
   if (isInterrupted) await editDeployment(target, () => ({ pending_operations: [] }));
+}
+
+/** Whether an earlier job of this job's concurrency group has left the stack locked; see jobTag.ts. */
+async function isLockedByEndedJob({ stack, env }: Stack): Promise<boolean> {
+  const group = concurrencyGroup(env);
+  if (group === undefined) return false;
+  const list = await runPulumi(["stack", "tag", "ls", "--json", "--stack", stack], env);
+  const job = parseJobTag((JSON.parse(list) as Record<string, string> | null)?.[jobTag] ?? "");
+  if (job.group !== group) return false;
+  // A process can outlive its job if a self-hosted runner crashes.
+  if (job.host === hostname()) refuseRunning(job.pid, stack);
+  if (!hasOrganizations(env)) return await isLockedBy(job.host, job.pid, stack, env);
+  const [last] = await readHistory(stack, env);
+  return last?.result === "in-progress" && last.environment?.["ci.build.id"] === job.runId;
 }
 
 /**
@@ -50,11 +69,7 @@ export async function staleLocks(stack: string): Promise<string[]> {
   const files = (await readdir(folder).catch(() => [])).map((name) => join(folder, name));
   for (const file of files) {
     const { pid } = await readLockFile(file);
-    if (pid !== undefined && isPulumi(pid)) {
-      throw new UserError(
-        `Another run (process ${pid}) is working on stack ${stack}. Wait until it ends and try again.`,
-      );
-    }
+    if (pid !== undefined) refuseRunning(pid, stack);
   }
   return files;
 }
@@ -66,9 +81,12 @@ async function readLockFile(lock: string): Promise<{ readonly pid?: number }> {
   return JSON.parse(text) as { readonly pid?: number };
 }
 
-/** Whether a process that may hold a lock is running. The pid of a dead run may belong to another program. */
-function isPulumi(pid: number): boolean {
-  if (startTimeOf(pid) === undefined) return false;
+/** Throws if a process that may hold a lock is running. The pid of a dead run may belong to another program. */
+function refuseRunning(pid: number, stack: string): void {
+  if (startTimeOf(pid) === undefined) return;
   const file = `/proc/${pid}/cmdline`;
-  return !existsSync(file) || readFileSync(file, "utf8").includes("pulumi");
+  if (existsSync(file) && !readFileSync(file, "utf8").includes("pulumi")) return;
+  throw new UserError(
+    `Another run (process ${pid}) is working on stack ${stack}. Wait until it ends and try again.`,
+  );
 }

@@ -4,9 +4,10 @@ import { constants, hostname } from "node:os";
 import { hasOrganizations } from "../../lib/pulumi/backend.ts";
 import { foreground } from "../../lib/system/foreground.mjs";
 import { inOrganization } from "../../lib/pulumi/organization.ts";
-import { retry } from "../../lib/system/poll.ts";
+import { poll, retry } from "../../lib/system/poll.ts";
 import { printNote } from "../../lib/output/printable.ts";
 import { CommandError, run, type RunOptions } from "../../lib/system/run.ts";
+import { concurrencyGroup, taggingArguments } from "./jobTag.ts";
 import { parseArguments } from "./pulumiArguments.ts";
 import { withConfigCopy } from "./salt.ts";
 import { removeEmptyAttributes } from "./stateFiles.ts";
@@ -15,6 +16,9 @@ export type PulumiOutput = Pick<
   NonNullable<Parameters<typeof foreground>[2]>,
   "stdio" | "started" | "signalled"
 >;
+
+/** An individual account of Pulumi Cloud runs one update at a time across all stacks, and rejects others before they begin. */
+const busyAccount = "do not support concurrent updates";
 
 /** Runs Pulumi in the user's terminal, and returns its exit code, which is never 0 for a change that was interrupted. */
 export async function pulumi(
@@ -28,21 +32,36 @@ export async function pulumi(
     return output.signalled?.(signal);
   };
   let pid: number | undefined;
+  let isAccountBusy = false;
   const started = (child: ChildProcess) => {
     pid = child.pid;
+    isAccountBusy = false;
+    child.stderr?.on("data", (text: Buffer) => (isAccountBusy ||= text.includes(busyAccount)));
     output.started?.(child);
   };
   // In a session of its own, Pulumi survives the terminal. An editor needs the terminal's session.
   const options = { ...output, env, detached: !args.includes("edit"), started, signalled };
-  const run = (more: readonly string[]) =>
-    foreground("pulumi", forBackend([...args, ...more], env), options);
   const isUpdate = ["up", "destroy", "refresh"].includes(args[0] ?? "");
   const { stack, "config-file": otherFile, cwd } = parseArguments(args);
   const usesStackFile = stack !== undefined && (otherFile ?? cwd) === undefined;
   const takesCopy = usesStackFile && (isUpdate || args[0] === "preview");
-  const code = await (takesCopy ? withConfigCopy(stack, env, run) : run([]));
+  const run = (more: readonly string[]) => {
+    const allArgs = forBackend([...args, ...more], env);
+    return isUpdate && concurrencyGroup(env) !== undefined
+      ? foreground("sh", taggingArguments(allArgs, env), options)
+      : foreground("pulumi", allArgs, options);
+  };
+  const code = await poll(() => (takesCopy ? withConfigCopy(stack, env, run) : run([])), {
+    until: (code) => code === 0 || !isAccountBusy || interruption.signal.aborted,
+    between: () => printNote("Waiting for that update, for at most 30 minutes."),
+    interval: 15_000,
+    timeout: 30 * 60_000,
+  });
   if (!isUpdate || !interruption.signal.aborted) return code;
-  if (stack && code === 128 + constants.signals.SIGINT) await releaseLockOf(pid!, stack, env);
+  // Pulumi handles signals only while it works on resources. Just before and after, a signal kills it with the stack locked.
+  const mayBeLocked = stack && code === 128 + constants.signals.SIGINT && !hasOrganizations(env);
+  if (mayBeLocked && (await isLockedBy(hostname(), pid!, stack, env)))
+    await runPulumi(["cancel", "--yes", "--stack", stack], env);
   if (code !== 0) return code;
   // If Pulumi is interrupted while it deletes resources, it skips the remaining ones and reports success.
   printNote(
@@ -52,15 +71,22 @@ export async function pulumi(
 }
 
 /**
- * Pulumi handles signals only while it works on resources. Just before and after, a signal kills it with the stack locked.
- * No command lists the locks, but the error of one that needs the lock does. Renaming a stack to its own name always fails.
+ * Whether this process alone has locked the stack, in a backend other than Pulumi Cloud. No command lists the locks, but
+ * the error of one that needs the lock does. Renaming a stack to its own name always fails.
  * Source: `renameStack` and `checkForLock` in https://github.com/pulumi/pulumi/tree/v3.281.0/pkg/backend/diy
  */
-async function releaseLockOf(pid: number, stack: string, env: NodeJS.ProcessEnv): Promise<void> {
-  if (hasOrganizations(env)) return;
-  const reason = await runPulumi(["stack", "rename", stack, "--stack", stack], env).catch(reasonIn);
-  if (reason.includes("locked by 1 lock") && reason.includes(`@${hostname()} (pid ${pid})`))
-    await runPulumi(["cancel", "--yes", "--stack", stack], env);
+export async function isLockedBy(
+  host: string,
+  pid: number,
+  stack: string,
+  env: NodeJS.ProcessEnv,
+): Promise<boolean> {
+  const args = ["stack", "rename", stack, "--stack", stack];
+  const reason = await runPulumi(args, env).catch((error: unknown) => {
+    if (failedWith(error, /locked by|already exists/)) return reasonIn(error);
+    throw error;
+  });
+  return reason.includes("locked by 1 lock") && reason.includes(`@${host} (pid ${pid})`);
 }
 
 /**
@@ -124,6 +150,19 @@ export function deployArguments(
  */
 export function parallelism(env: NodeJS.ProcessEnv): string[] {
   return env["PULUMI_PARALLEL"] ? [] : ["--parallel", "32"];
+}
+
+/** The fields used here of an entry of `pulumi stack history --json`. */
+interface Update {
+  readonly kind: string;
+  readonly result: string;
+  readonly environment?: Readonly<Record<string, string>> | null;
+}
+
+/** The stack's latest updates, the newest first. */
+export async function readHistory(stack: string, env: NodeJS.ProcessEnv): Promise<Update[]> {
+  const args = ["stack", "history", "--json", "--page-size=50", "--stack", stack];
+  return JSON.parse(await runPulumi(args, env)) as Update[];
 }
 
 export function isNoStack(error: unknown): boolean {

@@ -11,6 +11,7 @@ import { ownCommand } from "../../lib/output/advice.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { githubRunner } from "../../lib/system/githubRunner.ts";
 import { parseJson } from "../../lib/system/json.ts";
+import { packageManager } from "../../lib/system/packageManager.ts";
 import { isInstalled, ownPath } from "../../lib/pulumi/packageFolder.ts";
 import { stackFileOf } from "../../lib/pulumi/projectFiles.ts";
 import { planVariable } from "../../lib/pulumi/pulumiCommand.ts";
@@ -110,7 +111,7 @@ interface PlanOrigin {
 const folders = isInstalled ? [] : ["components", "docker", "lib", "programs"];
 const files = [
   isInstalled ? ownPath("package.json") : "index.ts",
-  "package-lock.json",
+  packageManager().lockFile,
   "Pulumi.yaml",
 ];
 

@@ -53,6 +53,10 @@ export function connect(env: NodeJS.ProcessEnv, millisecondsPerSecond = 1000) {
       doNotRetry: [400, 401, 403, 404, 410, 422, 429, 451],
     },
   });
+  // The next version, 2026-03-10, has no `merge_commit_sha`.
+  octokit.hook.before("request", ({ headers }) => {
+    headers["x-github-api-version"] = "2022-11-28";
+  });
   /** The items that start with the marker and were written by the token's owner. Anyone can copy the marker. */
   const own = async <T extends Authored>(marker: string, items: readonly T[]): Promise<T[]> => {
     const marked = items.filter(({ body }) => body?.startsWith(marker));

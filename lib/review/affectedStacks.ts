@@ -1,5 +1,13 @@
 /** Which stacks a change affects. */
+import { basename, dirname, relative, resolve } from "node:path";
 import { isStackName } from "../naming/names.ts";
+import { projectLocations, stackFileOf } from "../pulumi/projectFiles.ts";
+import { sourcePaths } from "../settings/localSources.ts";
+import { readConfigured } from "../settings/settings.ts";
+import { readProjectConfig, readWrittenConfig } from "../settings/writtenConfig.ts";
+import { isWithin } from "../system/localFiles.ts";
+import { packageManager } from "../system/packageManager.ts";
+import { run } from "../system/run.ts";
 import { isInstalled } from "../pulumi/packageFolder.ts";
 
 /** Stacks that run on a developer's machine. They are neither reviewed nor deployed. */
@@ -25,27 +33,57 @@ export function inRolloutOrder(stacks: readonly string[]): string[] {
 }
 
 export function deployedStacks(files: readonly string[]): string[] {
-  const stacks = files.flatMap((file) => stackOf(file) ?? []);
+  const stacks = files.flatMap((file) => stackOf(file) ?? []).filter(isStackName);
   return inRolloutOrder(stacks.filter((stack) => !localStacks.includes(stack)));
 }
 
+/** What was added, edited or removed in the whole repository since two commits diverged, as paths from the project. */
+export async function changedFiles(base: string, head: string): Promise<string[]> {
+  const project = (await run("git", ["rev-parse", "--show-prefix"])).trimEnd();
+  const options = ["-z", "--name-only", "--no-renames", "--no-relative"];
+  const files = await run("git", ["diff", ...options, `${base}...${head}`], { timeout: 60_000 });
+  return files
+    .split("\0")
+    .filter(Boolean)
+    .map((file) => relative(`/${project}`, `/${file}`));
+}
+
 /**
- * @param files the files in the project root after the change.
- * @param changed the paths of all files that were added, edited or removed.
+ * @param files the files in the stacks' folder after the change.
+ * @param changed as from {@link changedFiles}.
  */
 export function affectedStacks(files: readonly string[], changed: readonly string[]) {
   const deployed = deployedStacks(files);
   const changedStacks = deployedStacks(changed);
-  const affectsAll = changed.some(
-    (file) => stackOf(file) === undefined && !harmlessPaths.some((pattern) => pattern.test(file)),
-  );
+  const others = changed.filter((file) => stackOf(file) === undefined);
+  const outside = others.filter((file) => file.startsWith("../"));
+  const affectsAll =
+    outside.includes(packageManager().lockFile) ||
+    others.some(
+      (file) => !file.startsWith("../") && !harmlessPaths.some((path) => path.test(file)),
+    );
   return {
-    stacks: affectsAll ? deployed : changedStacks.filter((stack) => deployed.includes(stack)),
+    stacks: deployed.filter(
+      (stack) => affectsAll || changedStacks.includes(stack) || readsAny(stack, outside),
+    ),
     removed: changedStacks.filter((stack) => !deployed.includes(stack)),
   };
 }
 
-function stackOf(file: string): string | undefined {
-  const stack = /^Pulumi\.([^/]+)\.yaml$/.exec(file)?.[1];
-  return stack !== undefined && isStackName(stack) ? stack : undefined;
+function readsAny(stack: string, files: readonly string[]): boolean {
+  if (files.length === 0) return false;
+  try {
+    const config = { ...readProjectConfig(), ...readWrittenConfig(stackFileOf(stack)) };
+    const sources = sourcePaths(readConfigured(config));
+    return sources.some((source) => files.some((file) => isWithin(resolve(file), source)));
+  } catch {
+    // The stack's preview says what is wrong with its file.
+    return true;
+  }
+}
+
+/** The name in a stack's file, even if no stack can have it; undefined for other files. */
+export function stackOf(file: string): string | undefined {
+  if (relative(dirname(file), projectLocations().stackFolder) !== "") return undefined;
+  return /^Pulumi\.(.+)\.yaml$/.exec(basename(file))?.[1];
 }

@@ -4,7 +4,7 @@
  *
  * A new setting that reads local files only has to be added to {@link localSources}.
  */
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import type { Engine } from "../docker/engine.ts";
 import { parseEngineHost } from "../docker/host.ts";
 import { contextFiles, type ImageSource } from "../docker/images/buildContext.ts";
@@ -174,6 +174,12 @@ function readPaths({ path, kind, dockerfile = "Dockerfile" }: LocalSource): stri
   const withRoot = (below: readonly string[]) => [root, ...below.map((file) => join(root, file))];
   if (kind === "handlers") return withRoot(listHandlerFolder(root).outwardLinks);
   return withRoot(kind === "tree" ? filesBelow(root) : [dockerfile]);
+}
+
+/** The absolute paths of the files and folders that the settings read, and of what their links lead to. */
+export function sourcePaths(settings: Reading): string[] {
+  const paths = localSources(settings).flatMap(readPaths);
+  return paths.flatMap((path) => [resolve(path), realPath(path) ?? []].flat());
 }
 
 /** Warnings about the size and the content of the files that apps and workloads read. */

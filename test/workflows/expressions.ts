@@ -4,10 +4,12 @@ import { data, Evaluator, Lexer, Parser } from "@actions/expressions";
 /** The contexts that expressions can reference, such as `github` and `needs`. */
 export type Contexts = Readonly<Record<string, unknown>>;
 
-/** What `success()` and `failure()` are. `cancelled()` is false: it is about the whole run, not about a job of it. */
+/** What the status functions return. */
 export interface Status {
   readonly success: boolean;
   readonly failure: boolean;
+  /** Only a step's condition sees that its job was cancelled. Default: no. */
+  readonly cancelled?: boolean;
 }
 
 const statusFunctions = ["success", "failure", "cancelled", "always"] as const;
@@ -48,9 +50,9 @@ function textOf(value: unknown): string {
 function evaluate(
   expression: string,
   contexts: Contexts,
-  { success, failure }: Status = { success: true, failure: false },
+  { success, failure, cancelled = false }: Status = { success: true, failure: false },
 ): unknown {
-  const results = { success, failure, cancelled: false, always: true };
+  const results = { success, failure, cancelled, always: true };
   const functions = statusFunctions.map((name) => ({
     name,
     minArgs: 0,

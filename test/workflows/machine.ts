@@ -1,5 +1,5 @@
 /** A machine that executes job steps: shell commands, and the actions that the workflows use. */
-import { execFile } from "node:child_process";
+import { type ChildProcess, execFile } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import { rmSync, writeFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
@@ -19,7 +19,7 @@ type JobName = Pick<RunningJob, "runId" | "name">;
 /** The name of the home and the workspace that the self-hosted runner keeps. */
 const selfHosted = "self-hosted";
 
-const network = /^(https?_proxy|no_proxy|NODE_EXTRA_CA_CERTS)$/i;
+const network = /^(https?_proxy|no_proxy|NODE_EXTRA_CA_CERTS|COREPACK_\w+)$/i;
 
 function idOf({ runId, name }: JobName): string {
   return `${runId}-${name.replaceAll(/[^\w.-]+/g, "-")}`;
@@ -33,6 +33,8 @@ export class Machine {
   readonly folder = mkdtempSync(join(tmpdir(), "serf-runner-"));
   readonly #surroundings: Surroundings;
   #job: RunningJob | undefined;
+  /** The process of the current step, for a test that cancels it. */
+  step: ChildProcess | undefined;
 
   constructor(surroundings: Surroundings) {
     this.#surroundings = surroundings;
@@ -87,7 +89,7 @@ export class Machine {
   #begin(job: RunningJob): void {
     const previous = this.#job;
     this.#job = job;
-    writeFileSync(this.#fileOf(job, "path"), "");
+    for (const name of ["path", "env"]) writeFileSync(this.#fileOf(job, name), "");
     if (previous === undefined) return;
     const packages = join(this.workspace(previous), "node_modules");
     for (const path of [packages, this.#beside(runnerTemp, previous)])
@@ -103,8 +105,8 @@ export class Machine {
     return this.#place("artifacts", String(runId));
   }
 
-  async #shell({ run = "", env }: ReadyStep, job: RunningJob): Promise<StepResult> {
-    const workspace = this.workspace(job);
+  async #shell({ run = "", env, ...step }: ReadyStep, job: RunningJob): Promise<StepResult> {
+    const folder = join(this.workspace(job), step["working-directory"] ?? ".");
     const script = join(this.folder, "script");
     const outputs = join(this.folder, "outputs");
     const event = join(this.folder, "event.json");
@@ -113,13 +115,15 @@ export class Machine {
     writeFileSync(outputs, "");
     const user = this.user(job.isSelfHosted ? selfHosted : idOf(job));
     const added = readFileSync(this.#fileOf(job, "path"), "utf8").split("\n").filter(Boolean);
-    const { code, output } = await execute("bash", ["-e", script], workspace, {
+    const variables = {
       ...user,
+      ...readPairs(this.#fileOf(job, "env")),
       PATH: [...added.reverse(), user["PATH"]].join(":"),
       CI: "true",
       RUNNER_ENVIRONMENT: job.isSelfHosted ? "self-hosted" : "github-hosted",
       RUNNER_TEMP: this.#beside(runnerTemp, job),
       GITHUB_PATH: this.#fileOf(job, "path"),
+      GITHUB_ENV: this.#fileOf(job, "env"),
       GITHUB_ACTOR: job.trigger.actor ?? "anna",
       GITHUB_RUN_ID: String(job.runId),
       GITHUB_SHA: job.trigger.sha,
@@ -131,15 +135,10 @@ export class Machine {
       ...Object.fromEntries(
         Object.entries(env).map(([name, value]) => [name, this.#beside(value, job)]),
       ),
-    });
-    const pairs = readFileSync(outputs, "utf8").split("\n").filter(Boolean);
-    return {
-      isDone: code === 0,
-      outputs: Object.fromEntries(
-        pairs.map((pair) => /^([^=]*)=(.*)$/.exec(pair)!.slice(1) as [string, string]),
-      ),
-      log: `$ ${run}\n${output}`,
     };
+    const started = (child: ChildProcess) => (this.step = child);
+    const { code, output } = await execute("bash", ["-e", script], folder, variables, started);
+    return { isDone: code === 0, outputs: readPairs(outputs), log: `$ ${run}\n${output}` };
   }
 
   /** The environment of a user on the test machine, with the tools that are already installed. */
@@ -151,6 +150,7 @@ export class Machine {
       // How npm reaches its registry here, and what it has downloaded.
       npm_config_userconfig: process.env["npm_config_userconfig"] ?? join(homedir(), ".npmrc"),
       npm_config_cache: process.env["npm_config_cache"] ?? join(homedir(), ".npm"),
+      COREPACK_HOME: this.#place("corepack"),
       npm_config_prefer_offline: "true",
       ...Object.fromEntries(Object.entries(process.env).filter(([name]) => network.test(name))),
     };
@@ -177,11 +177,10 @@ export class Machine {
   }
 
   #upload({ with: inputs }: ReadyStep, job: RunningJob): StepResult {
-    const workspace = this.workspace(job);
-    const files = inputs["path"]!.trim().split("\n");
-    const found = files.filter((file) => existsSync(join(workspace, file)));
+    const files = this.#beside(inputs["path"]!, job).trim().split("\n");
+    const found = files.map((file) => resolve(this.workspace(job), file)).filter(existsSync);
     for (const file of found)
-      cpSync(join(workspace, file), this.artifact(job.runId, inputs["name"]!, file));
+      cpSync(file, this.artifact(job.runId, inputs["name"]!, basename(file)));
     return { isDone: found.length > 0 || inputs["if-no-files-found"] !== "error" };
   }
 
@@ -200,20 +199,27 @@ export class Machine {
   }
 }
 
+function readPairs(file: string): Record<string, string> {
+  const pairs = readFileSync(file, "utf8").matchAll(/^([^=\n]*)=(.*)$/gm);
+  return Object.fromEntries([...pairs].map(([, name, value]) => [name!, value!] as const));
+}
+
 /** Runs a program; its output is all that it has printed. */
 export function execute(
   file: string,
   args: readonly string[],
   cwd: string,
   env: NodeJS.ProcessEnv,
+  started?: (child: ChildProcess) => void,
 ): Promise<{ readonly code: number; readonly output: string }> {
   return new Promise((done) => {
-    execFile(
+    const child = execFile(
       file,
       [...args],
       { cwd, env, timeout: 580_000, maxBuffer: 2 ** 26 },
       (error, stdout, stderr) =>
         done({ code: error === null ? 0 : Number(error.code ?? 1), output: stdout + stderr }),
     );
+    started?.(child);
   });
 }

@@ -55,9 +55,8 @@ const stackNames = [
 
 const usersRunner = "${{ vars.ENGINE_RUNNER || 'ubuntu-24.04' }}";
 
-/** The commands that use Pulumi. */
-const pulumiCommands =
-  /\bnpm (start|stop|test)\b|\bnpm run (--silent )?(preview|review|drift|stacks|pulumi|test:)|\.ci\/run\b/;
+/** The commands that use Pulumi, other than `serf-cluster`, which chooses the version itself. */
+const pulumiCommands = /\bnpm (test|run test:)|\.ci\/run\b/;
 
 /** A workflow's file. */
 interface Given {
@@ -76,7 +75,9 @@ export const rules = {
     [...text.matchAll(/^ *(?:- )?uses: *(.*)$/gm)]
       .map(([, uses = ""]) => uses)
       .filter((uses) => !/^[\w.-]+\/[\w./-]+@[0-9a-f]{40} # v\d+\.\d+\.\d+$/.test(uses))
-      .filter((uses) => !/^\.\/\.github\/workflows\/[\w-]+\.yml$/.test(uses)),
+      .filter(
+        (uses) => !/^\.\/\.github\/(workflows\/[\w-]+\.yml|actions\/serf-cluster)$/.test(uses),
+      ),
 
   "a workflow may read the repository, and a job what the table says": (given) => [
     ...(isDeepStrictEqual(given.workflow.permissions, commonRights) ? [] : ["the workflow"]),
@@ -110,7 +111,7 @@ export const rules = {
   "a job that may write to the repository runs no packages": ({ jobs }) =>
     jobs.flatMap(([name, { permissions, steps = [] }]) =>
       permissions?.["contents"] === "write" &&
-      steps.some(({ run }) => /\b(npm|npx|node)\b/.test(run ?? ""))
+      steps.some(({ run = "", uses }) => /\b(npm|npx|node)\b/.test(run) || uses?.startsWith("./"))
         ? [name]
         : [],
     ),
@@ -130,15 +131,38 @@ export const rules = {
 
   "a job that changes a stack is alone with it, and is not cancelled": ({ jobs }) =>
     jobs.flatMap(([name, { environment, steps = [], concurrency }]) => {
-      const changes = steps.some(({ run }) => /\bnpm (start|stop|run review)\b/.test(run ?? ""));
+      const changes = steps.some(({ run }) =>
+        /\bserf-cluster (start|stop|review)\b/.test(run ?? ""),
+      );
       if (!changes || environment === undefined) return [];
       const isAlone = stackNames.some((stack) => concurrency?.group.includes(stack));
       return isAlone && concurrency?.["cancel-in-progress"] === false ? [] : [name];
     }),
 
+  "a job that may release a lock names its own concurrency group": ({ jobs }) =>
+    jobs.flatMap(([name, { env, concurrency }]) =>
+      [undefined, concurrency?.group].includes(env?.["SERF_CONCURRENCY_GROUP"] as string)
+        ? []
+        : [name],
+    ),
+
+  "an upload replaces that of an earlier attempt": ({ steps }) =>
+    steps.flatMap(({ uses, with: inputs }) =>
+      uses?.startsWith("actions/upload-artifact@") && inputs?.["overwrite"] !== true ? [uses] : [],
+    ),
+
+  "only a job that brings a stack up is recorded as a deployment": ({ jobs }) =>
+    jobs.flatMap(([name, { environment, steps = [] }]) => {
+      const isRecorded = typeof environment === "string" || environment?.deployment;
+      const deploys = steps.some(({ run = "" }) => /\bserf-cluster (start|review)\b/.test(run));
+      return isRecorded && !deploys ? [name] : [];
+    }),
+
   "a roll-out waits for its turn, and is not dropped for a later one": ({ jobs }) =>
     jobs.flatMap(([name, { steps = [], concurrency }]) => {
-      const appliesPlan = steps.some(({ run }) => /\bnpm start\b.* --plan\b/.test(run ?? ""));
+      const appliesPlan = steps.some(({ run }) =>
+        /\bserf-cluster start\b.* --plan\b/.test(run ?? ""),
+      );
       return appliesPlan && concurrency?.queue !== "max" ? [name] : [];
     }),
 
@@ -198,12 +222,7 @@ export const rules = {
             const isCheckout = uses?.startsWith("actions/checkout@") ?? false;
             const isDefault = inputs?.["ref"] === "${{ github.event.repository.default_branch }}";
             if (isCheckout && !isDefault) return [uses!];
-            return run !== undefined &&
-              !/^(npm ci --ignore-scripts --loglevel=error$|node \S+\/buildFromGit\.mjs$|number=)/.test(
-                run,
-              )
-              ? [run]
-              : [];
+            return run === undefined || run.startsWith("number=") ? [] : [run];
           }),
         ],
 } satisfies Readonly<Record<string, (given: Given) => readonly string[]>>;

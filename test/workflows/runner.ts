@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { type Contexts, isMet, resolve, resolveAll, type Status } from "./expressions.ts";
-import type { Job, Rights, Step, Workflow } from "./workflow.ts";
+import { environmentOf, type Job, type Rights, type Step, type Workflow } from "./workflow.ts";
 
 /** What starts a workflow. */
 export interface Trigger {
@@ -23,6 +23,8 @@ export interface Trigger {
 /** What is set up in the repository. */
 export interface Setup {
   readonly repository: string;
+  /** Default: `main`. */
+  readonly defaultBranch?: string;
   /** The token of each job. */
   readonly token: string;
   readonly variables: Readonly<Record<string, string>>;
@@ -124,7 +126,7 @@ async function runJob(run: Run, place: Place): Promise<RunResult> {
   if (key === undefined) return await runPart(run, place, contexts);
   const parts: Record<string, JobResult> = {};
   for (const value of resolve(list, contexts) as (string | number)[]) {
-    const within = { ...contexts, matrix: { [key]: value } };
+    const within = { ...contexts, matrix: { [key]: value }, strategy: {} };
     Object.assign(parts, await runPart(run, { ...place, name: `${name} (${value})` }, within));
   }
   return parts;
@@ -146,7 +148,7 @@ async function runSteps(
   { name, job, workflow }: Place,
   outer: Contexts,
 ): Promise<JobResult> {
-  const environment = String(resolve(job.environment ?? "", outer));
+  const environment = String(resolve(environmentOf(job) ?? "", outer));
   const { secrets = {}, variables = {} } = run.setup.environments[environment] ?? {};
   if (environment !== "" && (run.trigger.isFork || run.trigger.actor === "dependabot[bot]"))
     throw new Error(`${name} counts on secrets that this change does not get`);
@@ -162,19 +164,20 @@ async function runSteps(
   const place = { name, runId: run.id, rights, isSelfHosted, trigger: run.trigger };
   const log: string[] = [];
   let status: Status = { success: true, failure: false };
-  for (const step of job.steps ?? []) {
+  for (const step of (job.steps ?? []).flatMap((step) => stepsOf(run, step))) {
     const contexts = { ...base, env, steps };
     if (!isMet(step.if, contexts, status)) continue;
     const own = resolveAll(step.env, contexts);
     const ready = { ...step, with: resolveAll(step.with, contexts), env: { ...env, ...own } };
     const { isDone, outputs = {}, ...ended } = await run.host(ready, place);
     log.push(ended.log ?? "");
-    if (ended.isCancelled) return { result: "cancelled", outputs: {}, log: log.join("\n") };
     if (step.id !== undefined) {
       steps[step.id] = { outputs, outcome: isDone ? "success" : "failure" };
     }
-    if (!isDone && step["continue-on-error"] !== true) status = { success: false, failure: true };
+    if (!isDone && step["continue-on-error"] !== true)
+      status = { ...status, success: false, [ended.isCancelled ? "cancelled" : "failure"]: true };
   }
+  if (status.cancelled) return { result: "cancelled", outputs: {}, log: log.join("\n") };
   return {
     result: status.success ? "success" : "failure",
     outputs: resolveAll(job.outputs, { ...base, env, steps }),
@@ -182,9 +185,17 @@ async function runSteps(
   };
 }
 
+/** A composite action of the repository stands for its steps. */
+function stepsOf({ folder }: Run, step: Step): readonly Step[] {
+  if (!step.uses?.startsWith("./")) return [step];
+  const text = readFileSync(join(folder, step.uses, "action.yml"), "utf8");
+  return (parse(text) as { readonly runs: { readonly steps: Step[] } }).runs.steps;
+}
+
 function contextsOf({ trigger, setup, id }: Run): Contexts {
-  const { name, actor = "anna", event, sha, ref } = trigger;
-  const { repository, token } = setup;
+  const { name, actor = "anna", sha, ref } = trigger;
+  const { repository, token, defaultBranch = "main" } = setup;
+  const event = { repository: { default_branch: defaultBranch }, ...trigger.event };
   const run = { run_id: id, repository, server_url: "https://github.com", token };
   return {
     github: { event_name: name, actor, event, sha, ref, ...run },

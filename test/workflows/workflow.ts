@@ -10,6 +10,7 @@ export interface Step {
   readonly if?: string;
   readonly uses?: string;
   readonly run?: string;
+  readonly "working-directory"?: string;
   readonly with?: Values;
   readonly env?: Values;
   readonly "continue-on-error"?: boolean;
@@ -29,7 +30,7 @@ export interface Job {
   readonly with?: Values;
   readonly secrets?: string;
   readonly "runs-on"?: string;
-  readonly environment?: string;
+  readonly environment?: string | { readonly name: string; readonly deployment: boolean };
   readonly permissions?: Rights;
   readonly concurrency?: Concurrency;
   readonly "timeout-minutes"?: number;
@@ -37,6 +38,10 @@ export interface Job {
   readonly outputs?: Readonly<Record<string, string>>;
   readonly env?: Values;
   readonly steps?: readonly Step[];
+}
+
+export function environmentOf({ environment }: Job): string | undefined {
+  return typeof environment === "object" ? environment.name : environment;
 }
 
 export interface Workflow {

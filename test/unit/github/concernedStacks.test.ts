@@ -6,7 +6,7 @@ import { temporaryFolder } from "../support/temporaryFolder.ts";
 import { complaint, execute } from "./support/programs.ts";
 
 /** A repository with three environments and a branch `main`. */
-function repository() {
+function repository(folder = ".") {
   const dir = temporaryFolder();
   const git = (...args: readonly string[]) =>
     execFileSync("git", ["-c", "user.name=a", "-c", "user.email=a@b", ...args], {
@@ -24,9 +24,9 @@ function repository() {
   };
   git("init", "-q", "-b", "main");
   const stacks = ["dev", "edge", "prod", "staging", "vagrant"].map((name) => `Pulumi.${name}.yaml`);
-  commit({ ...Object.fromEntries(stacks.map((name) => [name, name])), "index.ts": "1" });
+  commit(Object.fromEntries([...stacks, "Pulumi.yaml"].map((name) => [join(folder, name), `# ${name}\n{}`])));
   git("checkout", "-qb", "change");
-  const run = (...args: readonly string[]) => execute("concernedStacks", args, {}, dir);
+  const run = (...args: readonly string[]) => execute("concernedStacks", args, {}, join(dir, folder));
   return { git, commit, run };
 }
 
@@ -61,6 +61,59 @@ describe("the stacks of a change", () => {
     expect((await run("--all")).out).toBe('["dev","staging","prod","edge"]\n');
     expect((await run("--all", "--except", "dev,prod")).out).toBe('["staging","edge"]\n');
   });
+});
+
+describe("with the project in a subfolder", () => {
+  const app = (settings: string) => `config: { serf:groups: { web: { app: { ${settings} } } } }`;
+  const all = ["dev", "staging", "prod", "edge"];
+
+  test.each([
+    ["web/index.html", ["staging", "prod"]],
+    ["web/dev.env", ["dev", "staging", "prod"]],
+    ["config/site/a.conf", ["staging"]],
+    ["website/index.html", []],
+    ["Pulumi.dev.yaml", []],
+    ["infra/Pulumi.dev.yaml", ["dev"]],
+    ["infra/package.json", all],
+    ["pnpm-lock.yaml", all],
+  ])("a change to %s affects %j", async (file, stacks) => {
+    const { commit, run } = repository("infra");
+    commit({
+      "web/Dockerfile": "",
+      "pnpm-lock.yaml": "",
+      "infra/Pulumi.dev.yaml": app("image: nginx, envFile: ../web/dev.env"),
+      "infra/Pulumi.staging.yaml": app("build: ../web, files: { /etc/site: ../config }"),
+      "infra/Pulumi.prod.yaml": app("build: ../web"),
+    });
+    commit({ [file]: "{ }" });
+    expect(JSON.parse((await run("--base", "HEAD^")).out)).toEqual(stacks);
+  });
+
+  test("a stack whose file cannot be read is affected, so that its preview says why", async () => {
+    const { commit, run } = repository("infra");
+    commit({ "infra/Pulumi.prod.yaml": "config: [" });
+    commit({ "web/index.html": "" });
+    expect((await run("--base", "HEAD^")).out).toBe('["prod"]\n');
+  });
+});
+
+test("the stacks' files may be in a stackConfigDir", async () => {
+  const { commit, run } = repository();
+  commit({ "Pulumi.yaml": "stackConfigDir: stacks", "stacks/Pulumi.a.yaml": "" });
+  commit({ "stacks/Pulumi.b.yaml": "" });
+  expect((await run("--all")).out).toBe('["a","b"]\n');
+  expect((await run("--base", "HEAD^")).out).toBe('["b"]\n');
+});
+
+test("a file that no stack can have fails its own change, and later ones get a warning", async () => {
+  const { commit, run } = repository();
+  commit({ "Pulumi.prod.eu.yaml": "" });
+  const { code, err } = await run("--base", "HEAD^");
+  expect(code).toBe(1);
+  expect(err).toMatch(/^::error::Pulumi.prod.eu.yaml .* name must consist of .*, but is "prod.eu"/);
+  commit({ "Pulumi.dev.yaml": "" });
+  const later = await run("--base", "HEAD^");
+  expect(later).toEqual({ code: 0, out: '["dev"]\n', err: err.replace("error", "warning") });
 });
 
 describe("it fails", () => {

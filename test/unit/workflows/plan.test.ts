@@ -24,6 +24,8 @@ beforeAll(async () => {
   for (const name of [".ci", "github", "lib"]) {
     cpSync(name, join(origin, name), { recursive: true });
   }
+  // As in a clone.
+  writeFileSync(join(origin, "index.ts"), "");
   // These steps need no packages, so `npm ci` needs no registry.
   writeFileSync(join(origin, "package.json"), '{ "type": "module" }');
   writeFileSync(join(origin, "package-lock.json"), '{ "lockfileVersion": 3, "packages": {} }');
@@ -55,7 +57,7 @@ function pack(name: string, text: string): void {
 async function rollOut(inputs: object = { "pull-request": "7", commit }) {
   const found: { applied?: string } = {};
   const host: Host = (step, job) => {
-    if (step.run?.startsWith("npm start") !== true) return machine.host(step, job);
+    if (step.run?.includes("serf-cluster start") !== true) return machine.host(step, job);
     const show = { ...step, run: 'cat "$PLAN"' };
     return machine.host(show, job).then((result) => {
       found.applied = result.log!.split("\n").slice(1).join("\n");

@@ -21,18 +21,28 @@ interface Body {
   readonly ciphertexts: readonly string[];
 }
 
+const notFound = { code: 404, message: "Not found" };
+
+const conflict = (reason: string) => ({ code: 409, message: `Conflict: ${reason}` });
+
 /** The user `anna` has a personal organization, which is her default, and is a member of `acme`. */
 export class Cloud {
   /** By `ORG/NAME`. */
   readonly states = new Map<string, Deployment>();
   /** The stacks that requests have named, as `ORG/NAME`. */
   readonly touched = new Set<string>();
+  /** How many of the next updates are rejected, as while another stack of an individual account is updated. */
+  rejections = 0;
+  /** The GitHub run of an update that is in progress until it is cancelled. */
+  activeRun: string | undefined;
+  #tags: object = {};
   readonly #server = createServer((request, response) => {
     void readBody(request).then((body) => {
       const { pathname } = new URL(request.url!, "http://localhost");
       const answer = this.#answer(request.method!, pathname, body);
-      response.writeHead(answer === undefined ? 404 : 200, { "Content-Type": "application/json" });
-      response.end(JSON.stringify(answer ?? { code: 404, message: "Not found" }));
+      const reply: { readonly code?: number } = answer ?? notFound;
+      response.writeHead(reply.code ?? 200, { "Content-Type": "application/json" });
+      response.end(JSON.stringify(reply));
     });
   });
 
@@ -62,10 +72,21 @@ export class Cloud {
     if (name === undefined) this.states.set(stack, {});
     if (!this.states.has(stack)) return undefined;
     if (/(checkpoint|import)$/.test(action)) this.states.set(stack, body.deployment);
+    if (action === "tags") this.#tags = body;
+    if (action.endsWith("/cancel")) this.activeRun = undefined;
+    if (action === "update" && this.activeRun !== undefined)
+      return conflict("Another update is currently in progress.");
+    if (action === "update" && this.rejections-- > 0)
+      return conflict("Individual user accounts do not support concurrent updates.");
     const { plaintext, ciphertext, plaintexts, ciphertexts } = body;
     switch (action) {
       case "":
-        return this.#summary(stack);
+        return { ...this.#summary(stack), tags: this.#tags, activeUpdate: "1" };
+      case "updates": {
+        const result = this.activeRun === undefined ? "succeeded" : "in-progress";
+        const environment = { "ci.build.id": this.activeRun };
+        return { updates: [{ kind: "update", result, environment }] };
+      }
       case "export":
         return { version: 3, deployment: this.states.get(stack) };
       case "encrypt":

@@ -8,6 +8,8 @@ import { temporaryFolder } from "../../support/stack.ts";
 export class Origin {
   readonly folder = temporaryFolder();
   readonly stack: string;
+  /** The default branch. */
+  branch = "main";
 
   constructor(stack: string) {
     this.stack = stack;
@@ -38,7 +40,7 @@ export class Origin {
 
   /** Commits what is in the folder, and these files. */
   async begin(files: Readonly<Record<string, string>>): Promise<void> {
-    await this.git("init", "--quiet", "--initial-branch=main");
+    await this.git("init", "--quiet", `--initial-branch=${this.branch}`);
     // As GitHub does.
     await this.git("config", "uploadpack.allowAnySHA1InWant", "true");
     await this.commit(files);
@@ -55,15 +57,15 @@ export class Origin {
     return await this.git("rev-parse", "HEAD");
   }
 
-  /** Commits to a branch of main, and merges it. */
+  /** Commits to a new branch, and merges it. */
   async propose(files: Readonly<Record<string, string>>): Promise<Proposal> {
-    const base = await this.git("rev-parse", "main");
-    await this.git("checkout", "--quiet", "--detach", "main");
+    const base = await this.git("rev-parse", this.branch);
+    await this.git("checkout", "--quiet", "--detach", this.branch);
     const head = await this.commit(files);
-    await this.git("checkout", "--quiet", "--detach", "main");
+    await this.git("checkout", "--quiet", "--detach", this.branch);
     await this.git("merge", "--quiet", "--no-ff", "--message", "A merge", head);
     const merge = await this.git("rev-parse", "HEAD");
-    await this.git("checkout", "--quiet", "main");
+    await this.git("checkout", "--quiet", this.branch);
     return { base, head, merge };
   }
 

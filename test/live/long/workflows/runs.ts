@@ -94,11 +94,17 @@ export async function runFile(
   file: string,
   trigger: Trigger,
   settings = withEnvironments(),
+  host = machine.host,
 ): Promise<RunResult> {
   runs += 1;
-  const setup = { repository: github.name, token: github.token, ...settings };
+  const setup = {
+    repository: github.name,
+    token: github.token,
+    defaultBranch: origin.branch,
+    ...settings,
+  };
   const folder = await origin.clone(trigger.sha, join(machine.folder, "clones"));
-  return await runWorkflow({ folder, id: runs, trigger, setup, host: machine.host }, file);
+  return await runWorkflow({ folder, id: runs, trigger, setup, host }, file);
 }
 
 export function outcome(results: RunResult): Record<string, string> {
@@ -136,7 +142,7 @@ export const pullRequest = (
 
 /** Runs a command of the project as somebody with the backend and an engine. */
 export async function operate(...args: string[]): Promise<string> {
-  const main = await origin.git("rev-parse", "main");
+  const main = await origin.git("rev-parse", origin.branch);
   const folder = await origin.clone(main, join(machine.folder, "clones"));
   const packages = join(folder, "node_modules");
   if (!existsSync(packages)) symlinkSync(resolve("node_modules"), packages);
@@ -183,14 +189,14 @@ export async function previewOnRunner(trigger: Trigger): Promise<string> {
 export const push = (before: string, sha: string): Trigger => ({
   name: "push",
   sha,
-  ref: "refs/heads/main",
+  ref: `refs/heads/${origin.branch}`,
   event: { before },
 });
 
-/** _Run workflow_, on the newest commit of main. */
+/** _Run workflow_, on the newest commit of the default branch. */
 export async function byHand(inputs: Readonly<Record<string, string>>): Promise<Trigger> {
-  const sha = await origin.git("rev-parse", "main");
-  return { name: "workflow_dispatch", sha, ref: "refs/heads/main", event: {}, inputs };
+  const sha = await origin.git("rev-parse", origin.branch);
+  return { name: "workflow_dispatch", sha, ref: `refs/heads/${origin.branch}`, event: {}, inputs };
 }
 
 /** What GitHub's API says after the merge. */

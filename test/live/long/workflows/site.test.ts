@@ -82,8 +82,7 @@ beforeAll(async () => {
 
 afterAll(() => removeRemains(stack, ...reviewStacks));
 
-test("`init --github` overwrites no workflow, and adds them to an existing project", async () => {
-  await expect(serf("init", "--github")).rejects.toThrow("preview.yml exists already");
+test("`init --github` adds the workflows to an existing project", async () => {
   rmSync(join(origin.folder, ".github"), { recursive: true });
   await serf("init", "--github");
   expect(await origin.git("status", "--short")).toBe("");

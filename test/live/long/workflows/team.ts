@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, expect } from "vitest";
 import { parseDocument } from "yaml";
 import { docker } from "../../../support/docker.ts";
-import type { RunResult } from "../../../workflows/runner.ts";
+import type { Host, RunResult } from "../../../workflows/runner.ts";
 import { containersWith } from "../../support/inspect.ts";
 import { repositoryIn } from "../../support/installedProgram.ts";
 import { removeRemains } from "../../support/project.ts";
@@ -82,11 +82,11 @@ export class Team {
   }
 
   /** Somebody other than the author merges. */
-  async merge(change: Change): Promise<RunResult> {
+  async merge(change: Change, host?: Host): Promise<RunResult> {
     await origin.git("merge", "--quiet", "--ff-only", change.merge);
     await startMerged(change, change.previewRun);
     const trigger = { ...push(change.base, change.merge), actor: "berta" };
-    return await runFile("deploy.yml", trigger, this.#settings);
+    return await runFile("deploy.yml", trigger, this.#settings, host);
   }
 }
 

@@ -6,7 +6,7 @@ import { docker } from "../../../support/docker.ts";
 import type { RunResult, Trigger } from "../../../workflows/runner.ts";
 import { containersOf } from "../../support/inspect.ts";
 import { configText } from "../../support/project.ts";
-import { releasedWithMetrics } from "../../support/released.ts";
+import { releasedWithMetrics, releasedWithResults } from "../../support/released.ts";
 import type { Proposal } from "./origin.ts";
 import {
   byHand,
@@ -213,19 +213,19 @@ describe("drift", () => {
   });
 });
 
-test("the workflows of 0.5.0 still review and deploy", async () => {
+test.each([
+  ["0.5.0", releasedWithMetrics, 2],
+  ["0.6.0", releasedWithResults, 3],
+])("the workflows of %s still review and deploy", async (_, release, joiners) => {
   const names = ["preview", "deploy", "deploy-stack"].map(
     (name) => `.github/workflows/${name}.yml`,
   );
   for (const name of names) {
-    writeFileSync(
-      join(origin.folder, name),
-      await run("git", ["show", `${releasedWithMetrics}:${name}`]),
-    );
+    writeFileSync(join(origin.folder, name), await run("git", ["show", `${release}:${name}`]));
   }
   origin.renameDev();
   await origin.commit({});
-  const change = await origin.propose(withJoiners(2));
+  const change = await origin.propose(withJoiners(joiners));
   await startApi(5, change.head);
   const previews = await runFile("preview.yml", pullRequest(5, change));
   expectDone(previews, "stacks", `deployed (${stack})`, `build (${stack})`, "comment");
@@ -233,5 +233,5 @@ test("the workflows of 0.5.0 still review and deploy", async () => {
   await startMerged(change, runs);
   const results = await runFile("deploy.yml", push(change.base, change.merge));
   expectDone(results, "reviewed", `${stack} / apply`);
-  expect(Object.keys(await containersOf(stack))).toContain(`serf-${stack}-joiner-2`);
+  expect(Object.keys(await containersOf(stack))).toContain(`serf-${stack}-joiner-${joiners}`);
 });

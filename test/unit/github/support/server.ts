@@ -40,6 +40,9 @@ async function answer(github: GitHub, request: IncomingMessage, response: Server
       .writeHead(status, { "content-type": "application/json; charset=utf-8", ...headers })
       .end(JSON.stringify(data));
 
+  // Without this version, a later default would lack fields that the scripts read.
+  if (request.headers["x-github-api-version"] !== "2022-11-28")
+    return reply(400, { message: "No version is named" });
   if (request.headers.authorization !== `token ${github.token}`) {
     return reply(401, { message: "Bad credentials" });
   }

@@ -19,7 +19,9 @@ const reviewed = {
 describe("deploy.yml", () => {
   const all = { ...concerned("dev", "staging", "prod"), ...reviewed };
   const applied = (done: readonly { readonly step: ReadyStep }[]) =>
-    done.flatMap(({ step }) => (step.run?.startsWith("npm start") ? [step.env["STACK"]] : []));
+    done.flatMap(({ step }) =>
+      step.run?.includes("serf-cluster start") ? [step.env["STACK"]] : [],
+    );
 
   test("rolls out stack by stack, by the plan of the reviewed run", async () => {
     const { jobs, done } = await run("deploy.yml", push, { steps: all });
@@ -65,7 +67,7 @@ describe("deploy.yml", () => {
   });
 
   test("stops at the first stack that fails", async () => {
-    const steps = { ...all, "npm start": failed };
+    const steps = { ...all, "serf-cluster start": failed };
     const { jobs, done } = await run("deploy.yml", push, { steps });
     expect(jobs).toEqual(["reviewed", "dev / apply: failure"]);
     expect(applied(done)).toEqual(["dev"]);
@@ -110,7 +112,7 @@ describe("deploy.yml", () => {
     const environments = { "drift-staging": { secrets } };
     const { done } = await run("deploy.yml", byHand("refs/heads/main"), { environments });
     const steps = done.filter(({ job }) => job.name === "by-hand / plan").map(({ step }) => step);
-    expect(steps.find(({ run }) => run === ".ci/reach-engine")?.env).toMatchObject(secrets);
+    expect(steps.find(({ run }) => run === "reach-engine")?.env).toMatchObject(secrets);
     expect(JSON.stringify(steps)).not.toMatch(/offline/i);
   });
 
@@ -150,8 +152,19 @@ describe("deploy.yml", () => {
     ["fails", failed, "failure"],
     ["runs out of time", outOfTime, "cancelled"],
   ])("a manual run applies nothing when the plan %s", async (_, result, plan) => {
-    const steps = { "npm run preview": result };
+    const steps = { "serf-cluster preview": result };
     const { jobs } = await run("deploy.yml", byHand("refs/heads/main"), { steps });
     expect(jobs).toEqual([`by-hand / plan: ${plan}`]);
   });
+});
+
+test.each([
+  ["refs/heads/master", ["reviewed"]],
+  ["refs/heads/main", []],
+  ["refs/tags/master", []],
+])("where master is the default branch, %s runs %j", async (ref, expected) => {
+  const trigger = { ...push, ref, event: { repository: { default_branch: "master" } } };
+  expect((await run("deploy.yml", trigger, { steps: concerned() })).jobs).toEqual(expected);
+  const byHand = { ...trigger, name: "workflow_dispatch", inputs: { stack: "dev" } };
+  expect((await run("deploy.yml", byHand)).jobs).toHaveLength(2 * expected.length);
 });

@@ -4,7 +4,7 @@ import { concerned, failed, nightly, run } from "./dryRun.ts";
 describe("drift.yml", () => {
   test("checks every stack, even after one has failed", async () => {
     const stacks = ["dev", "prod", "qa"];
-    const steps = { ...concerned(...stacks), "npm run --silent drift": failed };
+    const steps = { ...concerned(...stacks), "serf-cluster drift": failed };
     const { jobs, done } = await run("drift.yml", nightly, { steps });
     expect(jobs).toEqual(["stacks", ...stacks.map((stack) => `drift (${stack}): failure`)]);
     expect(done.some(({ step }) => step.run?.includes("driftIssue"))).toBe(false);

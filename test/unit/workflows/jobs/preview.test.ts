@@ -59,7 +59,7 @@ describe("preview.yml", () => {
     });
     const preview = done.find(({ step }) => step.run?.includes("--save-plan"))!;
     expect(preview.step.env["OFFLINE"]).toBe(option);
-    expect(done.some(({ step }) => step.run === ".ci/reach-engine")).toBe(option === "");
+    expect(done.some(({ step }) => step.run === "reach-engine")).toBe(option === "");
   });
 
   test.each([
@@ -111,7 +111,7 @@ describe("preview.yml", () => {
   });
 
   test("runs the job that users require, which always fails, when a fork's preview has failed", async () => {
-    const steps = { ...concerned("dev"), "preview -- --stack": failed };
+    const steps = { ...concerned("dev"), "preview --stack": failed };
     const { jobs, done } = await run("preview.yml", pullRequest(true), { steps });
     expect(jobs).toEqual(["stacks", "fork: failure", "build (dev)", "previews"]);
     expect(done.at(-1)!.step.run).toMatch(/\nexit 1\n$/);
@@ -161,10 +161,10 @@ describe("preview-comment.yml", () => {
 
   test("posts nothing if the run left no review", async () => {
     const { done } = await run("preview-comment.yml", trigger("eve/cluster"));
-    expect(done.some(({ step }) => step.run?.includes("comment.ts"))).toBe(true);
+    expect(done.some(({ step }) => step.run?.includes("github/comment"))).toBe(true);
     const none = { "download-artifact": failed };
     const other = await run("preview-comment.yml", trigger("eve/cluster"), { steps: none });
     expect(other.jobs).toEqual(["comment"]);
-    expect(other.done.some(({ step }) => step.run?.includes("comment.ts"))).toBe(false);
+    expect(other.done.some(({ step }) => step.run?.includes("github/comment"))).toBe(false);
   });
 });

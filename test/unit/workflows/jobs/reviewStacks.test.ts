@@ -59,11 +59,11 @@ describe("prune.yml", () => {
   });
 
   test("destroys the stacks that no pull request needs, then the expired ones", async () => {
-    const steps = { ...ended("[5,12]"), "npm stop": failed };
+    const steps = { ...ended("[5,12]"), "serf-cluster stop": failed };
     const { jobs, done } = await run("prune.yml", nightly, { environments, steps });
     const down = [5, 12].map((number) => `down (${number}) / down: failure`);
     expect(jobs).toEqual(["ended", ...down, "outlived"]);
-    const stopped = done.filter(({ step }) => step.run?.startsWith("npm stop"));
+    const stopped = done.filter(({ step }) => step.run?.startsWith("serf-cluster stop"));
     expect(stopped.map(({ step }) => step.env["STACK"])).toEqual(["pr-5", "pr-12"]);
   });
 

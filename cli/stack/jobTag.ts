@@ -1,0 +1,26 @@
+/**
+ * A lock in a shared backend does not say whether its process is alive, and a runner may be gone. So a GitHub job tags the
+ * stack with its Pulumi process before that takes the lock. The jobs of a concurrency group run one at a time, so the next
+ * one knows that this process has ended, and can tell its lock from anybody else's.
+ */
+import { hostname } from "node:os";
+
+export const jobTag = "serf:job";
+
+/** Undefined outside a job that has the stack to itself. */
+export function concurrencyGroup(env: NodeJS.ProcessEnv): string | undefined {
+  const { GITHUB_REPOSITORY: repository = "", SERF_CONCURRENCY_GROUP: group } = env;
+  return group ? `${repository}/${group}` : undefined;
+}
+
+/** The arguments of `sh` that tag the stack and then become Pulumi, which keeps the shell's pid. */
+export function taggingArguments(args: readonly string[], env: NodeJS.ProcessEnv): string[] {
+  const job = [concurrencyGroup(env), env["GITHUB_RUN_ID"], hostname()].join(" ");
+  const script = `pulumi stack tag set ${jobTag} "$1 $$" --stack "$2" && shift 2 && exec pulumi "$@"`;
+  return ["-c", script, "sh", job, args[args.indexOf("--stack") + 1]!, ...args];
+}
+
+export function parseJobTag(value: string) {
+  const [group, runId, host = "", pid] = value.split(" ");
+  return { group, runId, host, pid: Number(pid) };
+}

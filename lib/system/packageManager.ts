@@ -1,0 +1,32 @@
+/** The package manager of the project in the current folder. */
+import { existsSync, readFileSync } from "node:fs";
+import { dirname, join, relative, resolve } from "node:path";
+
+/** The path from the current folder to the nearest of these files, in it or above it. */
+export function findUpwards(names: readonly string[], folder = resolve()): string | undefined {
+  const found = names.map((name) => join(folder, name)).find((path) => existsSync(path));
+  if (found !== undefined) return relative(".", found);
+  return dirname(folder) === folder ? undefined : findUpwards(names, dirname(folder));
+}
+
+interface PackageManager {
+  readonly name: "npm" | "pnpm" | "yarn";
+  /** From the current folder. In a workspace it is further up. */
+  readonly lockFile: string;
+  /** The command that installs exactly the locked packages, and runs none of their scripts. */
+  readonly install: string;
+}
+
+/** Corepack comes with Node.js 24, and provides the version that `packageManager` in package.json names. */
+export function packageManager(): PackageManager {
+  const lockFile =
+    findUpwards(["pnpm-lock.yaml", "yarn.lock", "package-lock.json"]) ?? "package-lock.json";
+  const frozen = "install --frozen-lockfile --ignore-scripts";
+  if (lockFile.endsWith("pnpm-lock.yaml"))
+    return { name: "pnpm", lockFile, install: `corepack pnpm ${frozen}` };
+  if (!lockFile.endsWith("yarn.lock"))
+    return { name: "npm", lockFile, install: "npm ci --ignore-scripts --loglevel=error" };
+  const isClassic = !/^__metadata:/m.test(readFileSync(lockFile, "utf8"));
+  const args = isClassic ? frozen : "install --immutable --mode=skip-build";
+  return { name: "yarn", lockFile, install: `corepack yarn ${args}` };
+}

@@ -1,0 +1,68 @@
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { parse } from "yaml";
+import { workflowFiles } from "../../../../cli/init/workflows.ts";
+import type { Job } from "../../../workflows/workflow.ts";
+import { temporaryFolder } from "../../support/temporaryFolder.ts";
+
+const own = process.cwd();
+
+/** What `init` writes in the folder `infra` of a repository with these files. */
+function writtenFor(files: Readonly<Record<string, string>>): Record<string, string> {
+  process.chdir(temporaryFolder());
+  onTestFinished(() => process.chdir(own));
+  const all = { ".git/HEAD": "", "infra/package.json": "{}", ...files };
+  for (const [file, text] of Object.entries(all)) {
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, text);
+  }
+  process.chdir("infra");
+  return workflowFiles();
+}
+
+const installed = { "infra/node_modules/serf-cluster/package.json": "{}" };
+
+function installStep(files: Readonly<Record<string, string>>) {
+  const text = writtenFor(files)["../.github/actions/serf-cluster/action.yml"]!;
+  return (parse(text) as { readonly runs: Job }).runs.steps!.at(-1)!;
+}
+
+test.each([
+  ["package-lock.json", "", "npm ci --ignore-scripts --loglevel=error"],
+  ["pnpm-lock.yaml", "", "corepack pnpm install --frozen-lockfile --ignore-scripts"],
+  ["yarn.lock", "# yarn lockfile v1", "corepack yarn install --frozen-lockfile --ignore-scripts"],
+  ["yarn.lock", "\n__metadata:\n", "corepack yarn install --immutable --mode=skip-build"],
+])("the action installs from the nearest lock file, %s %j", (name, text, install) => {
+  const files = { ...installed, "pnpm-lock.yaml": "", [`infra/${name}`]: text };
+  expect(installStep(files)).toMatchObject({
+    "working-directory": "infra",
+    run: `${install}\nnode_modules/serf-cluster/.ci/prepare-job\n`,
+  });
+});
+
+test("the action finds a package that a workspace has hoisted", () => {
+  const { run } = installStep({ "node_modules/serf-cluster/package.json": "{}" });
+  expect(run).toContain("\n../node_modules/serf-cluster/.ci/prepare-job");
+});
+
+test("the workflows are ours, need no clone, and call only what is written", () => {
+  const files = writtenFor(installed);
+  const workflows = Object.entries(files).filter(([path]) => path.includes("/workflows/"));
+  expect(workflows).toHaveLength(8);
+  for (const [path, text] of workflows) {
+    expect(text).toBe(readFileSync(join(own, "infra", path), "utf8"));
+    expect(text).not.toMatch(/\bnpm |\.ts\b|\.ci\/|heads\/main/);
+    for (const [, used] of text.matchAll(/uses: \.\/(.*)/g))
+      expect(files[`../${used!}`] ?? files[`../${used!}/action.yml`]).toBeDefined();
+  }
+});
+
+test.each(["git+https://example.com/serf-cluster", "github:acme/serf-cluster"])(
+  "with pnpm, %s is refused, since no job could compile it",
+  (source) => {
+    const manifest = JSON.stringify({ dependencies: { "serf-cluster": source } });
+    const files = { ...installed, "infra/package.json": manifest, "infra/pnpm-lock.yaml": "" };
+    expect(() => writtenFor(files)).toThrow("`pnpm add TARBALL`");
+  },
+);
