@@ -27,13 +27,6 @@ await program(commandLine, async ({ values, positionals: files }) => {
   const reviews = await Promise.all(
     files.map(async (file) => parseReview(await readText(file), file)),
   );
-  const stacks = reviews.map(({ stack, isBuildCheck }) =>
-    isBuildCheck ? `${stack}'s images` : stack,
-  );
-  const duplicate = stacks.find((stack, index) => stacks.indexOf(stack) !== index);
-  if (duplicate !== undefined) {
-    throw new UserError(`Two files are reviews of stack ${duplicate}; give one.`);
-  }
   const { octokit, place, name, own } = connect(process.env);
   const { data: pullRequest } = await octokit
     .request("GET /repos/{owner}/{repo}/pulls/{pull_number}", { ...place, pull_number: number })

@@ -3,7 +3,12 @@ import { allowedStackNames, isStackName } from "../lib/naming/names.ts";
 import { scriptLine } from "../lib/output/advice.ts";
 import { onOneLine, print, printNote } from "../lib/output/printable.ts";
 import { projectLocations } from "../lib/pulumi/projectFiles.ts";
-import { affectedStacks, changedFiles, deployedStacks, stackOf } from "../lib/review/affectedStacks.ts";
+import {
+  affectedStacks,
+  changedFiles,
+  deployedStacks,
+  stackOf,
+} from "../lib/review/affectedStacks.ts";
 import { UserError } from "../lib/system/errors.ts";
 import { type CommandError, run } from "../lib/system/run.ts";
 import { program, text } from "./support/program.ts";

@@ -1,8 +1,9 @@
-/** Prints the pull requests whose review clusters are no longer needed, as a JSON array for a workflow's matrix. */
+/** Prints the pull requests whose review stacks are no longer needed, as a JSON array for a workflow's matrix. */
 import { print } from "../lib/output/printable.ts";
+import { UserError } from "../lib/system/errors.ts";
+import { isMap, parseJson } from "../lib/system/json.ts";
 import { connect, explainRefusal } from "./support/api.ts";
 import { needed, program, readOptionFile } from "./support/program.ts";
-import { pullRequestsWithReviewStacks } from "./support/reviewStacks.ts";
 
 const commandLine = {
   usage: "node github/endedReviews.ts --stacks FILE --label NAME",
@@ -10,7 +11,15 @@ const commandLine = {
 } as const;
 
 await program(commandLine, async ({ values: { stacks: file, label } }) => {
-  const text = await readOptionFile("--stacks", file);
+  const rows = parseJson(await readOptionFile("--stacks", file));
+  if (!Array.isArray(rows) || !rows.every(isMap)) {
+    throw new UserError(`${file} is not what \`npm run --silent stacks -- --json\` prints.`);
+  }
+  // A stack like `pr-12` without a `ttl` is a user's own.
+  const withStacks = rows
+    .filter(({ ttl, state }) => ttl && state === "here")
+    .flatMap(({ name }) => /^pr-([1-9]\d*)$/.exec(String(name))?.[1] ?? [])
+    .map(Number);
   const { octokit, place, name } = connect(process.env);
   const openPullRequests = await octokit
     .paginate("GET /repos/{owner}/{repo}/pulls", { ...place, state: "open", per_page: 100 })
@@ -18,8 +27,5 @@ await program(commandLine, async ({ values: { stacks: file, label } }) => {
   const labelled = openPullRequests
     .filter(({ labels }) => labels.some((candidate) => candidate.name === label))
     .map(({ number }) => number);
-  const ended = pullRequestsWithReviewStacks(text, file).filter(
-    (number) => !labelled.includes(number),
-  );
-  print(JSON.stringify(ended));
+  print(JSON.stringify(withStacks.filter((number) => !labelled.includes(number))));
 });

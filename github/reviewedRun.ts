@@ -1,5 +1,4 @@
 /** Prints which pull request a commit came from, and which run of a workflow has reviewed it, as JSON. */
-import { UserError } from "../lib/system/errors.ts";
 import { print, printNote } from "../lib/output/printable.ts";
 import { connect, dependabot, explainRefusal } from "./support/api.ts";
 import { checked, needed, program } from "./support/program.ts";
@@ -9,21 +8,8 @@ const commandLine = {
   options: { commit: needed, workflow: needed },
 } as const;
 
-/** What the script prints. */
-interface ReviewedRun {
-  readonly pullRequest: number;
-  readonly headCommit: string;
-  readonly run: number;
-}
-
-await program(commandLine, async ({ values: { commit: commitOption, workflow } }) => {
-  const commit = checked("commit", commitOption);
-  if (!/^[\w.-]+\.ya?ml$/.test(workflow)) {
-    throw new UserError(
-      `--workflow must be a file name such as preview.yml, but is "${workflow}".`,
-    );
-  }
-  const result = await findRun(commit, workflow);
+await program(commandLine, async ({ values: { commit, workflow } }) => {
+  const result = await findRun(checked("commit", commit), workflow);
   if (typeof result === "string") {
     printNote(result);
     process.exitCode = 2;
@@ -33,7 +19,7 @@ await program(commandLine, async ({ values: { commit: commitOption, workflow } }
 });
 
 /** @returns the run, or a message that explains why there is none. */
-async function findRun(commit: string, workflow: string): Promise<ReviewedRun | string> {
+async function findRun(commit: string, workflow: string) {
   const { octokit, place, name } = connect(process.env);
   const parameters = { ...place, commit_sha: commit, per_page: 100 };
   const pullRequests = await octokit

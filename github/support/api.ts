@@ -6,9 +6,7 @@ import { RequestError } from "@octokit/request-error";
 import { UserError } from "../../lib/system/errors.ts";
 import { pause } from "../../lib/system/run.ts";
 
-const retries = 3;
-
-const Client = Octokit.plugin(paginateRest, rateLimits, retry);
+const Client = Octokit.plugin(paginateRest, retry);
 
 type Authored = { readonly body?: string | null; readonly user: { readonly login: string } | null };
 
@@ -29,29 +27,15 @@ export function connect(env: NodeJS.ProcessEnv, millisecondsPerSecond = 1000) {
     throw new UserError(`${variable} is not set; GitHub Actions sets it${hint}.`);
   };
   const [token, name] = [requireVariable("GITHUB_TOKEN"), requireVariable("GITHUB_REPOSITORY")];
-  const api = requireVariable("GITHUB_API_URL");
-  const { owner, repo } = /^(?<owner>[\w.-]+)\/(?<repo>[\w.-]+)$/.exec(name)?.groups ?? {};
-  if (owner === undefined || repo === undefined) {
-    throw new UserError(`GITHUB_REPOSITORY must be OWNER/REPO, but is "${name}".`);
-  }
-  if (!/^https?:\/\/[^\s?#]+$/.test(api)) {
-    throw new UserError(
-      `GITHUB_API_URL must be a URL such as https://api.github.com, but is "${api}".`,
-    );
-  }
+  const [owner = "", repo = ""] = name.split("/");
   const octokit = new Client({
     auth: token,
-    baseUrl: api.replace(/\/+$/, ""),
+    baseUrl: requireVariable("GITHUB_API_URL").replace(/\/+$/, ""),
     request: {
       fetch: (url: string, init: RequestInit) =>
         fetch(url, { ...init, signal: AbortSignal.timeout(30_000) }),
     },
-    // `rateLimits` handles 429, because it knows how long to wait.
-    retry: {
-      retries,
-      retryAfterBaseValue: millisecondsPerSecond,
-      doNotRetry: [400, 401, 403, 404, 410, 422, 429, 451],
-    },
+    retry: { retryAfterBaseValue: millisecondsPerSecond },
   });
   // The next version, 2026-03-10, has no `merge_commit_sha`.
   octokit.hook.before("request", ({ headers }) => {
@@ -70,41 +54,6 @@ export function connect(env: NodeJS.ProcessEnv, millisecondsPerSecond = 1000) {
   return { octokit, place: { owner, repo }, name, own };
 }
 
-/** Retries rate-limited requests after the delay that GitHub asks for. Must come before the `retry` plugin. */
-function rateLimits(octokit: Octokit) {
-  octokit.hook.error("request", (error, { request }) => {
-    if (!(error instanceof RequestError)) throw error;
-    const wait = secondsToWait(error);
-    // A longer wait would only leave the job idle.
-    if (wait !== undefined && wait <= 300) {
-      // The `retry` plugin reads the retry count and the delay from here.
-      error.request.request = { ...request, ...error.request.request, retries, retryAfter: wait };
-    }
-    throw error;
-  });
-  return {};
-}
-
-/**
- * The seconds to wait before retrying a request; undefined if the request was not rate-limited.
- *
- * Source: https://docs.github.com/rest/using-the-rest-api/rate-limits-for-the-rest-api
- */
-export function secondsToWait({ status, message, response }: RequestError): number | undefined {
-  if (status !== 403 && status !== 429) return undefined;
-  const headers = response?.headers ?? {};
-  const after = headers["retry-after"];
-  const isExhausted = headers["x-ratelimit-remaining"] === "0";
-  const isLimit = status === 429 || /\bsecondary rate limit\b/i.test(message);
-  if (after === undefined && !isExhausted && !isLimit) return undefined;
-  const secondsUntilReset = Math.ceil(Number(headers["x-ratelimit-reset"]) - Date.now() / 1000);
-  // One second more, since the limit is reset at that time and clocks differ.
-  const seconds =
-    after === undefined && isExhausted ? Math.max(0, secondsUntilReset) + 1 : Number(after);
-  // GitHub does not always give a time.
-  return Number.isFinite(seconds) ? seconds : 60;
-}
-
 /**
  * Returns a handler that turns a failed request into a UserError with advice.
  *
@@ -113,21 +62,12 @@ export function secondsToWait({ status, message, response }: RequestError): numb
  */
 export function explainRefusal(what: string, permission: string) {
   return (error: unknown): never => {
-    const createError = (reason: string, advice: string) =>
-      new UserError(`GitHub did not ${what} (${reason})${advice === "" ? "" : `: ${advice}`}.`);
-    if (!(error instanceof RequestError)) {
-      const isRefused = error instanceof Error && error.name === "GraphqlResponseError";
-      throw isRefused ? createError(oneLine(error.message), "") : error;
-    }
-    const { status, response } = error;
-    const message = oneLine(error.message);
-    const wait = secondsToWait(error);
-    if (wait !== undefined) {
-      const until = new Date(Date.now() + wait * 1000).toISOString();
-      throw createError(`${status}, ${message}`, `its rate limit is used up until ${until}`);
-    }
-    // Without a response, the status code is made up by Octokit.
-    throw createError(response ? `${status}, ${message}` : message, advice(status, permission));
+    if (error instanceof UserError || !(error instanceof Error)) throw error;
+    const status = error instanceof RequestError ? error.response?.status : undefined;
+    const reason = [status, oneLine(error.message)].filter(Boolean).join(", ");
+    // GitHub answers 403 for a rate limit, as for a missing permission.
+    const hint = advice(/\brate limit\b/i.test(reason) ? 429 : (status ?? 0), permission);
+    throw new UserError(`GitHub did not ${what} (${reason})${hint && `: ${hint}`}.`);
   };
 }
 
@@ -140,14 +80,15 @@ function advice(status: number, permission: string): string {
     410: `switch issues on in the repository's settings; the permission for them is \`${permission}\``,
     422: `it does not accept what was sent; the permission that the request needs is \`${permission}\``,
   };
-  return adviceByStatus[status] ?? (status >= 500 ? "run this again later" : "");
+  return adviceByStatus[status] ?? (isTransient(status) ? "run this again later" : "");
 }
+
+const isTransient = (status: number): boolean => status === 429 || status >= 500;
 
 /** Puts a message on one line and removes its documentation URL. */
 function oneLine(message: string): string {
   const text = message.replace(/ - https:\/\/docs\.github\.com\S*/, "").replaceAll(/\s+/g, " ");
-  const short = text.length > 300 ? `${text.slice(0, 300)}…` : text;
-  return short.trim().replace(/\.$/, "");
+  return text.slice(0, 300).trim().replace(/\.$/, "");
 }
 
 /** Request options that turn off automatic retries. */
@@ -165,8 +106,8 @@ export async function createOnce<T>(
   try {
     return await create();
   } catch (error) {
-    const isUncertain = error instanceof RequestError && error.status >= 500;
-    if (!isUncertain || attempts === 1) throw error;
+    const mayRetry = error instanceof RequestError && isTransient(error.status);
+    if (!mayRetry || attempts === 1) throw error;
   }
   await pause(2000);
   return (await find()) ?? (await createOnce(find, create, attempts - 1));

@@ -96,16 +96,13 @@ function folded(summary: string, text: string): string {
 
 /** As many verdicts as fit, when there are hundreds. */
 function truncatedVerdicts(reviews: readonly Review[]): string {
-  const lines: string[] = [];
-  let length = 0;
-  for (const review of reviews) {
-    const line = verdictLine(review, false);
-    length += line.length + 1;
-    if (length > maxCharacters - 2000) break;
-    lines.push(line);
-  }
+  const all = reviews.map((review) => `${verdictLine(review, false)}\n`).join("");
+  const lines = all
+    .slice(0, maxCharacters - 2000)
+    .split("\n")
+    .slice(0, -1);
   const hidden = reviews.length - lines.length;
-  return hidden === 0 ? lines.join("\n") : [...lines, `- … and ${hidden} more stacks`].join("\n");
+  return [...lines, ...(hidden > 0 ? [`- … and ${hidden} more stacks`] : [])].join("\n");
 }
 
 function footer({ commit, runUrl }: CommentParts): string {

@@ -36,9 +36,9 @@ export const hardening = [
     name: "read-only-root",
     description: "The root file system of a container is read-only, except that of an app.",
     ofApps: false,
-    container: ({ readOnly }) => [readOnly !== true && found("readOnly", readOnly, "true")],
+    container: ({ readOnly }) => [allowOnly("readOnly", readOnly, [true], "true")],
     service: ({ readOnly }) => [
-      readOnly !== true && found("taskSpec.containerSpec.readOnly", readOnly, "true"),
+      allowOnly("taskSpec.containerSpec.readOnly", readOnly, [true], "true"),
     ],
   }),
 
@@ -52,17 +52,15 @@ export const hardening = [
       // The proxy sets NAT rules, which concern only its own network namespace.
       const isProxy = declaredLabels(inputs).get(roleLabel) === proxyRole;
       const isAllowed = isProxy && isDeepStrictEqual(adds, ["CAP_NET_ADMIN"]);
-      return capabilityViolations(
-        "capabilities.drops",
-        drops,
-        "capabilities.adds",
-        isAllowed ? [] : adds,
-      );
+      return [
+        requireAll("capabilities.drops", drops),
+        !isAllowed && requireEmpty("capabilities.adds", adds),
+      ];
     },
-    service: ({ capDrops, capAdds }) => {
-      const spec = "taskSpec.containerSpec";
-      return capabilityViolations(`${spec}.capDrops`, capDrops, `${spec}.capAdds`, capAdds);
-    },
+    service: ({ capDrops, capAdds }) => [
+      requireAll("taskSpec.containerSpec.capDrops", capDrops),
+      requireEmpty("taskSpec.containerSpec.capAdds", capAdds),
+    ],
   }),
 
   containerRule({
@@ -143,15 +141,9 @@ export const hardening = [
   }),
 ];
 
-/** Validates the dropped and added capabilities. The input names are used in the messages. */
-function capabilityViolations(
-  dropsInput: string,
-  drops: unknown,
-  addsInput: string,
-  adds: unknown,
-) {
+function requireAll(input: string, drops: unknown): string | false {
   const dropsAll = listIn(drops).some((name) => /^(CAP_)?ALL$/i.test(String(name)));
-  return [!dropsAll && found(dropsInput, drops, '["ALL"]'), requireEmpty(addsInput, adds)];
+  return !dropsAll && found(input, drops, '["ALL"]');
 }
 
 function isPositive(value: unknown): boolean {

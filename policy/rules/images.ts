@@ -90,11 +90,8 @@ function isBuilt(
 ): boolean {
   if (isMap(inputs["build"])) return true;
   return resources.some((resource) => {
-    const {
-      urn,
-      type,
-      inputs: { stdin },
-    } = resource;
+    const { urn, type } = resource;
+    const { stdin } = resource.inputs;
     if (!dependencies.includes(urn)) return false;
     if (type !== commandType) return type === registryImageType;
     // In the preview of a new stack the image labels are unknown, which makes the helper script's whole stdin unknown.

@@ -159,12 +159,6 @@ describe("one sentence says", () => {
     expect(complaint(await run(await pullRequest(), ...args))).toContain(`error: ${sentence}`);
   });
 
-  test("that two files are of one stack", async () => {
-    expect(complaint(await run(await pullRequest(), review(), review()))).toBe(
-      "error: Two files are reviews of stack dev; give one.",
-    );
-  });
-
   test("that the token is wrong or missing", async () => {
     const github = await pullRequest();
     const args = ["--pull-request", "7", review()];

@@ -24,9 +24,14 @@ function repository(folder = ".") {
   };
   git("init", "-q", "-b", "main");
   const stacks = ["dev", "edge", "prod", "staging", "vagrant"].map((name) => `Pulumi.${name}.yaml`);
-  commit(Object.fromEntries([...stacks, "Pulumi.yaml"].map((name) => [join(folder, name), `# ${name}\n{}`])));
+  commit(
+    Object.fromEntries(
+      [...stacks, "Pulumi.yaml"].map((name) => [join(folder, name), `# ${name}\n{}`]),
+    ),
+  );
   git("checkout", "-qb", "change");
-  const run = (...args: readonly string[]) => execute("concernedStacks", args, {}, join(dir, folder));
+  const run = (...args: readonly string[]) =>
+    execute("concernedStacks", args, {}, join(dir, folder));
   return { git, commit, run };
 }
 

@@ -24,12 +24,12 @@ test("a cluster is obsolete when its pull request is closed or has lost the labe
 test("stacks that no workflow has brought up are not in the list", async () => {
   const others = [
     ...[row("dev"), row("pr-2x"), row("pr-02"), row("spr-2")],
-    ...[row("pr-2", { ttl: null }), row("pr-3", { state: "elsewhere" })],
+    ...[{ name: "pr-2" }, row("pr-2", { ttl: null }), row("pr-3", { state: "elsewhere" })],
   ];
   expect(await run(JSON.stringify(others))).toMatchObject({ code: 0, out: "[]\n" });
 });
 
-test.each(["", "The engine has no stacks.", "{}", '[{"name":"pr-2"}]', "[null]"])(
+test.each(["", "The engine has no stacks.", "{}", "[null]"])(
   "input that is not the list is rejected: %s",
   async (text) => {
     expect(complaint(await run(text))).toContain(

@@ -100,7 +100,6 @@ test.each<[string, (github: GitHub) => void, string]>([
 
 test.each([
   [["--workflow", "nothing.yml"], "GitHub did not list the runs of nothing.yml (404, Not Found)"],
-  [["--workflow", "../x"], '--workflow must be a file name such as preview.yml, but is "../x".'],
 ])("it fails with %j", async (args, sentence) => {
   expect(complaint(await run(await merged(), ...args))).toContain(`error: ${sentence}`);
 });

@@ -1,11 +1,6 @@
 import { RequestError } from "@octokit/request-error";
 import { afterEach, describe, expect, test, vi } from "vitest";
-import {
-  connect,
-  createOnce,
-  explainRefusal,
-  secondsToWait,
-} from "../../../../github/support/api.ts";
+import { connect, createOnce, explainRefusal } from "../../../../github/support/api.ts";
 import type { Refusal } from "./repository.ts";
 import { startGitHub } from "./server.ts";
 
@@ -33,8 +28,7 @@ async function askFor(...refusals: readonly Refusal[]) {
 describe("a request is repeated", () => {
   test.each<[string, Refusal]>([
     ["after a failure of GitHub's", { status: 502 }],
-    ["when GitHub says when", { status: 429, headers: { "retry-after": "2" } }],
-    ["after a secondary rate limit", { status: 403, message: "a secondary rate limit" }],
+    ["after too many requests", { status: 429 }],
   ])("%s, three times at most", async (_, refusal) => {
     expect(await askFor(refusal, refusal)).toEqual({ answer: 1, requests: 3 });
     expect(await askFor(...Array<Refusal>(9).fill(refusal))).toMatchObject({ requests: 4 });
@@ -64,15 +58,11 @@ describe("an abandoned request says what to do", () => {
     });
   });
 
-  test("after three retries, and when the rate limit persists", async () => {
+  test("after three retries, and for a rate limit", async () => {
     const { answer } = await askFor(...Array<Refusal>(4).fill({ status: 503 }));
     expect(answer).toMatch(/\(503, Refused\): run this again later\.$/);
-    const reset = String(Math.ceil(Date.now() / 1000) + 3600);
-    const headers = { "x-ratelimit-remaining": "0", "x-ratelimit-reset": reset };
-    expect(await askFor({ status: 403, headers })).toEqual({
-      answer: expect.stringMatching(/: its rate limit is used up until 20\S+Z\.$/) as string,
-      requests: 1,
-    });
+    const limited = await askFor({ status: 403, message: "API rate limit exceeded" });
+    expect(limited.answer).toMatch(/exceeded\): run this again later\.$/);
   });
 });
 
@@ -83,46 +73,18 @@ describe("the environment", () => {
     GITHUB_API_URL: "https://api.github.com",
   };
 
-  test.each([
-    ...Object.keys(env).map((name) => [name, "", `${name} is not set; GitHub Actions sets`]),
-    ["GITHUB_REPOSITORY", "serf", 'GITHUB_REPOSITORY must be OWNER/REPO, but is "serf".'],
-    [
-      "GITHUB_API_URL",
-      "x.y",
-      'GITHUB_API_URL must be a URL such as https://api.github.com, but is "x.y".',
-    ],
-  ] as [string, string, string][])("is refused if %s is %j", (name, value, sentence) => {
-    expect(() => connect({ ...env, [name]: value })).toThrow(sentence);
+  test.each(Object.keys(env))("is refused without %s", (name) => {
+    expect(() => connect({ ...env, [name]: "" })).toThrow(
+      `${name} is not set; GitHub Actions sets`,
+    );
   });
 });
 
 describe("time", () => {
   const request = { method: "GET", url: "http://127.0.0.1/", headers: {} } as const;
-  const now = Date.UTC(2026, 10, 27);
-  const secondary = "You have exceeded a secondary rate limit. Please wait a few minutes.";
-  const resetAfter = (seconds: number) => ({
-    "x-ratelimit-remaining": "0",
-    "x-ratelimit-reset": String(now / 1000 + seconds),
-  });
 
   afterEach(() => {
     vi.useRealTimers();
-  });
-
-  test.each([
-    ["the time that GitHub names", 429, "Too Many Requests", { "retry-after": "7" }, 7],
-    ["the time that GitHub names", 403, secondary, { "retry-after": "0" }, 0],
-    ["a minute if it names none", 403, secondary, {}, 60],
-    ["a minute if it names none", 429, "Too Many Requests", {}, 60],
-    ["a minute if it names a date", 429, "Too Many Requests", { "retry-after": "Mon" }, 60],
-    ["until the limit is reset", 403, "API rate limit exceeded", resetAfter(30), 31],
-    ["a second if it has been reset", 403, "API rate limit exceeded", resetAfter(-30), 1],
-    ["not, for a permission", 403, "Forbidden", { "x-ratelimit-remaining": "4999" }, undefined],
-    ["not, for other faults", 404, "Not Found", { "retry-after": "7" }, undefined],
-  ])("to wait: %s (%i, %s)", (_, status, message, headers, seconds) => {
-    vi.setSystemTime(now);
-    const response = { status, headers, url: request.url, data: {}, retryCount: 0 };
-    expect(secondsToWait(new RequestError(message, status, { request, response }))).toBe(seconds);
   });
 
   test.each([
