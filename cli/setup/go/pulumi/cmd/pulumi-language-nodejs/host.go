@@ -113,7 +113,7 @@ func script(directory, name string) (string, error) {
 			return file, nil
 		}
 		if place == filepath.Dir(place) {
-			return "", fmt.Errorf("the package @pulumi/pulumi is not installed in %s; run `npm ci` there", directory)
+			return "", fmt.Errorf("the package @pulumi/pulumi is not installed in %s; add it with your package manager", directory)
 		}
 	}
 }
