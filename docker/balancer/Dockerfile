@@ -27,7 +27,7 @@ COPY --from=serf /etc/serf /etc/serf
 COPY --from=build /out/balancer /usr/local/bin/balancer
 COPY --from=build /out/certs /etc/ssl/certs
 COPY balancer/port.cfg /etc/port.cfg
-# Group 7947 reads the HTTPS private key that version 0.6.0 wrote, until the first release has moved it.
+# Group 7947 reads the HTTPS private key where state format 8 has it, until the first release has moved it.
 RUN echo 'serf:x:7946:' >> /etc/group \
     && echo 'certificate:x:7947:serf' >> /etc/group \
     && echo 'serf:x:7946:7946:Serf agent:/var/lib/serf:/bin/false' >> /etc/passwd \

@@ -20,7 +20,7 @@ import (
 const (
 	// In a volume that only the balancers mount.
 	privateConfigPath = "/etc/serf/private/haproxy.json"
-	// A Swarm task has the agent's folder to itself. A container finds the file of version 0.6.0 there, until its first release.
+	// A Swarm task has the agent's folder to itself. A container finds the file of state format 8 there, until its first release.
 	agentConfigPath = "/etc/serf/config/haproxy.json"
 )
 
@@ -47,9 +47,6 @@ func writableFolder() string {
 }
 
 // config is the configuration that lib/apps/balancer/config.ts writes. Members' tags are trusted only as far as it allows.
-//
-// An upgraded balancer has the previous version's file until the next release. Version 0.2 listed the instances in Text,
-// with names that HAProxy resolves itself. That works as it is, like the servers of custom lines.
 type config struct {
 	// The text of haproxy.cfg, without the apps' servers.
 	Text string `json:"config"`
@@ -109,7 +106,7 @@ func readConfig() (config, error) {
 func parseConfig(content []byte) (config, error) {
 	var file struct {
 		config
-		// The first version with apps wrote only server options by backend, and trusted every member.
+		// State format 2 has only server options by backend, and trusts every member.
 		Backends map[string]string `json:"backends"`
 	}
 	err := json.Unmarshal(content, &file)

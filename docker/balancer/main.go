@@ -16,7 +16,6 @@ import (
 func main() {
 	arguments := os.Args[1:]
 	switch {
-	// A name of its own, because the balancers of version 0.2 take an unknown command for a file name, and start again.
 	case filepath.Base(os.Args[0]) == "balancerctl":
 		// A long request comes in pieces, since one argument can have at most 128 KiB.
 		result, err := sendRequest(strings.Join(arguments, ""))

@@ -44,7 +44,7 @@ func (s *sharedStorage) Lock(ctx context.Context, name string) error {
 }
 
 func (s *sharedStorage) TryLock(_ context.Context, name string) (bool, error) {
-	// Not *.lock, which older balancers would delete as stale.
+	// Not *.lock, which CertMagic's own FileStorage deletes as stale.
 	path := filepath.Join(s.Path, "locks", certmagic.StorageKeys.Safe(name)+".flock")
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return false, err

@@ -93,7 +93,7 @@ export interface FallbackImages {
 
 /**
  * Recorded with the image, so that an upgrade from an earlier image is recognized. Raise it with the first change of
- * its files after a release. Version 0.6.0 has 5, 0.5.0 has 4, 0.4.0 has 3, 0.3.0 has 2, and earlier ones have none.
+ * its files after a release.
  */
 export const imageLayout = 6;
 

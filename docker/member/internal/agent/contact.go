@@ -46,7 +46,7 @@ func (a *Agent) firstEventClock() int {
 	}
 	clock, isPlain := 0, func(name string) bool { return a.isAdvertised() && !stackSuffix.MatchString(name) }
 	for _, state := range syncWithAll(addresses, gossip.SerfState{}) {
-		// The stacks of version 0.3.0 all start at 1, and so do those without advertise up to 0.6.0.
+		// Stacks of state format 5 start at 1, and so do those without advertise up to format 8.
 		if events.IsLeap(1, state.EventClock) || slices.ContainsFunc(slices.Collect(maps.Keys(state.Alive)), isPlain) {
 			clock = max(clock, state.EventClock)
 		}

@@ -15,7 +15,7 @@ import (
 // forgetPreviousStack takes a member out of the cluster that a destroyed stack was in. With retainData, or from a backup, the
 // data folder outlives its stack, and the addresses there would lead the new stack into that cluster without any peers.
 //
-// Each new configuration volume gets a random ID; see lib/cluster/configuration/configurations.ts. One that version 0.3.0 created
+// Each new configuration volume gets a random ID; see lib/cluster/configuration/configurations.ts. One of state format 5
 // has none, so an upgrade forgets nothing.
 func forgetPreviousStack() {
 	const name = "stack-id"

@@ -26,7 +26,7 @@ type Position struct {
 func containerName() string { return filepath.Base(container.DataFolder()) }
 func PositionPath() string  { return filepath.Join(container.DataFolder(), "event-position") }
 
-// LegacyClockPath returns the file in which version 0.4.0 has saved the clock.
+// LegacyClockPath returns the file in which a member of state format 6 has its clock.
 func LegacyClockPath() string { return filepath.Join(container.DataFolder(), "event-clock") }
 
 // ReadPosition returns one without a clock for a new member. The files of an earlier member with its name may still exist, so a
