@@ -207,7 +207,7 @@ export function recreationReasons(edits: readonly Edit[] = []): Edit[] {
 }
 
 /** The generation of an object that is created for the first time. */
-export const firstGeneration = "1";
+const firstGeneration = "1";
 
 export function labelledGeneration(
   found: { readonly labels: FoundLabels } | undefined,

@@ -71,17 +71,6 @@ function packagesOf(clone: string): object {
   return Object.entries(lock.packages).filter(([path]) => isPackage(path));
 }
 
-/**
- * Copies the current code into a clone of the released version, as `git pull` does. The image's files stay as they
- * were: changing them correctly replaces all members, which would hide any other cause of replacement.
- */
-export async function update(project: Project, commit = releasedFirst): Promise<void> {
-  updateWithImage(project);
-  removeMemberImage(project);
-  await extract(project, commit, "docker");
-  removeHandlerMount(project);
-}
-
 /** Makes room for the files of a released image, beside the current balancer, proxy and scheduler. */
 export function removeMemberImage(project: Project): void {
   for (const name of ["Dockerfile", "workload.Dockerfile", "compile-serf.sh", "handlers", "member"])
@@ -97,7 +86,7 @@ export function removeHandlerMount(project: Project): void {
   project.write(file, source.replace(mount, ""));
 }
 
-/** Like {@link update}, with the current image. */
+/** Copies the current code into a clone of a released version, as `git pull` does. */
 export function updateWithImage(project: Project): void {
   removeCode(project);
   project.copyCode();

@@ -299,7 +299,7 @@ const again = [
 
 /** These commands get their input in another form than up to 0.5.0, and run once more. */
 const reformatted = [
-  /^update ((agents-)?convergence|events|process-limits(-[ab])?) \(stdin\)$/,
+  /^update ((agents-)?convergence|formation|events|process-limits(-[ab])?) \(stdin\)$/,
   /^update (storage|joiners|hosts?-config)(-[ab])? \(environment.SERF_CONFIGURATIONS, environment.SERF_GROUPS\)$/,
 ];
 
@@ -323,4 +323,15 @@ test.concurrent.for(recordedStacks)("%s changes only as listed", async (stack, {
   if (!stack.includes("site")) return;
   expect(review).toContain("The proxy of web is replaced");
   expect(review).toContain("The job scheduler is replaced");
+});
+
+test("members of format 1 are not upgraded under maxUnavailable, and the advised value upgrades them", async ({
+  expect,
+}) => {
+  const errorsOf = async (changes = {}) => {
+    const { diagnostics = [] } = await since030.preview("released-groups", changes);
+    return diagnostics.flatMap(({ severity, message }) => (severity === "error" ? message : []));
+  };
+  expect((await errorsOf()).join()).toMatch(/maxUnavailable is 1.*config set .*maxUnavailable all/);
+  expect(await errorsOf({ maxUnavailable: "all" })).toEqual([]);
 });
