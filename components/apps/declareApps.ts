@@ -72,7 +72,7 @@ export function declareApps(
   const verify = async () => {
     const results = await Promise.all(releases.map(({ hasSucceeded }) => hasSucceeded));
     // An app may be unhealthy until a workload is ready.
-    await knownValue(formed.whole.members);
+    await knownValue(formed.members);
     const commands = releases.map(({ release }) => release.command);
     if (results.every(Boolean)) await verifyHealth(engines, commands);
   };

@@ -7,7 +7,13 @@ import { planSupportImage } from "../../lib/apps/plan/images.ts";
 import { hasGroupAlias } from "../../lib/apps/plan/instanceSpec.ts";
 import { assignAddressesFromEnd } from "../../lib/cluster/plan/members.ts";
 import { engineSocket } from "../../lib/docker/socket.ts";
-import { perEngineName, proxyId, proxyImage, serviceName } from "../../lib/naming/names.ts";
+import {
+  perEngineName,
+  proxyId,
+  proxyImage,
+  schedulerId,
+  serviceName,
+} from "../../lib/naming/names.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import type { StackEngine, StackEngines } from "../cluster/engines.ts";
 import type { Images } from "../cluster/images.ts";
@@ -123,15 +129,15 @@ export function declareScheduler(
   if (used.length === 0) return undefined;
   const args: SchedulerArgs = {
     containers: used.map((engine) =>
-      planSupportContainer(plan, perEngineName(engine, "clock"), engine),
+      planSupportContainer(plan, perEngineName(engine, schedulerId), engine),
     ),
-    image: planSupportImage(plan, "clock", "scheduler"),
+    image: planSupportImage(plan, schedulerId, "scheduler"),
     startsAfterPowerLoss,
     // Only the Docker engine knows the path of its socket.
     findSocket: plan.generations.isOffline ? undefined : engineSocket,
   };
   return new Scheduler(
-    plan.nameOf("clock"),
+    plan.nameOf(schedulerId),
     args,
     optionsAfter(plan, images.main, ...jobResources),
   );

@@ -1,30 +1,38 @@
 import * as pulumi from "@pulumi/pulumi";
-import { hostNetwork } from "../../lib/cluster/containers/description.ts";
+import { hostNetwork, processLimit } from "../../lib/cluster/containers/description.ts";
+import type {
+  RemovedEnginesInput,
+  RemovedEnginesResult,
+} from "../../lib/cluster/containers/guests.ts";
+import type { ProcessLimitsInput } from "../../lib/cluster/containers/lifecycle.ts";
 import { readyTimeouts } from "../../lib/cluster/containers/readiness.ts";
 import type { HandlingMember } from "../../lib/cluster/events/send.ts";
-import { guestPatternsOf } from "../../lib/cluster/membership/own.ts";
+import type { StoredConvergenceInput } from "../../lib/cluster/membership/convergence.ts";
+import { asListed, guestPatternsOf } from "../../lib/cluster/membership/own.ts";
 import { storedView } from "../../lib/cluster/membership/views.ts";
 import { type Agents, withJoiners } from "../../lib/cluster/plan/agents.ts";
 import { agentsCheck, finalCheck, hasStartOrder } from "../../lib/cluster/rollout/plan.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import { storedEngine, storedEngines } from "../../lib/docker/storedEngines.ts";
 import { perEngineName } from "../../lib/naming/names.ts";
+import { convergenceType, processLimitsType } from "../../lib/naming/resourceTypes.ts";
 import { gossipPort, rpcPort } from "../../lib/serf/config.ts";
+import type { ExpectedMember, Member } from "../../lib/serf/members.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { knownValue } from "../runtime/outputValues.ts";
 import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
-import { Convergence, type ConvergenceArgs } from "./convergence.ts";
-import { RemovedEngines } from "./removedEngines.ts";
-import type { StackEngines } from "./engines.ts";
+import { ScriptComponent, type ScriptInput, type ScriptOutput } from "../runtime/runScript.ts";
+import type { StackEngine, StackEngines } from "./engines.ts";
 import type { MemberContainer, Members } from "./clusterBase.ts";
 import { declareEvents } from "./memberEvents.ts";
-import { ProcessLimits } from "./processLimits.ts";
 
 export interface FormedCluster {
   /** Completes when the whole cluster has formed. */
-  readonly whole: Convergence;
+  readonly whole: pulumi.Resource;
+  /** The members as the seed saw them then. */
+  readonly members: pulumi.Output<readonly Member[]>;
   /** Completes when the members have, apart from the workloads that follow them. Without those it is the same check. */
-  readonly agents: Convergence;
+  readonly agents: pulumi.Resource;
   /** The convergence checks, and the resources that run beside and after them. */
   readonly resources: readonly (pulumi.Resource | undefined)[];
 }
@@ -48,7 +56,7 @@ export function declareConvergence(
   joiners: Members,
   host: Members | undefined,
 ): FormedCluster {
-  const { nameOf, settings, names, labels, agents, generations, link, change } = plan;
+  const { nameOf, settings, names, labels, agents, link, change } = plan;
   const hasSeveralEngines = hasEngineList(settings);
   // Both orders occur in existing states; any other order would show as a change.
   const inOrder = hasSeveralEngines ? [seed, host, joiners] : [seed, joiners, host];
@@ -57,35 +65,19 @@ export function declareConvergence(
   const all: Checked = { agents, containers, resources, guests: settings.guests };
   const first = hasStartOrder(plan) ? withoutWorkloads(plan, all, joiners) : all;
 
-  const limits = engines.map((engine) => {
-    const ids = containers
-      .filter((container) => container.engine === engine && !container.hasWorkload)
-      .map(({ resource }) => resource.id);
-    const args = { containers: ids, generation: generations.ofProcessLimits };
-    return new ProcessLimits(perEngineName(engine, nameOf("process-limits")), args, engine.link);
-  });
-  const removed = hasSeveralEngines
-    ? new RemovedEngines(
-        nameOf("roster"),
-        { engines: storedEngines(engines), labels },
-        optionsAfter(plan, ...first.resources),
-      )
-    : undefined;
+  const limits = engines.map((engine) => declareProcessLimits(plan, engine, containers));
+  const removed = hasSeveralEngines ? declareRemovedEngines(plan, first.resources) : undefined;
 
-  const revisionsOf = ({ containers }: Checked) =>
-    pulumi.all([
-      ...containers.map(({ resource }) => resource.id),
-      ...(host?.revision === undefined ? [] : [host.revision]),
-      ...engines.map(({ storage }) => storage.files.generation),
-    ]);
   // A host agent process from a previous configuration may still be a member.
   const mayHaveOldProcess = host === undefined && plan.cluster.mayHaveProcess;
-  const argsOf = (checked: Checked, turn: Promise<void>): ConvergenceArgs => ({
-    expected: checked.agents.expected,
-    timeout: settings.convergenceTimeout,
-    // The key order and the omitted empty values also match existing states.
-    check: {
-      views: checked.agents.views.map(storedView),
+  // Waits until the expected members, and no others, see each other alive.
+  const declareCheck = (name: string, checked: Checked, task: string) => {
+    const { expected, views } = checked.agents;
+    const timeout = settings.convergenceTimeout;
+    // Existing states have these keys in this order, without empty values; anything else would run the command again.
+    const input: ScriptInput<StoredConvergenceInput> = {
+      expected,
+      views: views.map(storedView),
       ...(mayHaveOldProcess && { formerHostDir: names.hostAgentDir }),
       ...(hasSeveralEngines && { engines: storedEngines(engines) }),
       ...(checked.guests.length > 0 && { guests: checked.guests }),
@@ -95,15 +87,27 @@ export function declareConvergence(
       network: names.network,
       labels,
       profile: settings.profile,
-      revisions: revisionsOf(checked),
+      timeout,
+      revisions: pulumi.all([
+        ...checked.containers.map(({ resource }) => resource.id),
+        ...(host?.revision === undefined ? [] : [host.revision]),
+        ...engines.map(({ storage }) => storage.files.generation),
+      ]),
       leaving: removed?.leaving,
-    },
-    members: turn.then(() => [...checked.resources, ...(removed ? [removed] : [])]),
-  });
-  const declareCheck = (name: string, checked: Checked, task: string) => {
+    };
     const slot = change.slotOf(task);
-    const check = new Convergence(nameOf(name), argsOf(checked, slot.ready), link);
-    slot.report(knownValue(check.members));
+    // Only the command waits for the members, and not its component, so that Pulumi starts it sooner.
+    const dependsOn = slot.ready.then(() => checked.resources.concat(removed?.resource ?? []));
+    const run = {
+      inputs: { timeout },
+      create: "converge form",
+      input,
+      foldsInput: true,
+      commandOptions: { dependsOn },
+      outputs: (printed: ScriptOutput) => ({ members: membersIn(printed, expected) }),
+    };
+    const check = new ScriptComponent(convergenceType, nameOf(name), run, link);
+    slot.report(knownValue(check.printed));
     return check;
   };
   const early = first === all ? undefined : declareCheck("agents-convergence", first, agentsCheck);
@@ -114,7 +118,53 @@ export function declareConvergence(
     host?.revision,
   ];
   const events = declareEvents(plan, { ...eventRoute(plan), membership }, whole);
-  return { whole, agents: early ?? whole, resources: [...limits, early, whole, events] };
+  const members = membersIn(whole.printed, agents.expected);
+  return { whole, members, agents: early ?? whole, resources: [...limits, early, whole, events] };
+}
+
+/** In a unit test no command prints anything, so the expected members count as alive. */
+function membersIn(
+  printed: ScriptOutput,
+  expected: readonly ExpectedMember[],
+): pulumi.Output<readonly Member[]> {
+  return printed.apply((text): readonly Member[] =>
+    text === undefined
+      ? expected.map((member) => asListed({ ...member, status: "alive" }))
+      : (JSON.parse(text) as Member[]),
+  );
+}
+
+/** Limits the number of processes in the containers on one engine, for which the provider has no input. */
+function declareProcessLimits(
+  { generations, nameOf }: StackPlan,
+  engine: StackEngine,
+  members: readonly MemberContainer[],
+): pulumi.Resource {
+  const own = members.filter((member) => member.engine === engine && !member.hasWorkload);
+  const containers = pulumi.all(own.map(({ resource }) => resource.id));
+  const generation = generations.ofProcessLimits;
+  const input: ScriptInput<ProcessLimitsInput> = { containers, limit: processLimit, generation };
+  const run = { create: "processLimits", input, foldsInput: true, outputs: () => ({ generation }) };
+  const name = perEngineName(engine, nameOf("process-limits"));
+  return new ScriptComponent(processLimitsType, name, run, engine.link);
+}
+
+/**
+ * Finds the members on engines that were removed from the setting `engines`. Pulumi deletes them last, so the
+ * convergence check must allow for them.
+ */
+function declareRemovedEngines(plan: StackPlan, members: readonly pulumi.Resource[]) {
+  const input: RemovedEnginesInput = { engines: storedEngines(plan.engines), labels: plan.labels };
+  // The output of the last run says which engines it listed.
+  const run = { create: "engineRoster", input, remembers: true };
+  const options = optionsAfter(plan, ...members);
+  const resource = new ScriptComponent("serf:engines:Roster", plan.nameOf("roster"), run, options);
+  const leaving = resource.printed.apply((text = "{}") => {
+    // In states of format 1 the output has only the engines.
+    const result = JSON.parse(text) as Partial<RemovedEnginesResult>;
+    return result.leaving?.length ? result.leaving : undefined;
+  });
+  return { resource, leaving };
 }
 
 /** The workloads count as guests, which may be members or not. */

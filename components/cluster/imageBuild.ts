@@ -9,7 +9,7 @@ import {
 } from "../../lib/docker/images/build.ts";
 import { generationLabel, type Labels } from "../../lib/naming/labels.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
-import { type ProgramArgs, runScript } from "../runtime/runScript.ts";
+import { type ScriptArgs, runScript } from "../runtime/runScript.ts";
 
 /** Declares an image that is built on the engine, and removed with the stack. */
 export function declareImageBuild(
@@ -27,7 +27,7 @@ export function declareImageBuild(
   const dependsOn = [declareImageRemoval(name, image, build.labels, opts), ...baseImages];
   if (builder === "provider") {
     // The provider reads `label` with BuildKit, and `labels` with DOCKER_BUILDKIT=0. An image without labels would not
-    // be recognized as this stack's. Older states have only `label`, which is no reason to rebuild their images.
+    // be recognized as this stack's. A state may have only `label`, which is no reason to rebuild their images.
     const args = {
       name: image,
       keepLocally: true,
@@ -60,7 +60,7 @@ function clientBuild(
   source: BuildSource,
   labels: ImageBuild["labels"],
   workloadImageId: pulumi.Input<string> | undefined,
-): ProgramArgs {
+): ScriptArgs {
   const { image, context, buildArgs, setting, handlerFolder, dockerfile, target, secrets, ssh } =
     source;
   // Existing states have the keys in this order.

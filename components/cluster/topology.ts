@@ -143,7 +143,7 @@ function completeCluster<Plan extends StackPlan>(
       seed: { name: seed.memberName, ip: seed.ip, endpoint: seed.endpoint },
       joiners: agents.joiners.map(joinerOutput),
       host: hostAgent ? hostOutput(hostAgent) : null,
-      members: formed.whole.members,
+      members: formed.members,
       network: base.network,
     },
     own,

@@ -4,7 +4,6 @@ import { scriptCommand } from "../../lib/pulumi/packageFolder.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
 import { previousInputOf, showNotes } from "./scriptNotes.ts";
 
-export type ProgramArgs = ScriptArgs;
 export interface ScriptArgs {
   /** The helper script to run on create and update: a file in `programs` without its extension, then any arguments. */
   readonly create?: pulumi.Input<string | undefined>;
