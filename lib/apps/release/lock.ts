@@ -15,14 +15,15 @@ export function withReleaseLock<T>(labels: Labels, work: () => Promise<T>): Prom
   return withLock(lockPath(labels, "release"), work);
 }
 
-/** For a backup or a restore. The locks are taken in the order in which an `up` takes them. */
+/** For a backup or a restore. No release can begin meanwhile, since an `up` needs the same lock. */
 export function betweenChanges<T>(
   { engines, labels, purpose }: { engines: Engines; labels: Labels; purpose: "backup" | "restore" },
   work: (claim: Claim) => Promise<T>,
 ): Promise<T> {
-  return withDataLock({ engines, labels, onWait: printNote }, purpose, (claim) =>
-    withReleaseLock(labels, () => work(claim)),
-  );
+  return withDataLock({ engines, labels, onWait: printNote }, purpose, async (claim) => {
+    await awaitRunningRelease(labels);
+    return await work(claim);
+  });
 }
 
 /** Waits until no release of this state runs on this machine. */

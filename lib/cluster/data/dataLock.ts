@@ -38,7 +38,7 @@ export interface HeldLock extends Claim {
 
 type Purpose = "backup" | "restore" | "up" | "destroy";
 
-/** In milliseconds. A process on another machine counts as killed when its newest volume is that old. */
+/** In milliseconds. A process counts as killed or stalled when its newest volume is that old. */
 const [renewalInterval, maxClaimAge] = [10_000, 60_000];
 
 /** Waits for the lock. */
@@ -201,10 +201,12 @@ async function listClaims(lock: DataLock, engine: Engine): Promise<FoundVolume[]
 async function readClaims(lock: DataLock): Promise<Record<"live" | "abandoned", FoundVolume[]>> {
   const claims = await listClaims(lock, lock.engines[0]);
   const now = await engineTime(lock.engines[0]);
-  const showsLife = ({ labels, created = now }: FoundVolume) =>
-    labels[hostLabel] === hostname() && labels[bootLabel] === thisBoot()
-      ? startTimeOf(Number(labels[pidLabel])) === labels[startLabel]
-      : now - created < maxClaimAge;
+  const hasEnded = ({ labels }: FoundVolume) =>
+    labels[hostLabel] === hostname() &&
+    labels[bootLabel] === thisBoot() &&
+    startTimeOf(Number(labels[pidLabel])) !== labels[startLabel];
+  const showsLife = (claim: FoundVolume) =>
+    now - (claim.created ?? now) < maxClaimAge && !hasEnded(claim);
   const holders = claims.filter(showsLife).map(holderOf);
   const live = claims.filter((claim) => holders.includes(holderOf(claim)));
   return { live, abandoned: claims.filter((claim) => !live.includes(claim)) };

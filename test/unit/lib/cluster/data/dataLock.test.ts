@@ -164,6 +164,16 @@ test.runIf(process.platform === "linux")(
   },
 );
 
+test("that of a process that is suspended on this machine counts for a minute", async () => {
+  await abandon({});
+  const locked = vi.fn(({ release }: HeldLock) => release());
+  void lockData(lock(), "up").then(locked);
+  await vi.advanceTimersByTimeAsync(59_000);
+  expect(locked).not.toHaveBeenCalled();
+  await vi.advanceTimersByTimeAsync(3000);
+  expect(locked).toHaveBeenCalled();
+});
+
 test("that of another machine counts for a minute", async () => {
   await abandon({ "serf.lock.host": "cron\nhost" });
   const locked = vi.fn(({ release }: HeldLock) => release());
