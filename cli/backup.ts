@@ -1,5 +1,5 @@
 /** `npm run backup`: writes the volumes of a group to a local file. */
-import { existsSync } from "node:fs";
+import { accessSync, constants, existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { writeBackup } from "../lib/cluster/data/backup/backup.ts";
 import { rejoinMembers } from "../lib/cluster/data/backup/rejoin.ts";
@@ -24,8 +24,10 @@ import { ownerOf, type Stack } from "./stack/state.ts";
 
 await command(appCommands.backup, async ({ positionals: [group = "", typed = ""], ...target }) => {
   const file = resolveUserPath(typed);
-  if (existsSync(file) || sizeOf(dirname(file)) !== "folder") {
-    throw new UserError(`FILE must be a new file in a folder that exists, but is "${typed}".`);
+  if (existsSync(file) || !canCreateIn(dirname(file))) {
+    throw new UserError(
+      `FILE must be a new file in a folder that exists and is writable, but is "${typed}".`,
+    );
   }
   await requireEngine(target.engine);
   await requireOwnCluster(target, "Nothing was written");
@@ -58,6 +60,16 @@ await command(appCommands.backup, async ({ positionals: [group = "", typed = ""]
     },
   );
 });
+
+function canCreateIn(folder: string): boolean {
+  try {
+    // With the slash, a file is an error too.
+    accessSync(`${folder}/`, constants.W_OK | constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
 
 /** Names the data that an app can write, but that is not in volumes of its group. */
 function omissionsOf({ stack, settings }: Stack, group: string): string[] {

@@ -83,6 +83,23 @@ test("a file is never overwritten", async () => {
   expect(engine.changes).toEqual([]);
 });
 
+test("a folder that cannot take the file is refused before anything is paused", async () => {
+  writeFileSync(join(folder, "file"), "", { mode: 0o755 });
+  for (const file of ["missing/db.tar.gz", "file/db.tar.gz"])
+    await expect(invoke("backup", ["db", file], { engines: [engine] })).rejects.toThrow(
+      `is writable, but is "${file}"`,
+    );
+  expect(engine.changes).toEqual([]);
+});
+
+test("Ctrl-C is reported as such, although it also ends the docker client", async () => {
+  engine.duringCopy = () => {
+    process.emit("SIGINT");
+    throw new Error("context canceled");
+  };
+  await expect(backUp()).rejects.toThrow("Interrupted; nothing was written.");
+});
+
 test("a group without volumes is refused", async () => {
   await expect(backUp("web")).rejects.toThrow(/GROUP must have volumes.*"web"/);
   expect(readdirSync(folder)).toEqual([]);

@@ -41,6 +41,8 @@ export async function writeBackup(
     await verifyArchive(partial, "no backup was written");
   } catch (error) {
     await rm(partial, { force: true });
+    // A terminal's Ctrl-C also ends the docker client, whose error would hide the cause.
+    signal.throwIfAborted();
     throw error;
   } finally {
     keep();
