@@ -74,7 +74,10 @@ const restore = (args = ["--in-place", "--yes"], engines: Engines = [engine]) =>
 const states = () =>
   engine.containers
     .filter(({ labels }) => !("serf.restore" in labels))
-    .map(({ name, state, restartPolicy }) => `${name} ${state} ${restartPolicy}`);
+    .map(
+      ({ name, state, restartPolicy, missingNetworks }) =>
+        `${name} ${state} ${missingNetworks?.size ? "blocked" : restartPolicy}`,
+    );
 
 async function expectRefusal(result: Promise<number>, message: string): Promise<void> {
   await expect(result).rejects.toThrow(message);
@@ -102,10 +105,10 @@ test("nothing can start a user of the volume meanwhile, and afterwards all is as
   engine.duringCopy = () => (during = states());
   expect(await restore()).toBe(0);
   expect(during.slice(0, 5)).toEqual([
-    "db exited no",
-    "report exited no",
-    "rejected exited no",
-    "clock exited no",
+    "db exited blocked",
+    "report exited blocked",
+    "rejected exited blocked",
+    "clock exited blocked",
     "web running always",
   ]);
   expect(engine.changes.find((change) => change.endsWith("/stop"))).toContain("clock");
@@ -175,7 +178,7 @@ test("if the previous data cannot be put back, nothing starts until a later comm
     throw new Error("no space left");
   };
   await expect(restore()).rejects.toThrow(/could not clean up.*disk is full/);
-  expect(states()).toEqual(["db exited no"]);
+  expect(states()).toEqual(["db exited blocked"]);
   Reflect.deleteProperty(engine.answers, "POST /containers/copier/start");
   await expect(restore([])).rejects.toThrow("is in use");
   expect(actions.at(-1)).toBe("put-back");
@@ -196,6 +199,8 @@ test("a restore that is killed before any of its changes ends with the data that
     hasEnded = (await Promise.race([restore(), killed])) === 0;
     const isDecided = engine.volumes.some(({ name }) => name.endsWith(".restore-new"));
     const isNew = isDecided || actions.includes("discard");
+    const isIncomplete = actions.includes("set-aside") && !isNew;
+    if (isIncomplete) expect(states()[0], `killed at ${killedAt}`).toBe("db exited blocked");
     changesLeft = Infinity;
     // Whoever takes the lock over removes the helpers of its last holder.
     engine.containers = engine.containers.filter(({ labels }) => !(copierLabel in labels));
@@ -247,6 +252,16 @@ test("a killed restore is left alone while the stack has containers of another s
   engine.addVolume("serf-test.restore-old", { "serf.restore": JSON.stringify(journal) });
   engine.addContainer("seed", { labels: { ...stackLabels, "serf.role": "seed" } });
   await expectRefusal(restore(), "Another state's restore of this stack has not ended");
+});
+
+test("a killed restore of state format 8 ends with the restart policy that it has turned off", async () => {
+  const db = Object.assign(engine.containers[0]!, { state: "exited", restartPolicy: "no" });
+  const users = [{ id: db.id, wasRunning: true, restartsAlways: true }];
+  const parts = [{ replaced: [volume], added: [], users }];
+  const journal = { id: "1", group: "db", outcome: "old", parts };
+  engine.addVolume("serf-test.restore-old", { "serf.restore": JSON.stringify(journal) });
+  await expect(restore([])).rejects.toThrow("is in use");
+  expect(states()).toEqual(["db running always"]);
 });
 
 test("a member with a workload is alive again when the command ends", async () => {

@@ -40,6 +40,8 @@ export interface FakeContainer {
   restartPolicy: string;
   /** Its address on each network, by the network's name. */
   addresses: Record<string, string>;
+  /** The networks that it is attached to although they do not exist. */
+  missingNetworks?: Set<string>;
   /** The names of its volumes, by mount point. */
   volumes: Record<string, string>;
   /** As an app's setting of that name. Default: none. */

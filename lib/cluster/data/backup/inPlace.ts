@@ -84,12 +84,11 @@ async function findUsers(
   for (const found of inOrder) {
     const { id, name, labels } = found;
     const { State, HostConfig } = await inspect(engine, id);
-    const restartsAlways = HostConfig.RestartPolicy.Name === "always";
     if (owns(owner, found) && roleLabel in labels) {
       // A job runs again at its next time.
       const wasRunning = State.Running && labels[roleLabel] !== jobRole;
-      users.push({ id, wasRunning, restartsAlways, found });
-    } else if (State.Running || restartsAlways) {
+      users.push({ id, wasRunning, found });
+    } else if (State.Running || HostConfig.RestartPolicy.Name === "always") {
       throw new UserError(
         `${name} uses a volume of ${group}, but is not a container of this stack, so nothing was restored; run ` +
           `\`docker update --restart no ${name}\` and \`docker stop ${name}\` first.`,
@@ -133,11 +132,7 @@ export async function restoreInPlace(
       engine,
       replaced,
       added,
-      users: users.map(({ id, wasRunning, restartsAlways }) => ({
-        id,
-        wasRunning,
-        restartsAlways,
-      })),
+      users: users.map(({ id, wasRunning }) => ({ id, wasRunning })),
     })),
   };
   signal.throwIfAborted();
@@ -154,7 +149,7 @@ export async function restoreInPlace(
       await restoreBackup(file, parts, replacement, signal);
       await changeVolumes(replacement, journal, "sync");
     };
-    // Docker cannot refuse the start of a container, by hand or by a command that has lost the lock.
+    // Somebody else's container can still be started.
     await whilePaused(written, claim, swap, "nothing was restored");
     signal.throwIfAborted();
   } catch (error) {

@@ -5,7 +5,7 @@
  * stays with the data when the stack is destroyed. A container that never starts keeps `docker volume prune` from it.
  */
 import { ignoreRemoved } from "../../../docker/api.ts";
-import { setRestartPolicy } from "../../../docker/containerChanges.ts";
+import { allowStart, blockStart, setRestartPolicy } from "../../../docker/containerChanges.ts";
 import { engineNamed, type Engines, listOnEach } from "../../../docker/engine.ts";
 import {
   findContainers,
@@ -54,7 +54,8 @@ export interface JournalPart {
   readonly users: readonly {
     readonly id: string;
     readonly wasRunning: boolean;
-    readonly restartsAlways: boolean;
+    /** Only a restore of state format 8 has this, and has turned the restart policy off. */
+    readonly restartsAlways?: boolean;
   }[];
 }
 
@@ -99,22 +100,26 @@ export async function readJournal(engines: Engines, prefix: string): Promise<Jou
   return text === undefined ? undefined : (JSON.parse(text) as Journal);
 }
 
-/** Stops the users so that neither a restart of Docker nor the job scheduler starts one. */
-export async function stopUsers(
-  { engines, claim }: RestoreSite,
-  { parts }: Journal,
-): Promise<void> {
-  for (const part of parts) {
+/** Stops the users so that nobody can start one: neither Docker, nor the job scheduler, nor a person. */
+export async function stopUsers({ engines, claim }: RestoreSite, journal: Journal): Promise<void> {
+  for (const part of journal.parts) {
     const engine = engineNamed(engines, part.engine);
-    const stop = async ({ id, restartsAlways }: JournalPart["users"][number]) => {
+    const stop = async ({ id }: JournalPart["users"][number]) => {
       await claim.confirm();
-      if (restartsAlways) await setRestartPolicy(engine, id, "no").catch(ignoreRemoved);
       await stopContainer(engine, id);
+      await blockStart(engine, id, blockOf(journal));
+      await claim.confirm().catch(async (error: unknown) => {
+        // Whoever has taken the lock over may have ended the restore already.
+        if (error instanceof UserError) await allowStart(engine, id, blockOf(journal));
+        throw error;
+      });
     };
     await Promise.all(part.users.slice(0, 1).map(stop));
     await Promise.all(part.users.slice(1).map(stop));
   }
 }
+
+const blockOf = ({ id }: Journal) => `unfinished-restore-${id.slice(0, 8)}`;
 
 /** Runs an action of `docker/attributes/aside.go` on the volumes that exist. */
 export async function changeVolumes(
@@ -166,7 +171,7 @@ export async function endRestore(site: RestoreSite, journal: Journal): Promise<v
 async function cleanUp(site: RestoreSite, journal: Journal): Promise<void> {
   const { engines, prefix, claim } = site;
   const isUndone = journal.outcome === "old";
-  // Somebody may have started one by hand.
+  // It may have been killed before it had stopped them all.
   if (isUndone) await stopUsers(site, journal);
   for (const { engine: name, replaced, added } of journal.parts) {
     const engine = engineNamed(engines, name);
@@ -180,7 +185,7 @@ async function cleanUp(site: RestoreSite, journal: Journal): Promise<void> {
     for (const volume of isUndone ? added : []) await removeIfExists(engine, `/volumes/${volume}`);
   }
   await changeVolumes(site, journal, isUndone ? "put-back" : "discard");
-  for (const part of journal.parts) await startUsers(site, part);
+  for (const part of journal.parts) await startUsers(site, part, blockOf(journal));
   // The journal of a later restore has the same name, but is kept by other containers.
   for (const { engine, id } of await listOnEach(engines, (engine) =>
     listContainers(engine, { [restoreLabel]: journal.id }),
@@ -192,10 +197,15 @@ async function cleanUp(site: RestoreSite, journal: Journal): Promise<void> {
   }
 }
 
-async function startUsers({ engines, claim }: RestoreSite, part: JournalPart): Promise<void> {
+async function startUsers(
+  { engines, claim }: RestoreSite,
+  part: JournalPart,
+  block: string,
+): Promise<void> {
   const engine = engineNamed(engines, part.engine);
   for (const { id, wasRunning, restartsAlways } of part.users.toReversed()) {
     await claim.confirm();
+    await allowStart(engine, id, block);
     if (restartsAlways) await setRestartPolicy(engine, id, "always").catch(ignoreRemoved);
     if (!wasRunning) continue;
     // The data is whole, so one that cannot start must not keep an `up` from replacing it.

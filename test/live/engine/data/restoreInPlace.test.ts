@@ -171,11 +171,12 @@ async function runProcess(args: readonly string[], change = Infinity): Promise<n
   return changes;
 }
 
-/** What Docker does when it starts. */
-async function startAsDockerWould(): Promise<void> {
+/** What Docker does when it starts, and a person who finds the site down. */
+async function tryToStart(): Promise<void> {
   for (const name of [db, worker]) {
-    if ((await fieldOf(name, "HostConfig.RestartPolicy.Name")) === "always")
-      await docker(["start", name], 60_000);
+    await docker(["start", name], 60_000).catch((error: unknown) => {
+      expect(String(error)).toContain("unfinished-restore");
+    });
   }
 }
 
@@ -189,7 +190,7 @@ test(`a restore that is killed leaves the old data or the new, and the next comm
     const old = await presentVersion();
     // Each round has its share of the restore.
     await restore(1 - old, 1 + Math.floor(((round + random()) / rounds) * changes));
-    await startAsDockerWould();
+    await tryToStart();
     // What `docker volume prune` would do to this stack.
     const unused = (await listVolumes(clientEngine(), true)).map(({ name }) => name);
     for (const name of unused.filter((name) => name.startsWith(`${prefix}.`)))
@@ -197,7 +198,7 @@ test(`a restore that is killed leaves the old data or the new, and the next comm
     const isMixed = (await presentVersion()) === -1;
     if (random() < 0.5) {
       await runProcess([], 1 + Math.floor(random() * 10));
-      await startAsDockerWould();
+      await tryToStart();
     }
 
     const journal = await readJournal(given.engines, prefix);
@@ -258,10 +259,7 @@ test(`a restore that has lost the lock changes no data, and its exit code is tru
     expect(await presentVersion(), `request ${change}`).toBe(settled);
     if (code === 0) expect(settled).toBe(wanted);
     // A request to stop one may have been under way, which is why the error advises an `up`.
-    if (code !== 0) {
-      await docker(["update", "--restart=always", db, worker], 60_000);
-      await docker(["start", db, worker], 60_000);
-    }
+    if (code !== 0) await docker(["start", db, worker], 60_000);
     await expectRunningAgain();
   }
   await expectOnlyWholeStarts();

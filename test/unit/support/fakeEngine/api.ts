@@ -123,6 +123,8 @@ function routesOf(
     "POST /containers/ID/start": (id) => {
       const found = container(id);
       if (forms.isRunning(found)) return;
+      const [missing] = found.missingNetworks ?? [];
+      if (missing !== undefined) refuse(404, `network ${missing} not found`);
       found.state = "running";
       found.onStart?.();
     },
@@ -143,10 +145,19 @@ function routesOf(
     "GET /networks": () =>
       // None is a bridge of this machine.
       parameters.has("filters") ? [] : engine.networks.map(forms.network),
-    "POST /networks/ID/disconnect": (id) =>
-      Reflect.deleteProperty(container(body.Container).addresses, find(engine.networks, id).name),
+    "POST /networks/ID/disconnect": (id) => {
+      const found = container(body.Container);
+      if (!found.missingNetworks?.delete(id))
+        Reflect.deleteProperty(found.addresses, find(engine.networks, id).name);
+    },
     "POST /networks/ID/connect": (id) => {
-      container(body.Container).addresses[find(engine.networks, id).name] = "192.0.2.1";
+      const found = container(body.Container);
+      if (
+        forms.isRunning(found) ||
+        engine.networks.some((network) => [network.id, network.name].includes(id))
+      )
+        found.addresses[find(engine.networks, id).name] = "192.0.2.1";
+      else (found.missingNetworks ??= new Set()).add(id);
     },
     "DELETE /networks/ID": (id) => {
       const network = find(engine.networks, id);

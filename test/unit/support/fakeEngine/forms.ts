@@ -56,7 +56,8 @@ export function listedContainer(engine: FakeEngine, container: FakeContainer) {
 
 export function inspectedContainer({ networks, images }: FakeEngine, container: FakeContainer) {
   const { state, image } = container;
-  const endpoints = Object.entries(container.addresses).map(([name, address]) => {
+  const missing = [...(container.missingNetworks ?? [])].map((name) => [name, ""] as const);
+  const endpoints = [...Object.entries(container.addresses), ...missing].map(([name, address]) => {
     const NetworkID = networks.find((network) => network.name === name)?.id ?? name;
     const IPAddress = isRunning(container) ? address : "";
     return [name, { NetworkID, IPAddress, IPAMConfig: { IPv4Address: address } }] as const;
