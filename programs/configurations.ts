@@ -26,9 +26,9 @@ await printResult(async () => {
     return;
   }
   const { updateConfigurations } = await import("../lib/cluster/configuration/configurations.ts");
-  const { groupConfigs } = configurationsIn(process.env) as ConfigurationsInput;
+  const configurations = configurationsIn(process.env) as ConfigurationsInput;
   const secrets = JSON.parse(stdin) as Secrets;
   return {
-    written: await updateConfigurations(clientEngine(), { ...input, groupConfigs }, secrets),
+    written: await updateConfigurations(clientEngine(), configurations, secrets),
   };
 });

@@ -106,7 +106,8 @@ export class Storage extends pulumi.ComponentResource {
     };
     const dependsOn = [...needed, ...this.privateVolumes];
     // The other parts wait for the first, which writes and removes the editions of the handlers.
-    const first = runScript(name, scriptFor("members", [agents.seedConfig]), {
+    const roster = { SERF_ROSTER: toJson({ roster: agents.roster }) };
+    const first = runScript(name, scriptFor("members", [agents.seedConfig], roster), {
       parent: this,
       dependsOn,
     });

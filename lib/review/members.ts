@@ -261,7 +261,6 @@ function groupConfigsIn(inputs: Outputs = {}): ReadonlyMap<string, Outputs> {
   // These take no reload.
   const unread = {
     count: undefined,
-    roster: undefined,
     declared: undefined,
     scriptHashes: undefined,
   };

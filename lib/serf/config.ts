@@ -172,23 +172,12 @@ export interface GroupConfig extends ReloadableConfig {
   readonly place?: AgentOverrides;
   /** For a workload, which reads it without a reload. Default: the group has none. */
   readonly count?: number;
-  /** For the seed. */
-  readonly roster?: Roster;
   /** For the seed of a stack with metrics: the names of all members in Serf, by group. Default: none. */
   readonly declared?: Readonly<Record<string, readonly string[]>>;
   /** The same for all groups. Default: there is no `handlerFolder`. */
   readonly edition?: Edition;
   /** For the seed: what a review compares of that edition. */
   readonly scriptHashes?: Readonly<Record<string, string>>;
-}
-
-/** What the stack declares, for the members' positions in the events. */
-export interface Roster {
-  readonly prefix: string;
-  /** The containers' names after the prefix, by their data volumes. As one string, they take one line of a diff. */
-  readonly members: Readonly<Record<string, string>>;
-  /** The names in the setting `events`. */
-  readonly events: readonly string[];
 }
 
 /** A group's configuration before its join address is known. */

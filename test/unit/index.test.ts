@@ -104,12 +104,11 @@ test.each([
 test("a changed number of joiners rewrites only the roster, which takes no reload", async () => {
   const filesOf = async (joiners: string) => {
     const { declared } = await deploy({ config: { joiners } });
-    const { groupConfigs, ...storage } = configurationsIn(declared, "storage");
-    const { roster, ...seed } = groupConfigs[0]!;
+    const { roster, ...storage } = configurationsIn(declared, "storage");
     expect(roster!.members["serf-test-data"]).toMatch(
       new RegExp(`^seed joiner-1 .*joiner-${joiners}$`),
     );
-    return [configurationsIn(declared, "joiners"), storage, seed];
+    return [configurationsIn(declared, "joiners"), storage];
   };
   expect(await filesOf("5")).toEqual(await filesOf("2"));
 });

@@ -41,7 +41,7 @@ import { checkKeyChange } from "../keys/keyChange.ts";
 import { namedAgent, suffixesOf } from "../membership/own.ts";
 import { pointerTo, provideEdition, unusedEditions, volumeFilesOf } from "../editions/volume.ts";
 import { awaitTagRemoval } from "./removedTags.ts";
-import { rosterFiles } from "./roster.ts";
+import { type Roster, rosterFiles } from "./roster.ts";
 import { notRotated, rotateTo } from "../keys/rotation.ts";
 
 export interface ConfigurationsInput extends WriterArgs {
@@ -49,6 +49,8 @@ export interface ConfigurationsInput extends WriterArgs {
   readonly part: SealedPart;
   readonly labels: Labels;
   readonly groupConfigs: readonly GroupConfig[];
+  /** Only for the part `members`. */
+  readonly roster?: Roster;
   /** A new generation triggers a check of all files and keys; see `lib/cluster/observe/generations.ts`. */
   readonly generation: string;
 }
@@ -73,7 +75,7 @@ export async function updateConfigurations(
   input: ConfigurationsInput,
   { gossipKey, rpcToken }: Secrets,
 ): Promise<number> {
-  const { part, groupConfigs, labels, generation } = input;
+  const { part, groupConfigs, roster, labels, generation } = input;
   const hasKeys = part === "members";
   const [tokenName, keyringName] = [basename(tokenPath), basename(keyringPath)];
   const configs = new Map(
@@ -93,7 +95,6 @@ export async function updateConfigurations(
     const templates = groupConfigs
       .filter((config) => hasTemplatesFile(config) || existingFiles.has(templatesFile(config)[0]))
       .map(templatesFile);
-    const roster = groupConfigs[0]?.roster;
     const edition = await provideEdition(engine, writer, existingFiles, groupConfigs[0]?.edition);
     const pointers = groupConfigs
       .map(({ group }) => [editionFile(group), pointerTo(edition)] as const)

@@ -1,9 +1,17 @@
 /** The files by which a member decides which events its handlers get; see docker/member/internal/events. */
 import { randomUUID } from "node:crypto";
 import { isMap, parseJson } from "../../system/json.ts";
-import type { Roster } from "../../serf/config.ts";
 import type { DeclaredEvent } from "../../settings/events.ts";
 import type { AgentContainer } from "../containers/description.ts";
+
+/** What the stack declares, for the members' positions in the events. */
+export interface Roster {
+  readonly prefix: string;
+  /** The containers' names after the prefix, by their data volumes. As one string, they take one line of a diff. */
+  readonly members: Readonly<Record<string, string>>;
+  /** The names in the setting `events`. */
+  readonly events: readonly string[];
+}
 
 export function planRoster(
   prefix: string,

@@ -11,7 +11,7 @@ import { memberTags } from "../../serf/tags.ts";
 import { hasEngineList } from "../../settings/engines.ts";
 import { agentOptionsOf } from "../../settings/groups.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
-import { planRoster } from "../configuration/roster.ts";
+import { planRoster, type Roster } from "../configuration/roster.ts";
 import {
   type AgentContainer,
   describeContainer,
@@ -43,6 +43,7 @@ export interface Agents extends JoinPlan {
   readonly expected: readonly ExpectedMember[];
   /** The agents that are queried for the member list: the seed, the last joiner and the last host agent. */
   readonly views: readonly [View, ...View[]];
+  readonly roster: Roster;
 }
 
 export interface MemberPlanInput {
@@ -103,7 +104,6 @@ export function planAgents(
   ] as const;
   const inContainers = [seed, ...joiners, ...(isHostProcess ? [] : hosts)];
   const joining = planJoining(settings, inContainers);
-  const roster = planRoster(names.prefix, inContainers, settings.events);
   const declared = settings.metrics && memberNamesByGroup([seed, ...joiners, ...hosts]);
   const agents = {
     seed,
@@ -113,7 +113,8 @@ export function planAgents(
     expected: [],
     views,
     ...joining,
-    seedConfig: { ...joining.seedConfig, roster, ...(declared && { declared }) },
+    roster: planRoster(names.prefix, inContainers, settings.events),
+    seedConfig: { ...joining.seedConfig, ...(declared && { declared }) },
   };
   return withJoiners(agents, joiners, engines);
 }

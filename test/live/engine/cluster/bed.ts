@@ -121,7 +121,7 @@ export class ClusterBed {
     const { seed, gateway, endpoint, joinerGroups, hostGroup, seedConfig } = agents;
     const address = { ip: seed.address, dns: seed.name, gateway }[settings.join];
     const parts = [
-      { part: "members", groupConfigs: [seedConfig] },
+      { part: "members", groupConfigs: [seedConfig], roster: agents.roster },
       {
         part: "joiners",
         groupConfigs: joinerGroups.map((group) => withJoinAddress(group, address)),

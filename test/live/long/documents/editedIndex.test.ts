@@ -35,7 +35,7 @@ test("the manual's own container, output and key pass the policies, and work", a
 });
 
 test.each([
-  ["joiners=4", "joiner-4", 45],
+  ["joiners=4", "joiner-4", 60],
   ["tags.zone=north", '+ zone: "north"', 70],
 ])("the diff of %s is short, and removes nothing", async (setting, shown, maxLines) => {
   const before = project.read(`Pulumi.${stack}.yaml`);

@@ -118,10 +118,9 @@ test("the declared members are written without a reload, and emptied without met
 });
 
 async function declare(members: Record<string, string>): Promise<Record<string, string>> {
-  const groupConfigs = [
-    { ...configOf("seed"), roster: { prefix: "s", members, events: ["deploy"] } },
-  ];
-  await updateConfigurations(engine, { ...place, part: "members", groupConfigs }, secrets);
+  const roster = { prefix: "s", members, events: ["deploy"] };
+  const input = { ...place, part: "members", groupConfigs: [configOf("seed")], roster } as const;
+  await updateConfigurations(engine, input, secrets);
   return JSON.parse(files().get("roster")!) as Record<string, string>;
 }
 
