@@ -1,10 +1,19 @@
 /** The files of a project in a site's own repository. */
 import { existsSync, readdirSync } from "node:fs";
 import { appendFile, readFile } from "node:fs/promises";
+import { dirname, join, relative } from "node:path";
 import { readText } from "../../lib/system/localFiles.ts";
 import { ownFolder } from "../../lib/pulumi/ownFolder.ts";
 import { entryFile } from "../../lib/pulumi/usage.ts";
 import { project } from "../../lib/naming/names.ts";
+import { findUpwards } from "../../lib/system/packageManager.ts";
+
+/** The path from the current folder. */
+export const repositoryRoot = (): string => dirname(findUpwards([".git"]) ?? ".git");
+
+/** The folder with the repository's Dockerfile: the project's, or the root above it. */
+const buildContext = (): string | undefined =>
+  [".", repositoryRoot()].find((folder) => existsSync(join(folder, "Dockerfile")));
 
 /** The contents by file name. The settings are not declared, so that the files stay valid when the package is updated. */
 export function projectFiles(): Readonly<Record<string, string>> {
@@ -37,14 +46,15 @@ export * from "serf-cluster/stack";
 
 /** A stack that runs the repository's Dockerfile, or else nginx. */
 export function starterStack(): string {
-  const dockerfile = readText("Dockerfile");
+  const context = buildContext();
+  const dockerfile = context && readText(join(context, "Dockerfile"));
   const exposed = [...(dockerfile ?? "").matchAll(/^\s*EXPOSE\s+(\d+)/gim)].at(-1)?.[1];
   return `config:
   serf:groups:
     web:
       count: 1
       app:
-        ${dockerfile === undefined ? "image: nginx:1.30" : "build: ."}
+        ${context === undefined ? "image: nginx:1.30" : `build: ${context}`}
         port: ${exposed ?? 80} # the port on which the app listens
         check: / # answers when the app can take requests
   serf:balancer:
@@ -52,22 +62,25 @@ export function starterStack(): string {
 `;
 }
 
-/** What changes with a deployment or a commit. In a build context it would cause a new image each time. */
-const notInImages = [ownFolder, "Pulumi.*", "node_modules", ".git"];
-
 /** Keeps the state out of git and out of images. Returns the added rules by file. */
 export async function addIgnoreRules(): Promise<Map<string, string[]>> {
+  const context = buildContext() ?? ".";
+  // These change with a deployment or a checkout. They would cause a new image each time, which no saved plan matches.
+  const ofProject = [ownFolder, "Pulumi.*", "node_modules"];
+  const notInImages = [...ofProject.map((name) => relative(context, name)), "node_modules", ".git"];
   // BuildKit prefers a Dockerfile's own ignore file.
-  const perDockerfile = readdirSync(".").filter((name) => /.\.dockerignore$/.test(name));
+  const perDockerfile = readdirSync(context).filter((name) => /.\.dockerignore$/.test(name));
   const wanted = [
     [".gitignore", [ownFolder, "node_modules", "Pulumi.pr-*.yaml"]] as const,
-    ...[".dockerignore", ...perDockerfile].map((file) => [file, notInImages] as const),
+    ...[".dockerignore", ...perDockerfile].map(
+      (file) => [join(context, file), notInImages] as const,
+    ),
   ];
   const added = new Map<string, string[]>();
   for (const [file, rules] of wanted) {
     const text = existsSync(file) ? await readFile(file, "utf8") : "";
     const present = text.split("\n").map((line) => line.trim().replace(/^\/|\/$/g, ""));
-    const missing = rules.filter((rule) => !present.includes(rule));
+    const missing = [...new Set(rules)].filter((rule) => !present.includes(rule));
     if (missing.length === 0) continue;
     const separator = text === "" || text.endsWith("\n") ? "" : "\n";
     await appendFile(file, `${separator}${missing.join("\n")}\n`);

@@ -1,11 +1,12 @@
 /** This project's GitHub workflows, for a repository that has installed it as a package. */
 import { existsSync, readFileSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { join, relative } from "node:path";
 import { parseDocument } from "yaml";
 import { packageFolder } from "../../lib/pulumi/packageFolder.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { findUpwards, packageManager } from "../../lib/system/packageManager.ts";
 import { installedFolder } from "./installation.ts";
+import { repositoryRoot } from "./newProject.ts";
 
 const workflows = [
   ...["preview", "preview-comment", "deploy", "deploy-stack", "drift"],
@@ -18,7 +19,7 @@ const readOwn = (file: string): string => readFileSync(join(packageFolder, file)
 
 /** The contents by path from the current folder. GitHub reads them only in the repository's root. */
 export function workflowFiles(): Record<string, string> {
-  const root = dirname(findUpwards([".git"]) ?? ".git");
+  const root = repositoryRoot();
   const { name, install } = packageManager();
   const installed = installedFolder("serf-cluster")!;
   if (name !== "npm") refuseGitSource(name);

@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
 import { addIgnoreRules, projectFiles, starterStack } from "../../../../cli/init/newProject.ts";
@@ -31,6 +31,17 @@ test("ignore rules are added once, after the user's own, also to a Dockerfile's 
     "*\n!src\n.serf\nPulumi.*\nnode_modules\n.git\n",
   );
   expect((await addIgnoreRules()).size).toBe(0);
+});
+
+test("a project in a subfolder builds the root's Dockerfile, and stays out of its context", async () => {
+  for (const folder of [".git", "infra"]) mkdirSync(folder);
+  writeFileSync("Dockerfile", "FROM a\nEXPOSE 3000\n");
+  process.chdir("infra");
+  expect(starterStack()).toMatch(/build: \.\.\n +port: 3000 /);
+  await addIgnoreRules();
+  expect(readFileSync("../.dockerignore", "utf8")).toBe(
+    "infra/.serf\ninfra/Pulumi.*\ninfra/node_modules\nnode_modules\n.git\n",
+  );
 });
 
 test("a new project names its containers as a clone does", () => {
