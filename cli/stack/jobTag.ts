@@ -4,6 +4,7 @@
  * one knows that this process has ended, and can tell its lock from anybody else's.
  */
 import { hostname } from "node:os";
+import { parseArguments } from "./pulumiArguments.ts";
 
 export const jobTag = "serf:job";
 
@@ -17,7 +18,7 @@ export function concurrencyGroup(env: NodeJS.ProcessEnv): string | undefined {
 export function taggingArguments(args: readonly string[], env: NodeJS.ProcessEnv): string[] {
   const job = [concurrencyGroup(env), env["GITHUB_RUN_ID"], hostname()].join(" ");
   const script = `pulumi stack tag set ${jobTag} "$1 $$" --stack "$2" && shift 2 && exec pulumi "$@"`;
-  return ["-c", script, "sh", job, args[args.indexOf("--stack") + 1]!, ...args];
+  return ["-c", script, "sh", job, parseArguments(args).stack ?? "", ...args];
 }
 
 export function parseJobTag(value: string) {

@@ -39,11 +39,13 @@ async function isLockedByEndedJob({ stack, env }: Stack): Promise<boolean> {
   const list = await runPulumi(["stack", "tag", "ls", "--json", "--stack", stack], env);
   const job = parseJobTag((JSON.parse(list) as Record<string, string> | null)?.[jobTag] ?? "");
   if (job.group !== group) return false;
-  // A process can outlive its job if a self-hosted runner crashes.
-  if (job.host === hostname()) refuseRunning(job.pid, stack);
-  if (!hasOrganizations(env)) return await isLockedBy(job.host, job.pid, stack, env);
-  const [last] = await readHistory(stack, env);
-  return last?.result === "in-progress" && last.environment?.["ci.build.id"] === job.runId;
+  const [last] = hasOrganizations(env) ? await readHistory(stack, env) : [];
+  const isLocked = hasOrganizations(env)
+    ? last?.result === "in-progress" && last.environment?.["ci.build.id"] === job.runId
+    : await isLockedBy(job.host, job.pid, stack, env);
+  // A process can outlive its job if a self-hosted runner crashes. Without a lock the pid says nothing: GitHub's runners share host names.
+  if (isLocked && job.host === hostname()) refuseRunning(job.pid, stack);
+  return isLocked;
 }
 
 /**

@@ -181,6 +181,10 @@ test("a job releases neither the lock of anybody else, nor that of a process tha
   await type(`npx serf-cluster pulumi stack tag set serf:job "${job}" --stack ${stack}`);
   await expect(start()).rejects.toThrow(`Another run (process ${pid!})`);
   expect(lockFiles()).toEqual(["a.json"]);
+
+  // On another of GitHub's runners, which have the same host name, any process can have that pid.
+  rmSync(join(locks, "a.json"));
+  await start();
 });
 
 test("after an upgrade, one command names the files that it would overwrite, and then does so", async () => {
