@@ -1,13 +1,12 @@
 package main
 
 import (
-	"math/rand/v2"
 	"net"
 	"net/netip"
 	"slices"
 	"time"
 
-	"golang.org/x/net/dns/dnsmessage"
+	"github.com/miekg/dns"
 )
 
 const (
@@ -27,10 +26,7 @@ func lookupAt(server string, networks []netip.Prefix) lookup {
 	isForeign := func(address netip.Addr) bool {
 		return !slices.ContainsFunc(networks, func(network netip.Prefix) bool { return network.Contains(address) })
 	}
-	return func(name string) []netip.Addr {
-		addresses, _ := query(server, name)
-		return slices.DeleteFunc(addresses, isForeign)
-	}
+	return func(name string) []netip.Addr { return slices.DeleteFunc(query(server, name), isForeign) }
 }
 
 // ownNetworks returns the networks of this container, without loopback.
@@ -46,54 +42,17 @@ func ownNetworks() ([]netip.Prefix, error) {
 }
 
 // query bypasses Go's resolver, which rejects names that have only digits. One short container ID in 280 is such a name.
-func query(server, name string) ([]netip.Addr, error) {
-	id := uint16(rand.Uint32())
-	question, err := packQuestion(id, name)
+func query(server, name string) (addresses []netip.Addr) {
+	question := new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.TypeA).SetEdns0(maxAnswerSize, false)
+	answer, _, err := (&dns.Client{Timeout: lookupTimeout}).Exchange(question, server)
 	if err != nil {
-		return nil, err
+		return nil
 	}
-	connection, err := net.Dial("udp", server)
-	if err != nil {
-		return nil, err
-	}
-	defer connection.Close()
-	_ = connection.SetDeadline(time.Now().Add(lookupTimeout))
-	if _, err := connection.Write(question); err != nil {
-		return nil, err
-	}
-	// The late answer to an earlier query may arrive at the same port.
-	var answer dnsmessage.Message
-	for buffer := make([]byte, maxAnswerSize); !answer.Response || answer.ID != id; {
-		size, err := connection.Read(buffer)
-		if err != nil {
-			return nil, err
-		}
-		if err := answer.Unpack(buffer[:size]); err != nil {
-			return nil, err
+	for _, record := range answer.Answer {
+		if found, isAddress := record.(*dns.A); isAddress {
+			address, _ := netip.AddrFromSlice(found.A)
+			addresses = append(addresses, address.Unmap())
 		}
 	}
-	var addresses []netip.Addr
-	for _, record := range answer.Answers {
-		if found, isAddress := record.Body.(*dnsmessage.AResource); isAddress {
-			addresses = append(addresses, netip.AddrFrom4(found.A))
-		}
-	}
-	return addresses, nil
-}
-
-func packQuestion(id uint16, name string) ([]byte, error) {
-	fullName, err := dnsmessage.NewName(name + ".")
-	if err != nil {
-		return nil, err
-	}
-	size := dnsmessage.Resource{Body: &dnsmessage.OPTResource{}}
-	if err := size.Header.SetEDNS0(maxAnswerSize, dnsmessage.RCodeSuccess, false); err != nil {
-		return nil, err
-	}
-	message := dnsmessage.Message{
-		Header:      dnsmessage.Header{ID: id},
-		Questions:   []dnsmessage.Question{{Name: fullName, Type: dnsmessage.TypeA, Class: dnsmessage.ClassINET}},
-		Additionals: []dnsmessage.Resource{size},
-	}
-	return message.Pack()
+	return addresses
 }
