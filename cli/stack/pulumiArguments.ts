@@ -8,6 +8,7 @@ export function parseArguments(args: readonly string[]) {
     // The options of `config set` that take a value, which could be mistaken for a key.
     "config-file": { type: "string" },
     cwd: { type: "string", short: "C" },
+    config: { type: "string", short: "c" },
     type: { type: "string" },
     color: { type: "string" },
     "secrets-provider": { type: "string" },

@@ -42,8 +42,9 @@ export async function pulumi(
   // In a session of its own, Pulumi survives the terminal. An editor needs the terminal's session.
   const options = { ...output, env, detached: !args.includes("edit"), started, signalled };
   const isUpdate = ["up", "destroy", "refresh"].includes(args[0] ?? "");
-  const { stack, "config-file": otherFile, cwd } = parseArguments(args);
-  const usesStackFile = stack !== undefined && (otherFile ?? cwd) === undefined;
+  const { stack, "config-file": otherFile, cwd, config } = parseArguments(args);
+  // `--config` saves a setting, which a copy would lose.
+  const usesStackFile = stack !== undefined && (otherFile ?? cwd ?? config) === undefined;
   const takesCopy = usesStackFile && (isUpdate || args[0] === "preview");
   const run = (more: readonly string[]) => {
     const allArgs = forBackend([...args, ...more], env);

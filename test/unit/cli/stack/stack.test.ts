@@ -61,6 +61,8 @@ test.each([
   [["preview", "-v=1", "-sprod"], true],
   [["up", "-mfixes", "--yes"], false],
   [["up", "--stack", "prod", "--config-file", "other.yaml"], false],
+  [["up", "--stack", "prod", "--config", "joiners=5"], false],
+  [["preview", "--stack", "prod", "-c", "joiners=5"], false],
   [["config", "set", "a", "b", "--stack", "prod"], false],
 ])("whether %j gets a copy of prod's file, and never another", async (args, isCopied) => {
   // The last argument is the copy, if there is one.
