@@ -12,7 +12,7 @@ import { deployCommands } from "./commandLines/deploy.ts";
 import { confirmDefaultStack } from "./stack/question.ts";
 import { command } from "./stack/arguments.ts";
 import { keptVolumes, ownerOf } from "./stack/state.ts";
-import { staleLocks, removeEmptyStack, recover } from "./stack/recovery.ts";
+import { recover, removeEmptyStack, removeStaleLocks } from "./stack/recovery.ts";
 import { hasEmbeddedBackend, archiveState } from "./stack/stateFiles.ts";
 import { destroy } from "./stop/destroy.ts";
 import { settlePinnedImages } from "./stop/keptData.ts";
@@ -66,7 +66,7 @@ await command(deployCommands.stop, async ({ options, isNamed, ...selected }) => 
   // Also neighbour table entries that the state does not record, such as those of a lost state.
   for (const labels of removed) await releaseEntries(engine, claimantOf(labels));
   if (stateError !== undefined) {
-    for (const lock of await staleLocks(stack)) await rm(lock);
+    await removeStaleLocks(stack);
     print(`The unreadable state was moved to ${await archiveState(stack)}.`);
   }
   if (exists && (await removeEmptyStack(target))) {

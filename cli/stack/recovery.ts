@@ -1,10 +1,11 @@
 /** Cleans up after an interrupted run, so that the next one can work. */
 import { existsSync, readFileSync } from "node:fs";
-import { readdir, readFile } from "node:fs/promises";
+import { readdir, readFile, rm } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { project } from "../../lib/naming/names.ts";
 import { UserError } from "../../lib/system/errors.ts";
+import { ownCommand } from "../../lib/output/advice.ts";
 import { print } from "../../lib/output/printable.ts";
 import { hasOrganizations } from "../../lib/pulumi/backend.ts";
 import { ownFolder } from "../../lib/pulumi/ownFolder.ts";
@@ -23,12 +24,11 @@ import { hasEmbeddedBackend, removeCopies } from "./stateFiles.ts";
 export async function recover(target: Stack): Promise<void> {
   const { stack, env, exists, isInterrupted } = target;
   if (!exists) return;
-  const isEmbedded = hasEmbeddedBackend(env);
-  if (!isEmbedded && !(await isLockedByEndedJob(target))) return;
-  if (!isEmbedded || (await staleLocks(stack)).length > 0) {
-    print(`Releasing the lock of an earlier run on stack ${stack} that was interrupted.`);
+  if (hasEmbeddedBackend(env)) await removeStaleLocks(stack);
+  else if (await isLockedByEndedJob(target)) {
+    announceRelease(stack);
     await runPulumi(["cancel", "--yes", "--stack", stack], env);
-  }
+  } else return;
   if (isInterrupted) await editDeployment(target, () => ({ pending_operations: [] }));
 }
 
@@ -65,22 +65,38 @@ export async function removeEmptyStack({ stack, env }: Stack): Promise<boolean> 
   return true;
 }
 
-/** Returns the stack's lock files in Pulumi's file backend. Throws if a process that holds a lock is still running. */
-export async function staleLocks(stack: string): Promise<string[]> {
+/**
+ * Removes the lock files of dead runs from the embedded backend. `pulumi cancel` would also remove the lock of a run that
+ * has begun since they were read.
+ *
+ * @throws UserError if a process that holds a lock may still be running.
+ */
+export async function removeStaleLocks(stack: string): Promise<void> {
   const folder = join(ownFolder, "state", ".pulumi", "locks", "organization", project, stack);
-  const files = (await readdir(folder).catch(() => [])).map((name) => join(folder, name));
-  for (const file of files) {
-    const { pid } = await readLockFile(file);
+  const names = await readdir(folder).catch(() => []);
+  for (const file of names
+    .filter((name) => name.endsWith(".json"))
+    .map((name) => join(folder, name))) {
+    const { pid, hostname: host = hostname() } = await readLockFile(file);
+    if (host !== hostname()) {
+      throw new UserError(
+        `Stack ${stack} is locked by a run on ${host}. If that has ended, run ${ownCommand("pulumi", `cancel --stack ${stack}`)}.`,
+      );
+    }
     if (pid !== undefined) refuseRunning(pid, stack);
+    if (existsSync(file)) announceRelease(stack);
+    for (const path of [file, `${file}.attrs`]) await rm(path, { force: true });
   }
-  return files;
+}
+
+function announceRelease(stack: string): void {
+  print(`Releasing the lock of an earlier run on stack ${stack} that was interrupted.`);
 }
 
 /** Reads a Pulumi lock file. The file is briefly empty, and stays empty if the host loses power at that moment. */
-async function readLockFile(lock: string): Promise<{ readonly pid?: number }> {
+async function readLockFile(lock: string): Promise<{ pid?: number; hostname?: string }> {
   const read = () => readFile(lock, "utf8").catch(() => "{}");
-  const text = (await read()) || (await pause(100).then(read)) || "{}";
-  return JSON.parse(text) as { readonly pid?: number };
+  return JSON.parse((await read()) || (await pause(100).then(read)) || "{}") as object;
 }
 
 /** Throws if a process that may hold a lock is running. The pid of a dead run may belong to another program. */

@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
@@ -27,6 +27,14 @@ function stackIn(backend = pathToFileURL(join(own.ownFolder, "state")).href) {
   return { ...stackWith({ engines: [new FakeEngine()] }), env: { PULUMI_BACKEND_URL: backend } };
 }
 
+const lockFolder = () => join(own.ownFolder, "state/.pulumi/locks/organization/serf/test");
+
+function writeLock(name: string, lock: object) {
+  mkdirSync(lockFolder(), { recursive: true });
+  writeFileSync(join(lockFolder(), name), JSON.stringify(lock));
+  writeFileSync(join(lockFolder(), `${name}.attrs`), "{}");
+}
+
 /** Starts a process that looks like Pulumi, and holds the stack's lock. */
 async function startHolder() {
   const script = "console.log(); setTimeout(() => {}, 60_000)";
@@ -34,9 +42,7 @@ async function startHolder() {
   onTestFinished(() => void holder.kill());
   // At the event "spawn", the kernel may not have given the process its command line yet.
   await once(holder.stdout, "data");
-  const folder = join(own.ownFolder, "state/.pulumi/locks/organization/serf/test");
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, "lock.json"), JSON.stringify({ pid: holder.pid }));
+  writeLock("lock.json", { pid: holder.pid });
   return holder;
 }
 
@@ -45,13 +51,25 @@ test("a lock is released only when its run has died, since two runs would overwr
   await expect(recover(stackIn())).rejects.toThrow(
     `Another run (process ${holder.pid!}) is working on stack test.`,
   );
-  expect(runPulumi).not.toHaveBeenCalled();
+  expect(readdirSync(lockFolder())).toContain("lock.json");
   holder.kill();
   await once(holder, "exit");
   await recover(stackIn());
-  expect(vi.mocked(runPulumi).mock.calls).toMatchObject([
-    [["cancel", "--yes", "--stack", "test"], {}],
-  ]);
+  expect(readdirSync(lockFolder())).toEqual([]);
+});
+
+test("a run that begins while a dead run's lock is released keeps its own", async () => {
+  writeLock("dead.json", {});
+  vi.mocked(console.log).mockImplementation(() => writeLock("new.json", { pid: process.pid }));
+  await recover(stackIn());
+  expect(readdirSync(lockFolder())).toEqual(["new.json", "new.json.attrs"]);
+  expect(runPulumi).not.toHaveBeenCalled();
+});
+
+test("the lock of a run on another machine that shares the folder is not released", async () => {
+  writeLock("lock.json", { pid: 2 ** 30, hostname: "elsewhere" });
+  await expect(recover(stackIn())).rejects.toThrow(/a run on elsewhere\..* cancel --stack test/);
+  expect(readdirSync(lockFolder())).toContain("lock.json");
 });
 
 test("in a backend of the user's, no run is cancelled and no stack is removed", async () => {
