@@ -129,8 +129,9 @@ function readFile(source: string): Pick<ArchiveEntry, "content" | "mode"> {
   };
 }
 
-/** As `RepairScript` in docker/member does for the scripts of an image. A script that has a CR only in between means it. */
+/** `RepairScript` in docker/member does this for the scripts of an image. Both pass test/support/scriptCases.json. */
 function withoutCrlf(script: string): string {
+  // A script that has a CR only in between means it.
   const ends = [script.indexOf("\n"), script.lastIndexOf("\n")];
   return ends.some((end) => script[end - 1] === "\r") ? script.replaceAll("\r\n", "\n") : script;
 }

@@ -21,7 +21,7 @@ func (a *Agent) prepareEventClock(position events.Position) error {
 	if position.Clock == 0 {
 		content, _ := os.ReadFile(a.snapshotPath())
 		position.Clock = parseSnapshot(content).lastEvent + 1
-		// Without a position, a member that knows others is being upgraded. Its snapshot lacks the events from before it was added.
+		// A member that knows others but has no position is of an earlier state format. Its snapshot lacks the events from before it was added.
 		if (a.isSeed(a.config) || len(a.known) > 1) && !events.IsLeap(1, position.Clock) {
 			position.Clock = max(position.Clock, a.firstEventClock())
 		}

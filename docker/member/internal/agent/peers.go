@@ -34,8 +34,8 @@ const (
 // keepJoiningPeers reads the configuration each time, so that it needs no reload. Each request to the agent leaves a line in
 // its log, so there is none while the peers stay joined, or stay down.
 func (a *Agent) keepJoiningPeers() {
-	var departures departureWatch
-	hadDeparture := false
+	var losses lossWatch
+	hadLoss := false
 	isJoined, lastErrors := map[string]bool{}, map[string]string{}
 	note := func(name string, err error) {
 		if err != nil && logs.CauseOf(err) != lastErrors[name] {
@@ -45,12 +45,12 @@ func (a *Agent) keepJoiningPeers() {
 	}
 	for ; ; time.Sleep(peerInterval) {
 		config := a.DeclaredConfig()
-		hasDeparture := len(config.Peers) > 0 && departures.haveHappened()
+		hasLoss := len(config.Peers) > 0 && losses.haveHappened()
 		// An agent that has left accepts joins for a few more seconds, so the next round checks again.
-		if hasDeparture || hadDeparture {
+		if hasLoss || hadLoss {
 			clear(isJoined)
 		}
-		hadDeparture = hasDeparture
+		hadLoss = hasLoss
 		round := map[string]bool{}
 		for _, peer := range config.Peers {
 			addresses, err := resolve(peer)
@@ -89,11 +89,11 @@ func nameOf(peer, address string) string {
 	return peer + " at " + host
 }
 
-// A departureWatch follows the agent's events about members that fail or leave.
-type departureWatch struct{ events net.Conn }
+// A lossWatch follows the agent's events about members that fail or leave.
+type lossWatch struct{ events net.Conn }
 
 // haveHappened reports whether a member may have failed or left since the last call.
-func (w *departureWatch) haveHappened() bool {
+func (w *lossWatch) haveHappened() bool {
 	if w.events == nil {
 		if events, err := serfrpc.Stream("member-failed,member-leave"); err == nil {
 			w.events = events

@@ -3,7 +3,6 @@ package gossip
 import (
 	"crypto/aes"
 	"crypto/cipher"
-	"crypto/rand"
 	"encoding/base64"
 	"errors"
 	"net"
@@ -58,16 +57,15 @@ func (q KeyQuery) Packet(lamportTime int, respondTo *net.UDPAddr, agentKey strin
 		Port:    respondTo.Port,
 		Timeout: KeyQueryTimeout,
 	})
-	nonce := make([]byte, gcm.NonceSize())
-	rand.Read(nonce)
-	return gcm.Seal(append([]byte{encryptionVersion}, nonce...), nonce, message, nil), nil
+	return gcm.Seal([]byte{encryptionVersion}, nil, message, nil), nil
 }
 
+// cipherFor returns a cipher that puts the nonce before the content, as memberlist does.
 func cipherFor(key string) (cipher.AEAD, error) {
 	secret, keyErr := base64.StdEncoding.DecodeString(key)
 	block, cipherErr := aes.NewCipher(secret)
 	if err := errors.Join(keyErr, cipherErr); err != nil {
 		return nil, err
 	}
-	return cipher.NewGCM(block)
+	return cipher.NewGCMWithRandomNonce(block)
 }

@@ -10,7 +10,6 @@ import (
 	"bufio"
 	"bytes"
 	"compress/lzw"
-	"crypto/rand"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -95,22 +94,20 @@ func syncRequest(fields SerfState, keys []string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	nonce := make([]byte, gcm.NonceSize())
-	rand.Read(nonce)
-	header := binary.BigEndian.AppendUint32([]byte{encryptedMessage}, uint32(1+len(nonce)+len(message)+gcm.Overhead()))
-	return bytes.Join([][]byte{header, {encryptionVersion}, nonce, gcm.Seal(nil, nonce, message, header)}, nil), nil
+	header := binary.BigEndian.AppendUint32([]byte{encryptedMessage}, uint32(1+len(message)+gcm.Overhead()))
+	return bytes.Join([][]byte{header, {encryptionVersion}, gcm.Seal(nil, nil, message, header)}, nil), nil
 }
 
 // decrypt returns nothing if no key fits.
 func decrypt(message []byte, keys []string) []byte {
-	// The type and the length, then the version and the nonce.
-	const headerEnd, nonceEnd = 5, 18
+	// The type and the length, which the version follows.
+	const headerEnd = 5
 	if len(keys) == 0 {
 		return message
 	}
 	for _, key := range keys {
-		if gcm, err := cipherFor(key); err == nil && len(message) > nonceEnd {
-			if plain, err := gcm.Open(nil, message[headerEnd+1:nonceEnd], message[nonceEnd:], message[:headerEnd]); err == nil {
+		if gcm, err := cipherFor(key); err == nil && len(message) > headerEnd {
+			if plain, err := gcm.Open(nil, nil, message[headerEnd+1:], message[:headerEnd]); err == nil {
 				return plain
 			}
 		}

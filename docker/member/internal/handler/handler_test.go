@@ -2,12 +2,29 @@ package handler
 
 import (
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"serf-member/internal/disk"
+	"serf-member/internal/expect"
 	"serf-member/internal/serfrpc"
 )
+
+func TestRepairScript(t *testing.T) {
+	var cases []struct{ Script, Repaired string }
+	expect.NoError(t, disk.ReadJSON("../../../../test/support/scriptCases.json", &cases))
+	expect.Equal(t, "there are cases", len(cases) > 0, true)
+	path := filepath.Join(t.TempDir(), "script")
+	for _, c := range cases {
+		expect.NoError(t, os.WriteFile(path, []byte(c.Script), 0o700))
+		expect.NoError(t, RepairScript(path, 0o700))
+		content, _ := os.ReadFile(path)
+		expect.Equal(t, c.Script, string(content), c.Repaired)
+	}
+}
 
 func TestParseShebang(t *testing.T) {
 	for line, want := range map[string][]string{

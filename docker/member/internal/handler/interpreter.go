@@ -98,6 +98,7 @@ const byteOrderMark = "\ufeff"
 
 // RepairScript undoes what editors and checkouts on Windows do to a script. A byte order mark hides its #! from the
 // kernel, and a CR becomes a part of the interpreter's name, or of a command's last word.
+// lib/docker/images/handlerFiles.ts does that for handlerFolder. Both pass test/support/scriptCases.json.
 func RepairScript(path string, mode fs.FileMode) error {
 	if !mode.IsRegular() {
 		return nil

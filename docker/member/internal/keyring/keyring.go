@@ -103,8 +103,7 @@ func saveRotatedKeys(previous, declared []string) []string {
 	if slices.Equal(own, declared) {
 		os.Remove(RotatedPath())
 	} else if !slices.Equal(own, previous) {
-		content, _ := json.Marshal(rotatedKeys{originOf(declared), own})
-		if err := disk.ReplaceFile(RotatedPath(), content, 0o600); err != nil {
+		if err := disk.WriteJSON(RotatedPath(), rotatedKeys{originOf(declared), own}, 0o600); err != nil {
 			if !slices.Equal(own, unsavedKeys) {
 				logs.Printf("ERR", "the rotated gossip key will not survive a restart: %v", err)
 			}

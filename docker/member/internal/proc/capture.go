@@ -69,9 +69,6 @@ func (c *Capture) Detach() {
 // The number of bytes of a program's output that are logged.
 const MaxErrorSize = 1000
 
-// LastLines joins the LinesOf a captured standard error.
-func LastLines(captured string) string { return strings.Join(LinesOf(captured), " | ") }
-
 // LinesOf leaves out empty lines, and a first one that the capture may have cut.
 func LinesOf(captured string) (lines []string) {
 	for line := range strings.Lines(captured) {
@@ -85,7 +82,7 @@ func LinesOf(captured string) (lines []string) {
 	return lines
 }
 
-// Relay copies the output of a daemon that a handler has started to the container's log; see capture.detach.
+// Relay copies the output of a daemon that a handler has started to the container's log; see Detach.
 func Relay([]string) int {
 	logs.CopyLines(os.Stdin, func(lines []byte) { logs.Writer().Write(lines) })
 	return 0

@@ -50,7 +50,7 @@ func RunPrepared(command *exec.Cmd, timeout time.Duration) error {
 	}
 	wait.ClosesWithin(output.Closed, time.Second)
 	captured := string(output.Content())
-	text := LastLines(captured)
+	text := strings.Join(LinesOf(captured), " | ")
 	// A single line was cut, perhaps within a secret, whose end alone would not be masked.
 	if len(captured) == MaxErrorSize && !strings.HasPrefix(text, "...") {
 		_, rest, _ := strings.Cut(text, " ")

@@ -35,7 +35,7 @@ func TestParseSignal(t *testing.T) {
 	}
 }
 
-func TestLastLines(t *testing.T) {
+func TestLinesOf(t *testing.T) {
 	long := strings.Repeat("x", MaxErrorSize)
 	for captured, want := range map[string]string{
 		" \n": "",
@@ -43,7 +43,7 @@ func TestLastLines(t *testing.T) {
 		long[4:] + "\nend":                        "... | end",
 		long:                                      long,
 	} {
-		if got := LastLines(captured); got != want {
+		if got := strings.Join(LinesOf(captured), " | "); got != want {
 			t.Errorf("%q: got %q, want %q", captured, got, want)
 		}
 	}

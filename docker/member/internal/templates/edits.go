@@ -21,7 +21,7 @@ import (
 
 func socketPath() string { return filepath.Join(container.RunFolder(), "templates.sock") }
 
-// keptPath returns a file with the templates that a restart is to keep, while an edit waits for this member's turn. A new
+// keptPath returns a file with the templates that a restart is to keep, while the rollout has not applied an edit here. A new
 // container starts with the declared ones.
 func keptPath() string { return filepath.Join(container.SharedFolder, "kept-templates") }
 

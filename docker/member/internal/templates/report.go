@@ -87,8 +87,7 @@ func (t *templates) writeReport(files []*renderedFile, agentError error) {
 			logs.Printf("WARN", "the file %s leaves out %s", problem.Target, problem.Reason)
 		}
 	}
-	content, _ := json.Marshal(report)
-	if disk.ReplaceFile(templateReportPath(), content, 0o644) == nil {
+	if disk.WriteJSON(templateReportPath(), report, 0o644) == nil {
 		t.report = report
 	}
 }

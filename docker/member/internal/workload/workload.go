@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/exit"
 	"serf-member/internal/group"
 	"serf-member/internal/logs"
@@ -87,13 +88,9 @@ type Workload struct {
 
 // Load also completes the environment of this process, which the workload and the handlers inherit.
 func Load() (*Workload, error) {
-	settings, settingsErr := readSettings()
-	content, imageErr := os.ReadFile(ImageProgramPath)
-	if err := errors.Join(settingsErr, imageErr); err != nil {
-		return nil, err
-	}
+	settings, err := readSettings()
 	loaded := &Workload{Settings: settings, WasReady: make(chan struct{}), sinceStart: settings.newReadiness()}
-	if err := json.Unmarshal(content, &loaded.image); err != nil {
+	if err := errors.Join(err, disk.ReadJSON(ImageProgramPath, &loaded.image)); err != nil {
 		return nil, err
 	}
 	for variable, file := range loaded.SecretFiles {

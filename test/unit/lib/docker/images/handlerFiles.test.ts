@@ -15,6 +15,7 @@ import {
   writeHandlerFolder,
 } from "../../../../../lib/docker/images/handlerFiles.ts";
 import { randomNumbers } from "../../../../support/random.ts";
+import cases from "../../../../support/scriptCases.json" with { type: "json" };
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
 const before = process.cwd();
@@ -44,17 +45,13 @@ const utf16 = (text: string) => Buffer.from(`\ufeff${text}`, "utf16le");
 
 test.for([
   ["a", "#!/bin/sh\r\necho ü\r\n", 0o600, "#!/bin/sh\necho ü\n", 0o755],
-  ["a", "\ufeffecho\r\n", 0o700, "echo\n", 0o755],
-  ["a", "#!/bin/sh\necho\r\n", 0o700, "#!/bin/sh\necho\n", 0o755],
+  ...cases.map(({ script, repaired }) => ["a", script, 0o700, repaired, 0o755] as const),
   ["a", utf16("#!/bin/sh\r\necho ü\r\n"), 0o600, "#!/bin/sh\necho ü\n", 0o755],
   ["a", utf16("echo\r\n").swap16(), 0o700, "echo\n", 0o755],
   ["my lib.sh", "\ufeffA=1\r\n", 0o600, "A=1\n", 0o644],
-  ["a", "#!/bin/sh\necho 'yes\r\n'\n", 0o700, undefined, 0o755],
-  ["a", "#!/bin/sh\r\n\0\r\n", 0o700, undefined, 0o755],
   ["a", Buffer.from([0xff, 0xfe, 13, 10, 1]), 0o700, undefined, 0o755],
   ["a.csv", "\ufeffdata\r\n", 0o600, undefined, 0o644],
   ["a.csv", utf16("data\r\n"), 0o600, undefined, 0o644],
-  ["a", "", 0o700, undefined, 0o755],
 ] as const)(
   "only a script from Windows is repaired: %j",
   ([path, text, localMode, repaired, mode]) => {
