@@ -84,7 +84,7 @@ config:
     description: "Event handlers, in addition to the built-in load handler: a map from scripts to the events that they handle."
     default: {}
   handlerFolder:
-    description: "The directory that contains your own handler scripts: a path relative to the project, for example ./handlers. Default: none; only the scripts in docker/handlers are available."
+    description: "The directory that contains your own handler scripts: a relative path inside the project, for example ./handlers. Default: none; only the scripts in docker/handlers are available."
     default: ""
   events:
     description: "Events that `up` sends, in order, until every member's handlers have succeeded with them: a list of maps with name, payload and coalesce."

@@ -112,7 +112,7 @@ export interface SerfClusterArgs {
    */
   readonly handlers?: Readonly<Record<string, string | boolean | SerfHandlerArgs>>;
   /**
-   * The directory that contains your own handler scripts: a path relative to the project, for example ./handlers.
+   * The directory that contains your own handler scripts: a relative path inside the project, for example ./handlers.
    * Default: none; only the scripts in docker/handlers are available.
    */
   readonly handlerFolder?: string;

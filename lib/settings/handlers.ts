@@ -148,6 +148,8 @@ function fileError(
   const key = `${setting}.${name}`;
   const file = files.find((candidate) => candidate.name === name);
   if (file === undefined) {
+    // Such a folder is not read, and has an error of its own.
+    if (!isInProject(folder)) return undefined;
     const available = files.map((candidate) => candidate.name).sort();
     return isConfigured
       ? `${key} ${missingScript(folder, name)} ${available.join(", ") || "none"}`

@@ -178,7 +178,7 @@ export const table = {
   handlerFolder: optionalText({
     description: "The directory that contains your own handler scripts",
     meaning: "none; only the scripts in docker/handlers are available",
-    allowed: "a path relative to the project, for example ./handlers",
+    allowed: "a relative path inside the project, for example ./handlers",
     parse: (received) => (isInProject(received) ? received : undefined),
     change: "running members get new and changed scripts; Swarm services are replaced",
   }),

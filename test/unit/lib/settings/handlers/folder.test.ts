@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { findHandlers, parseHandlers } from "../../../../../lib/settings/handlers.ts";
+import { parseSettings } from "../../../../../lib/settings/settings.ts";
 
 // The setting `handlerFolder`, in a project with some folders.
 
@@ -43,6 +44,18 @@ test("its scripts are there beside the built-in ones", () => {
     "handlers.notes is not executable; run `chmod +x ./own/notes`",
     "handlers.other has no file ./own/other; there are deploy, load, notes",
   ]);
+});
+
+test("a folder outside the project is the only error", () => {
+  const values = {
+    handlerFolder: "../x",
+    handlers: '{"deploy":"user"}',
+    groups: '{"web":{"count":1,"handlers":{"notes":"user"}}}',
+  };
+  const facts = { stack: "dev", platform: "linux", handlerFiles: find("../x").files } as const;
+  expect(() => parseSettings(values, facts)).toThrow(
+    'has an error: handlerFolder must be a relative path inside the project, for example ./handlers, but is "../x"',
+  );
 });
 
 test.each([undefined, "", "../elsewhere"])("with %j there are the built-in ones", (folder) => {
