@@ -3,9 +3,9 @@ import { portInUseError, publishedPortErrors, tryPublishing } from "../cluster/p
 import type { DesiredStack } from "../cluster/desiredStack.ts";
 import { type Engine, engineNamed } from "../docker/engine.ts";
 import { isEngineOnThisHost } from "../docker/engineInfo.ts";
-import { type FoundContainer, type Inventory, isOn } from "../docker/found.ts";
+import type { FoundContainer, Inventory } from "../docker/found.ts";
 import { chooseBuilder, neededFeature } from "../docker/images/builder.ts";
-import { inspect } from "../docker/inventory.ts";
+import { inspectIfExists } from "../docker/requests.ts";
 import { engineSocket } from "../docker/socket.ts";
 import { UserError } from "../system/errors.ts";
 import { isMissing } from "../system/optionalFiles.ts";
@@ -18,17 +18,14 @@ import { publishedPorts } from "../settings/program/publishedPorts.ts";
 import type { Settings } from "../settings/types.ts";
 import { customLineErrors } from "./balancer/customLines.ts";
 import { builtImage } from "../cluster/builds/builtImage.ts";
-import type { GroupApp } from "./plan/groupApps.ts";
-import { requestedRollback } from "./rollback.ts";
-import { lacksShell, missingShellError } from "./shellCheck.ts";
+import { planApps } from "./plan/groupApps.ts";
 import { portHandoverErrors } from "./portHandovers.ts";
 
 export interface DesiredApps extends Pick<
   DesiredStack,
-  "owner" | "engines" | "names" | "fallbacks" | "agents" | "recorded"
+  "engines" | "names" | "fallbacks" | "agents" | "recorded"
 > {
   readonly settings: Settings;
-  readonly apps: readonly GroupApp[];
 }
 
 /** Whether the docker client builds or pulls an image for the apps. */
@@ -38,26 +35,19 @@ export function needsDockerClient({ groups, startAfterPowerLoss }: Settings): bo
 
 /** What this machine's docker client, or this kind of engine, cannot do for the apps. */
 export async function findCapabilityErrors(wanted: DesiredApps): Promise<string[]> {
-  const errors = [...(await buildErrors(wanted)), ...(await socketErrors(wanted))];
-  return errors.filter((error) => error !== undefined);
+  return [...(await buildErrors(wanted)), ...(await socketErrors(wanted))];
 }
 
-/** What conflicts with the apps or the balancer on the engines. */
-export async function findConflicts(wanted: DesiredApps, inventory: Inventory): Promise<string[]> {
-  const [engine] = wanted.engines;
-  const { settings, agents, names } = wanted;
-  const { containers } = inventory;
-  const appErrors = await shellErrors(wanted, containers);
-  if (hasEngineList(settings)) return appErrors;
+/** What conflicts with the apps or the balancer on the engine of a single-engine stack. */
+export async function findConflicts(
+  { engines: [engine], settings, agents, names }: DesiredApps,
+  { containers }: Inventory,
+): Promise<string[]> {
+  if (hasEngineList(settings)) return [];
   const images = agents.joiners.map(({ container }) => container.image);
+  const members = agents.joiners.flatMap(({ name, container }) => (container.workload ? [] : name));
   return [
-    ...appErrors,
-    ...portHandoverErrors(
-      settings,
-      names,
-      agents.joiners.filter(({ container }) => !container.workload).map(({ name }) => name),
-      containers,
-    ),
+    ...portHandoverErrors(settings, names, members, containers),
     ...((await isEngineOnThisHost(engine)) ? await hostErrors(settings, containers) : []),
     ...(await haproxyLineErrors(engine, settings, containers, images)),
   ];
@@ -79,37 +69,18 @@ async function buildErrors(wanted: DesiredApps): Promise<string[]> {
   return errors;
 }
 
-/** An image that is not on the engine yet is checked once it is, before its containers are created. */
-async function shellErrors(
-  wanted: DesiredApps,
-  containers: readonly FoundContainer[],
-): Promise<string[]> {
-  // A rollback does not deploy the images that the settings name.
-  if (requestedRollback() !== undefined) return [];
-  const apps = wanted.apps.filter(({ app }) => Object.keys(app.secretEnvironment).length > 0);
-  const errors = apps.map(async ({ group, app, instances: [first] }) => {
-    const image = app.image ?? builtImage(wanted, group, app.build!).ref;
-    const engine = engineNamed(wanted.engines, first!.engine);
-    const there = containers.filter(isOn(engine));
-    const isMissing = await lacksShell(engine, image, there, wanted.owner.labels);
-    return isMissing ? [missingShellError(group)] : [];
-  });
-  return (await Promise.all(errors)).flat();
-}
-
 /** The scheduler starts jobs through the engine's socket. */
-async function socketErrors({ engines, apps }: DesiredApps): Promise<(string | undefined)[]> {
-  const jobs = apps.filter(({ app }) => app.schedule !== undefined);
+async function socketErrors({ engines, settings, agents }: DesiredApps): Promise<string[]> {
+  const jobs = planApps(settings.groups, agents.joiners).filter(({ app }) => app.schedule);
   const errors = jobs.map(async ({ group, instances: [job] }) => {
     const engine = engineNamed(engines, job!.engine);
-
-    if ((await engineSocket(engine)) !== undefined) return undefined;
+    if ((await engineSocket(engine)) !== undefined) return [];
     return (
       `groups.${group}.app.schedule needs the engine's socket, but the engine is rootless, and ${engine.address.host} ` +
       "does not show where that is; set dockerHost to ssh://USER@HOST/run/user/UID/docker.sock"
     );
   });
-  return await Promise.all(errors);
+  return (await Promise.all(errors)).flat();
 }
 
 /** What can be checked only if the engine runs on this host. */
@@ -163,8 +134,7 @@ export async function haproxyLineErrors(
       isRunning && labels[groupLabel] === balancerGroup && labels[roleLabel] !== portProxyRole,
   );
   if (balancer === undefined || running === undefined) return [];
-  const errors = await customLineErrors(engine, running.id, balancer, balancedApps(groups), subnet);
-  if (errors.length === 0) return [];
-  const { Config } = await inspect(engine, running.id);
-  return images.includes(Config.Image) ? errors : [];
+  const inspected = await inspectIfExists(engine, running.id);
+  if (!inspected || !images.includes(inspected.Config.Image)) return [];
+  return await customLineErrors(engine, running.id, balancer, balancedApps(groups), subnet);
 }
