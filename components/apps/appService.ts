@@ -17,7 +17,6 @@ import { appServiceName } from "../../lib/naming/names.ts";
 import { appServiceType } from "../../lib/naming/resourceTypes.ts";
 import { secretsOf } from "../../lib/settings/program/usedSecrets.ts";
 import { encryptedOutputs, secretIf } from "../cluster/userContainer.ts";
-import { knownValue } from "../runtime/outputValues.ts";
 import { readImageFolders, refuseLosses } from "../planning/checks/dataChecks.ts";
 import { isUnitTest } from "../runtime/runMode.ts";
 import { runScript } from "../runtime/runScript.ts";
@@ -158,6 +157,11 @@ export class AppService extends pulumi.ComponentResource {
 
     const check = checkOf(app);
     const hasBalancer = check !== undefined && settings.balancer !== undefined;
+    // A wait masks these in the app's log.
+    const masked = [
+      ...secretsOf(app).map((name) => settings.secrets[name]!),
+      ...maskedValues(assignments(app.environment)),
+    ];
     /** @param isBalanced whether to check the balancers instead of the app's instances. */
     const declareWait = (
       step: string,
@@ -175,9 +179,14 @@ export class AppService extends pulumi.ComponentResource {
         check: isBalanced ? undefined : check,
         startTimeout: app.startTimeout,
         stopTimeout: app.stopTimeout,
+        ...(masked.length > 0 && { secrets: masked }),
       }));
       const options = { parent: this, dependsOn: [service, dependency] };
-      return runScript(`${name}-${step}`, { create, input: withSecrets(input, args) }, options);
+      return runScript(
+        `${name}-${step}`,
+        { create, input: secretIf(masked.length > 0, input) },
+        options,
+      );
     };
     const healthy = hasBalancer
       ? declareWait("trial", "apps try", false, running)
@@ -187,23 +196,4 @@ export class AppService extends pulumi.ComponentResource {
       hasBalancer ? declareWait("start", "apps serve", true, formation) : healthy;
     this.registerOutputs();
   }
-}
-
-/**
- * A wait that the state has without the secrets gets them with its next change, so that an upgrade changes
- * nothing. An `apply` cannot decide that: an unknown wait must already be a secret, or it violates a saved plan.
- */
-async function withSecrets(
-  wait: pulumi.Output<ServiceTraffic>,
-  { plan, service: { app } }: AppServiceArgs,
-): Promise<pulumi.Output<ServiceTraffic>> {
-  // These are masked in the app's log.
-  const secrets = [
-    ...secretsOf(app).map((name) => plan.settings.secrets[name]!),
-    ...maskedValues(assignments(app.environment)),
-  ];
-  const json = JSON.stringify(await knownValue(wait));
-  const hasRun = plan.recordedApps.serviceWaits.some((other) => JSON.stringify(other) === json);
-  if (secrets.length === 0 || hasRun) return wait;
-  return pulumi.secret(wait.apply((known) => ({ ...known, secrets })));
 }

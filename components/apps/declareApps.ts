@@ -49,7 +49,7 @@ export function declareApps(
       // The balancer is the only member that is attached to app networks.
       checkedFrom: app.network === undefined ? undefined : balancer?.name,
     };
-    if (app.schedule === undefined) logReleaseNotes(plan, groupApp, args.plan);
+    if (app.schedule === undefined) logReleaseNotes(plan, groupApp);
     return new App(nameOf(`${group}-app`), args, optionsAfter(plan, ...dependencies));
   };
   const jobs = plan.apps.filter(({ app }) => app.schedule !== undefined);

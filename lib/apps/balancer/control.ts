@@ -33,16 +33,6 @@ export type BalancerRequest<Command extends keyof Commands> = {
   readonly command: Command;
 } & Commands[Command][0];
 
-/** The upgrade has not replaced the balancer yet, so it lacks `balancerctl` or its private volume. */
-export class OutdatedBalancerError extends EngineError {
-  constructor(subject: string) {
-    super(
-      subject,
-      "it runs the program of an earlier version, which an `up` without `--target` or `--exclude` replaces",
-    );
-  }
-}
-
 /**
  * @param timeout in milliseconds.
  * @throws EngineError with the balancer's reason, or with the engine's status if the container does not run.
@@ -60,10 +50,7 @@ export async function queryBalancer<Command extends keyof Commands>(
     return JSON.parse(result) as Commands[Command][1];
   } catch (error) {
     if (!(error instanceof EngineError) || isStopped(error)) throw error;
-    const subject = `${request.command} in ${container}`;
-    if (!/executable file.* not found/.test(error.reason))
-      throw new EngineError(subject, error.reason);
-    throw new OutdatedBalancerError(subject);
+    throw new EngineError(`${request.command} in ${container}`, error.reason);
   }
 }
 
@@ -146,8 +133,8 @@ export interface HostCertificate {
   readonly fault: string;
 }
 
-/** A balancer's connections to the apps. */
-interface Upstreams {
+/** The connections of a balancer or a group's proxy to the apps. */
+export interface Upstreams {
   /** How many connections are open or opening, by address. Includes idle ones. */
   readonly peers: Readonly<Record<string, number>>;
   /** Whether a process from before a reload may still send requests to the previous instances. */

@@ -5,10 +5,10 @@ import type { BalancedApp } from "../../settings/apps/balancedApps.ts";
 import type { Balancer } from "../../settings/apps/balancer.ts";
 import { settingOf } from "./backends.ts";
 import { balancerConfig } from "./config.ts";
-import { queryBalancer, isStopped, OutdatedBalancerError, type Refusal } from "./control.ts";
+import { queryBalancer, isStopped, type Refusal } from "./control.ts";
 
 /**
- * @param container a balancer. Nothing is checked if it is not running, or is about to be upgraded.
+ * @param container a balancer. Nothing is checked if it is not running.
  * @returns a sentence for each line that HAProxy refuses.
  */
 export async function customLineErrors(
@@ -24,7 +24,7 @@ export async function customLineErrors(
   const config = balancerConfig({ ...balancer, tls: undefined, maintenance: false }, apps, subnet);
   const refusal = await queryBalancer(engine, container, { command: "check", config }).catch(
     (error: unknown) => {
-      if (isStopped(error) || error instanceof OutdatedBalancerError) return null;
+      if (isStopped(error)) return null;
       throw error;
     },
   );

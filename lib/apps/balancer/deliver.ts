@@ -10,7 +10,7 @@ import type { Engine } from "../../docker/engine.ts";
 import { inspectIfExists } from "../../docker/requests.ts";
 import { configFolder, privateFolder } from "../../serf/config.ts";
 import { balancerConfigFile } from "./config.ts";
-import { queryBalancer, isStopped, OutdatedBalancerError } from "./control.ts";
+import { queryBalancer, isStopped } from "./control.ts";
 import { certificateFile } from "./frontends.ts";
 
 /** A balancer's container, and how to write its configuration. */
@@ -106,24 +106,17 @@ async function moveExposedFiles(
   writer: string,
   containers: readonly string[],
 ): Promise<void> {
-  const exposed = new Map(exposedFiles(await readConfigVolume(engine, writer)));
-  if (exposed.size === 0) return;
+  const exposed = exposedFiles(await readConfigVolume(engine, writer));
+  if (exposed.length === 0) return;
   for (const container of containers) {
     const mounts = (await inspectIfExists(engine, container))?.Mounts;
     if (mounts?.every(({ Destination }) => Destination !== privateFolder))
-      throw new OutdatedBalancerError(`apply in ${container}`);
+      throw new Error(
+        `${container} runs the program of an earlier version, which an \`up\` without \`--target\` or \`--exclude\` replaces.`,
+      );
   }
-  const pathIn = (folder: string) => `${folder}/${certificateFile}`;
-  const moved = (content: string) =>
-    content.replaceAll(pathIn(configFolder), pathIn(privateFolder));
-  await write(
-    engine,
-    writer,
-    [...exposed].map(([name, content]) => [name, moved(content)]),
-  );
-  await writeConfigFiles(
-    engine,
-    writer,
-    [...exposed.keys()].map((name) => [name, ""]),
-  );
+  const [from, to] = [`${configFolder}/${certificateFile}`, `${privateFolder}/${certificateFile}`];
+  const moved = new Map(exposed.map(([name, content]) => [name, content.replaceAll(from, to)]));
+  await write(engine, writer, moved);
+  await writeConfigFiles(engine, writer, new Map(exposed.map(([name]) => [name, ""])));
 }

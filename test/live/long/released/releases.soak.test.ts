@@ -51,9 +51,8 @@ test("the next release gives the groups their stable addresses, and the data sta
   const next = { web: "2", db: "2" };
   site.declare(next);
   const up = () => site.pulumi.succeed("up", ...atOnce);
-  const { failures, done: output } = await servedDuring(site.url, 51, up, 50);
+  const { failures } = await servedDuring(site.url, 51, up, 50);
   expect(failures).toEqual({});
-  expect(output).toContain("db gets a stable address with this release");
   expect(await site.answers()).toEqual(next);
   expect(await docker(["exec", ...(await site.running("db")), "cat", "/data/rows"])).toBe("rows\n");
   expect(await containersWith(stack, { role: "proxy" })).toHaveLength(2);

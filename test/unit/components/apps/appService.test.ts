@@ -1,5 +1,4 @@
 import { beforeEach, expect, test, vi } from "vitest";
-import { appServiceType } from "../../../../lib/naming/resourceTypes.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 import { labelsIn, ofType, revealSecret, told, types } from "../../support/mocks.ts";
 import { deploy } from "../../support/program.ts";
@@ -167,22 +166,11 @@ test("an app starts after its dependencies, and reads its secrets into variables
   });
 });
 
-test("its readiness waits get its secrets to mask, encrypted, unless an earlier version has already run them", async () => {
+test("its readiness waits get its secrets to mask, encrypted", async () => {
   const waits = ["web-app-trial", "web-app-start"];
   const { declared } = await deploy({ config });
-  const stdinOf = (resources: typeof declared, name: string) =>
-    ofType(resources, types.command)[name]!.inputs["stdin"];
-  for (const name of waits) expect(revealSecret(stdinOf(declared, name))).toContain('["s3cret"]');
-
-  const state = waits.map((name) => ({
-    urn: `urn:pulumi:test::serf::${appServiceType}$${types.command}::${name}`,
-    type: types.command,
-    outputs: { stdin: JSON.stringify({ ...told(declared, name), secrets: undefined }) },
-  }));
-  const upgraded = await deploy({ config, state });
-  const changed = await deploy({ config: { ...config, convergenceTimeout: "77" }, state });
-  for (const [index, name] of waits.entries()) {
-    expect(stdinOf(upgraded.declared, name)).toBe(state[index]!.outputs.stdin);
-    expect(told(changed.declared, name)["secrets"]).toEqual(["s3cret"]);
+  for (const name of waits) {
+    const { stdin } = ofType(declared, types.command)[name]!.inputs;
+    expect(revealSecret(stdin)).toContain('["s3cret"]');
   }
 });

@@ -3,7 +3,6 @@ import {
   queryBalancer,
   balancerStatus,
   whyNotReady,
-  OutdatedBalancerError,
 } from "../../../../../lib/apps/balancer/control.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 
@@ -36,12 +35,4 @@ test("a balancer that is not ready says why", async () => {
   expect(await whyNotReady(engine, "one")).toContain("wrong");
   fails("timeout");
   expect(await whyNotReady(engine, "one")).toBeDefined();
-});
-
-test.each([
-  'OCI runtime exec failed: exec: "balancerctl": executable file not found in $PATH: unknown',
-  "executable file `balancerctl` not found in $PATH: No such file or directory",
-])("a balancer without the control program is outdated: %s", async (reason) => {
-  fails(reason);
-  await expect(balancerStatus(engine, "one")).rejects.toThrow(OutdatedBalancerError);
 });
