@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Engine } from "../docker/engine.ts";
 import { anyHost } from "./balancer/backends.ts";
+import type { Upstreams } from "./balancer/control.ts";
 import { logsOfExited } from "../cluster/containers/lifecycle.ts";
 import { execute } from "../docker/exec.ts";
 import type { FoundContainer } from "../docker/found.ts";
@@ -67,13 +68,9 @@ export function retiredProxies(
     .map(({ id, engine }) => ({ container: id, engine }));
 }
 
-/** The number of open connections through a proxy, by the address of each instance that has any. */
-export async function proxiedConnections(
-  engine: Engine,
-  proxy: string,
-): Promise<ReadonlyMap<string, number>> {
+export async function proxiedConnections(engine: Engine, proxy: string): Promise<Upstreams> {
   const printed = await execute(engine, proxy, ["proxy", "connections"]);
-  return new Map(Object.entries(JSON.parse(printed) as Record<string, number>));
+  return { peers: JSON.parse(printed) as Upstreams["peers"], hasOldWorker: false };
 }
 
 export interface ProxyCheckInput {

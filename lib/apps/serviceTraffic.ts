@@ -88,11 +88,8 @@ export async function waitForTraffic(engine: Engine, input: ServiceTraffic): Pro
   if (!isBalanced) return;
   const current = (await waitForTasks(engine, input)).expected.map(({ address }) => address);
   const running = await runningInstances(engine, input);
-  await drain(
-    engine,
-    input,
-    running.filter(({ address }) => !current.includes(address!)),
-  );
+  const previous = running.filter(({ address }) => !current.includes(address!));
+  await drain(engine, input, previous);
 }
 
 /** Makes the balancers send no more requests to these instances. Those that are open at the deadline fail when they stop. */
@@ -145,24 +142,21 @@ async function tryService(engine: Engine, input: ServiceTraffic): Promise<string
   return failure;
 }
 
-/** The health check failures that remain at the timeout, by instance address. */
+/** The addresses of the instances that still fail their health check at the timeout, each with the failure. */
 async function probeInstances(
   engine: Engine,
   addresses: readonly string[],
   check: AppCheck,
   from: string,
   seconds: number,
-): Promise<Map<string, string>> {
-  const failures = new Map<string, string>();
-  await Promise.all(
-    addresses.map(async (address) => {
-      const failure = await poll(() => probeApp(engine, address, check, from), {
-        until: (failure) => failure === undefined,
-        timeout: seconds * 1000,
-        interval: pollInterval,
-      });
-      if (failure !== undefined) failures.set(address, failure);
-    }),
-  );
-  return failures;
+): Promise<(readonly [string, string])[]> {
+  const probes = addresses.map(async (address) => {
+    const failure = await poll(() => probeApp(engine, address, check, from), {
+      until: (failure) => failure === undefined,
+      timeout: seconds * 1000,
+      interval: pollInterval,
+    });
+    return failure === undefined ? [] : [[address, failure] as const];
+  });
+  return (await Promise.all(probes)).flat();
 }

@@ -68,17 +68,6 @@ export async function earlierVersions(
   return recorded.length === 0 && running.length > 0 ? [await versionOf(running, [])] : recorded;
 }
 
-/** The images that the declared containers of apps have. */
-export function declaredVersion(
-  apps: ReleaseInput["apps"],
-  earlier: readonly Version[],
-): Promise<Version> {
-  return versionOf(
-    apps.map(({ group, isPulled, instances: [first] }) => ({ ...first!, group, isPulled })),
-    earlier,
-  );
-}
-
 /** The images of all apps, by their groups. */
 export type Version = Readonly<Record<string, AppImage>>;
 

@@ -3,7 +3,7 @@ import { EngineError } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { inspectIfExists } from "../../docker/requests.ts";
 import { poll } from "../../system/poll.ts";
-import { queryBalancer } from "../balancer/control.ts";
+import { queryBalancer, type Upstreams } from "../balancer/control.ts";
 import { proxiedConnections } from "../groupProxy.ts";
 import { pollInterval } from "../health.ts";
 import type { InstanceContainer } from "../instances.ts";
@@ -47,54 +47,36 @@ export async function drain(
 }
 
 async function connectionsTo(address: string, { balancers, proxies, switchedAt }: Senders) {
-  const [balanced, proxied] = await Promise.all([
-    queryRunning(balancers, balancerConnections),
-    queryRunning(proxies, proxyConnections),
+  const upstreams = await Promise.all([
+    ...balancers.map((balancer) => upstreamsOf(balancer, balancerConnections)),
+    ...proxies.map((proxy) => upstreamsOf(proxy, proxiedConnections)),
   ]);
-  const counts = [
-    ...balanced.map(({ peers }) => peers[address]),
-    ...proxied.map((peers) => peers.get(address)),
-  ];
   return {
-    open: counts.reduce<number>((sum, count = 0) => sum + count, 0),
+    open: upstreams.reduce((sum, { peers }) => sum + (peers[address] ?? 0), 0),
     // A client that connected before the switch may send its first request now, and the previous HAProxy process routes it.
     mayGetMore:
-      Date.now() < switchedAt + requestTime && balanced.some(({ hasOldWorker }) => hasOldWorker),
+      Date.now() < switchedAt + requestTime && upstreams.some(({ hasOldWorker }) => hasOldWorker),
   };
 }
 
-type Query<T> = (engine: Engine, container: string) => Promise<T>;
+type Query = (engine: Engine, container: string) => Promise<Upstreams>;
 
-const balancerConnections = shared((engine, balancer) =>
-  queryBalancer(engine, balancer, { command: "connections" }),
-);
+const balancerConnections: Query = (engine, balancer) =>
+  queryBalancer(engine, balancer, { command: "connections" });
 
-const proxyConnections = shared(proxiedConnections);
+/** By container. All instances drain together, and each query is a process within the container's memory limit. */
+const pendingQueries = new Map<string, Promise<Upstreams>>();
 
-/** All instances drain together, and each query is a process within the container's memory limit. */
-function shared<T>(query: Query<T>): Query<T> {
-  const pending = new Map<string, Promise<T>>();
-  return (engine, container) => {
-    const result =
-      pending.get(container) ?? query(engine, container).finally(() => pending.delete(container));
-    pending.set(container, result);
-    return result;
-  };
-}
-
-/**
- * Leaves out the containers that are stopped or gone, since they have no connections.
- *
- * @throws EngineError if another one does not answer.
- */
-async function queryRunning<T>(containers: readonly Container[], query: Query<T>): Promise<T[]> {
-  const results = containers.map(async ({ container, engine }) => {
-    try {
-      return [await query(engine, container)];
-    } catch (error) {
-      if ((await inspectIfExists(engine, container))?.State.Running) throw error;
-      return [];
-    }
-  });
-  return (await Promise.all(results)).flat(1);
+/** @throws EngineError if the container does not answer. One that is stopped or gone has no connections. */
+async function upstreamsOf({ container, engine }: Container, query: Query): Promise<Upstreams> {
+  const pending =
+    pendingQueries.get(container) ??
+    query(engine, container).finally(() => pendingQueries.delete(container));
+  pendingQueries.set(container, pending);
+  try {
+    return await pending;
+  } catch (error) {
+    if ((await inspectIfExists(engine, container))?.State.Running) throw error;
+    return { peers: {}, hasOldWorker: false };
+  }
 }

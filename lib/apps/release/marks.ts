@@ -7,9 +7,10 @@
 import type { Engine } from "../../docker/engine.ts";
 import { appRole, groupLabel, type Labels, memberLabel, roleLabel } from "../../naming/labels.ts";
 import { readConfigVolume, writeAgentFiles } from "../../cluster/containers/configVolume.ts";
-import { agentsAmong, type FoundContainer } from "../../docker/found.ts";
+import { type FoundContainer, isOn } from "../../docker/found.ts";
 import { inspect } from "../../docker/inventory.ts";
 import { parseJson } from "../../system/json.ts";
+import { agentOfEachEngine } from "./record.ts";
 
 /** Whether a container is released, by its ID. */
 export type ReleaseMarks = ReadonlyMap<string, boolean>;
@@ -22,14 +23,12 @@ const never = "0001-01-01T00:00:00Z";
 
 /** @param containers all containers of a state, on any number of engines. The result has only app containers. */
 export async function readMarks(containers: readonly FoundContainer[]): Promise<ReleaseMarks> {
-  const parts = await onTheirEngines(containers, async (engine, agent, instances) => {
-    const files = agent && (await readConfigVolume(engine, agent.id));
-    const stored = parseMarks(files?.get(marksFile));
-    const markOf = async ({ id }: FoundContainer) =>
-      [id, stored.get(id) ?? (await isReleasedWithoutMark(engine, id))] as const;
-    return await Promise.all(instances.map(markOf));
-  });
-  return new Map(parts.flat());
+  const reads = agentsBesideApps(containers).map(({ id, engine }) => readConfigVolume(engine, id));
+  const volumes = await Promise.all(reads);
+  const stored = new Map(volumes.flatMap((files) => [...parseMarks(files.get(marksFile))]));
+  const markOf = async ({ id, engine }: FoundContainer) =>
+    [id, stored.get(id) ?? (await isReleasedWithoutMark(engine, id))] as const;
+  return new Map(await Promise.all(containers.filter(isInstance).map(markOf)));
 }
 
 /** @param containers as for {@link readMarks}. */
@@ -38,13 +37,12 @@ export async function writeMarks(
   marks: ReleaseMarks,
   labels: Labels,
 ): Promise<void> {
-  await onTheirEngines(containers, async (engine, agent, instances) => {
-    if (agent === undefined) return;
-    const content = JSON.stringify(
-      Object.fromEntries(instances.map(({ id }) => [id, marks.get(id)])),
-    );
-    await writeAgentFiles(engine, agent.id, [[marksFile, content]], labels);
+  const writes = agentsBesideApps(containers).map(({ id: agent, engine }) => {
+    const instances = containers.filter(isInstance).filter(isOn(engine));
+    const own = Object.fromEntries(instances.map(({ id }) => [id, marks.get(id)]));
+    return writeAgentFiles(engine, agent, [[marksFile, JSON.stringify(own)]], labels);
   });
+  await Promise.all(writes);
 }
 
 /** The names of the groups whose release has not succeeded. */
@@ -101,21 +99,12 @@ async function isReleasedWithoutMark(engine: Engine, container: string): Promise
   return State.StartedAt !== never && HostConfig.RestartPolicy.Name === "always";
 }
 
-/** Runs `work` on each engine that has app containers, with an agent there that mounts the configuration volume. */
-function onTheirEngines<T>(
-  containers: readonly FoundContainer[],
-  work: (
-    engine: Engine,
-    agent: FoundContainer | undefined,
-    instances: readonly FoundContainer[],
-  ) => Promise<T>,
-): Promise<T[]> {
-  const byEngine = Map.groupBy(containers, ({ engine }) => engine.name);
-  return Promise.all(
-    [...byEngine.values()].flatMap((found) => {
-      const instances = found.filter(({ labels }) => labels[roleLabel] === appRole);
-      if (instances.length === 0) return [];
-      return [work(instances[0]!.engine, agentsAmong(found)[0], instances)];
-    }),
-  );
+function isInstance({ labels }: FoundContainer): boolean {
+  return labels[roleLabel] === appRole;
+}
+
+/** An agent on each engine that has app containers. It mounts the configuration volume. */
+function agentsBesideApps(containers: readonly FoundContainer[]): FoundContainer[] {
+  const instances = containers.filter(isInstance);
+  return agentOfEachEngine(containers).filter(({ engine }) => instances.some(isOn(engine)));
 }

@@ -21,11 +21,7 @@ interface RolledBack {
   readonly hasPrevious: boolean;
 }
 
-interface NotRolledBack {
-  readonly error: Error;
-}
-
-export type Outcome = (RolledBack | NotRolledBack) & {
+export type Outcome = (RolledBack | { readonly error: Error }) & {
   /** The groups that stay at their new version, because they have data. */
   readonly kept: readonly string[];
   /** The groups that have another image on their data, although not all instances are healthy with it. */
@@ -42,26 +38,8 @@ export function irreversibleNote(group: string): string {
   );
 }
 
-export const switchedBackNote =
-  "Traffic had already switched to the new version, so requests may have failed until it was switched back.";
-
-export function lateExitNote(): string {
-  return (
-    "It was too late to switch back, so the new version is released, and Docker restarts it. Fix the setting or the app, and " +
-    `run \`up\` again; ${ownCommand("rollback")} returns to the previous image.`
-  );
-}
-
 export function refusalError(refusals: readonly Refusal[], notes: readonly string[] = []): Error {
   return new Error([...refusals.map(({ reason }) => reason), ...notes].join("\n"));
-}
-
-/** @param unreplaced the groups whose previous version was still in place when the app of `group` exited. */
-export function afterAdvice(group: string, unreplaced: readonly string[]): string {
-  return (
-    `If ${group} needs the new version of ${unreplaced.join(" or ")}, add that group to groups.${group}.app.after: ` +
-    "an app that stops first is otherwise replaced last."
-  );
 }
 
 function exposureNote({ group, data, writer, isMigrated }: ExposedVersion): string {

@@ -112,7 +112,7 @@ export async function storeRecord(
   await Promise.all(writes);
 }
 
-function agentOfEachEngine(containers: readonly FoundContainer[]): FoundContainer[] {
+export function agentOfEachEngine(containers: readonly FoundContainer[]): FoundContainer[] {
   const byEngine = Map.groupBy(agentsAmong(containers), ({ engine }) => engine.name);
   return [...byEngine.values()].map(([agent]) => agent!);
 }

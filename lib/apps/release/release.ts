@@ -10,16 +10,11 @@
  * An app that takes over data is the exception. Its new version may have upgraded or initialized the data, so it is never
  * rolled back once it is healthy, or once another image has started on the data.
  */
-import {
-  lateExitNote,
-  type Outcome,
-  refusalError,
-  rollbackError,
-  switchedBackNote,
-} from "./outcome.ts";
+import { ownCommand } from "../../output/advice.ts";
+import { type Outcome, refusalError, rollbackError } from "./outcome.ts";
 import { idsOf, Progress, runAll } from "./progress.ts";
 import type { ReleasedApp, Site } from "./site.ts";
-import { startCandidates } from "./startup.ts";
+import { Startup } from "./startup.ts";
 
 /**
  * @param signal rolls the release back, unless all new instances have passed their health checks by then.
@@ -54,7 +49,7 @@ class Release {
     // Before anything starts: Docker must not restart a candidate that exits.
     await site.setReleased(progress.fallback());
     try {
-      await startCandidates(progress, site, this.#signal);
+      await new Startup(progress, site, this.#signal).run();
       await this.#switchOver();
       await this.#watchFirstRequests();
     } catch (error) {
@@ -98,7 +93,9 @@ class Release {
     const refusals = await watching;
     if (refusals.length > 0) {
       this.#hasSwitched = false;
-      throw refusalError(refusals, [switchedBackNote]);
+      throw refusalError(refusals, [
+        "Traffic had already switched to the new version, so requests may have failed until it was switched back.",
+      ]);
     }
     this.#watched = revocable;
   }
@@ -107,7 +104,11 @@ class Release {
   async #refuseLateExits(): Promise<void> {
     const results = await Promise.all(this.#watched.map((id) => this.#site.recheck(id)));
     const exits = results.flatMap((refusal) => (refusal?.hasExited ? [refusal] : []));
-    if (exits.length > 0) throw refusalError(exits, [lateExitNote()]);
+    if (exits.length === 0) return;
+    throw refusalError(exits, [
+      "It was too late to switch back, so the new version is released, and Docker restarts it. Fix the setting or the app, and " +
+        `run \`up\` again; ${ownCommand("rollback")} returns to the previous image.`,
+    ]);
   }
 
   async #rollBack(): Promise<Outcome> {

@@ -13,7 +13,7 @@ import { release } from "./release.ts";
 import type { ReleaseInput } from "./input.ts";
 import { historyAfter, latestRecord, type ReleaseRecord, storeRecord } from "./record.ts";
 import { DockerSite } from "./dockerSite.ts";
-import { declaredVersion, earlierVersions, enginesToClear, removeOldImages } from "../versions.ts";
+import { earlierVersions, enginesToClear, removeOldImages, versionOf } from "../versions.ts";
 
 /**
  * @param recorded what the last release has left in Pulumi's state.
@@ -38,7 +38,8 @@ export async function runRelease(
   let current = previous;
   const record = async (groups: readonly string[]) => {
     const released = apps.filter(({ group }) => groups.includes(group));
-    const version = await declaredVersion(released, earlier);
+    const firstInstances = released.map((app) => ({ ...app, ...app.instances[0]! }));
+    const version = await versionOf(firstInstances, earlier);
     current = {
       serial: (current.serial ?? 0) + 1,
       ...historyAfter(released, version, input, { ...previous, versions: earlier }),

@@ -4,20 +4,11 @@
  * A pass does not last. A candidate may fail while others start, by its own fault or because its database is being
  * replaced. So before each round, and after the last one, those that have passed are checked again.
  */
-import { afterAdvice, refusalError } from "./outcome.ts";
+import { refusalError } from "./outcome.ts";
 import { idsOf, type Progress, runAll } from "./progress.ts";
 import type { Refusal, ReleasedApp, Site } from "./site.ts";
 
-/** @throws Error with the reason of each instance that was not accepted. */
-export async function startCandidates(
-  progress: Progress,
-  site: Site,
-  signal: AbortSignal,
-): Promise<void> {
-  await new Startup(progress, site, signal).run();
-}
-
-class Startup {
+export class Startup {
   readonly #progress: Progress;
   readonly #site: Site;
   readonly #signal: AbortSignal;
@@ -35,6 +26,7 @@ class Startup {
     this.#signal = signal;
   }
 
+  /** @throws Error with the reason of each instance that was not accepted. */
   async run(): Promise<void> {
     const { apps, declared } = this.#progress;
     await runAll(apps, (app) => this.#route(app));
@@ -89,7 +81,11 @@ class Startup {
       .map((id) => progress.groupOf(id));
     if (unreplaced.length === 0) return [];
     const newApps = [...apps].filter((app) => progress.isNew(app));
-    return newApps.map(({ group }) => afterAdvice(group, [...new Set(unreplaced)]));
+    return newApps.map(
+      ({ group }) =>
+        `If ${group} needs the new version of ${[...new Set(unreplaced)].join(" or ")}, add that group to ` +
+        `groups.${group}.app.after: an app that stops first is otherwise replaced last.`,
+    );
   }
 
   /** Replaces the containers that have to stop before an app's candidates can start, until a candidate fails. */
@@ -215,11 +211,5 @@ class Startup {
 
 /** The first item alone, and the others in order with at most `size` together. */
 export function inBatches<T>(items: readonly T[], size: number): (readonly T[])[] {
-  const [first, ...others] = items;
-  if (first === undefined) return [];
-  const count = Math.ceil(others.length / size);
-  const rest = Array.from({ length: count }, (_, index) =>
-    others.slice(index * size, (index + 1) * size),
-  );
-  return [[first], ...rest];
+  return [...Map.groupBy(items, (_, index) => Math.ceil(index / size)).values()];
 }
