@@ -23,15 +23,9 @@ export async function main(command: () => Promise<number>, failure = 1): Promise
 /** An error's message, with advice when the system denied access. */
 export function messageOf(error: Error): string {
   const { code, path } = error as NodeJS.ErrnoException;
-  if (path === undefined) return error.message;
-  if (code === "EACCES" || code === "EPERM") {
-    return (
-      `${error.message}\nThis user is not allowed to do that: the file or its folder belongs to another user, perhaps ` +
-      "root. Run the command as that user, or make this user the owner of the project's folder with chown."
-    );
-  }
-  if (code === "EROFS") {
-    return `${error.message}\nThe project's folder must be writable: its state is kept there, in .serf.`;
-  }
-  return error.message;
+  if (path === undefined || (code !== "EACCES" && code !== "EPERM")) return error.message;
+  return (
+    `${error.message}\nThis user is not allowed to do that: the file or its folder belongs to another user, perhaps ` +
+    "root. Run the command as that user, or make this user the owner of the project's folder with chown."
+  );
 }

@@ -24,6 +24,7 @@ export interface RunOptions {
   readonly timeout?: number | undefined;
   readonly env?: NodeJS.ProcessEnv;
   readonly input?: string | undefined;
+  readonly signal?: AbortSignal;
 }
 
 /** Runs a program until it exits, and returns its standard output. Fails with a {@link CommandError}. */
@@ -39,13 +40,13 @@ export async function run(
 export function runWithErrorOutput(
   file: string,
   args: readonly string[],
-  { timeout = 10_000, env = process.env, input }: RunOptions = {},
+  { timeout = 10_000, env = process.env, input, signal }: RunOptions = {},
 ): Promise<{ readonly stdout: string; readonly stderr: string }> {
   return new Promise((resolve, reject) => {
     const child = execFile(
       file,
       [...args],
-      { timeout, env, killSignal: "SIGKILL", maxBuffer: 64 * 2 ** 20 },
+      { timeout, env, signal, killSignal: "SIGKILL", maxBuffer: 64 * 2 ** 20 },
       (error, stdout, stderr) => {
         if (error === null) resolve({ stdout, stderr });
         else reject(new CommandError([file, ...args].join(" "), stdout, stderr, error));

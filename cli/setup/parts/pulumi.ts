@@ -118,7 +118,7 @@ async function providePinnedPulumi(signal: AbortSignal): Promise<void> {
 
 /** @param reason why the official tools are not used, as a sentence without its period. */
 async function build(reason: string, signal: AbortSignal): Promise<void> {
-  say(`${reason}, so the tools are built from their Go modules, once`);
+  say(`${reason}, so the tools are built from their Go modules, once, which takes several minutes`);
   const cloud = neededCloud();
   if (cloud !== undefined)
     say(`${cloud} needs Pulumi with its clouds, which takes longer to build`);
@@ -126,7 +126,9 @@ async function build(reason: string, signal: AbortSignal): Promise<void> {
   try {
     const go = await findGo();
     const folder = await provide(buildEntry(isLean), (folder) =>
-      buildTools(folder, go, isLean, signal),
+      during(`building Pulumi ${versions.pulumi} and its plugins`, () =>
+        buildTools(folder, go, isLean, signal),
+      ),
     );
     say(`this build is used from now on; delete ${folder} to try the official tools again`);
   } catch (error) {

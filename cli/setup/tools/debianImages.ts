@@ -1,12 +1,12 @@
 /** Builds the fallback images from Debian packages, for machines that cannot reach an image registry. */
 import { existsSync } from "node:fs";
-import { cp, mkdir, mkdtemp, readdir, rm, symlink, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { cp, mkdir, readdir, symlink, writeFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import { type Engine, runDocker } from "../../../lib/docker/engine.ts";
 import { fallbackImages } from "../../../lib/docker/images/fallbackImages.ts";
 import { UserError } from "../../../lib/system/errors.ts";
 import { run } from "../../../lib/system/run.ts";
+import { withTemporaryFolder } from "../../../lib/system/writtenFiles.ts";
 import { retryAfterAptUpdate } from "./debian.ts";
 import { findGo } from "./goToolchain.ts";
 import { buildSavings } from "./goTools.ts";
@@ -97,15 +97,14 @@ async function withBusyboxRoot(
   busybox: string | undefined,
   work: (root: string) => Promise<void>,
 ): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), "serf-base-"));
-  try {
+  await withTemporaryFolder(async (folder) => {
     const root = join(folder, "root");
     await installBusybox(root, busybox ?? (await debianBusybox(`${root}-busybox`)));
-    if (busybox !== undefined) await linkInBin(root);
+    // The official image has all applets in /bin. Only Debian's shell finds them outside the `PATH`.
+    const bin = join(root, "bin");
+    if (busybox !== undefined) await run(join(bin, "busybox"), ["--install", bin]);
     await work(root);
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
 }
 
 /** Downloads Debian's static busybox into a new folder, and returns the program's path. */
@@ -127,12 +126,6 @@ async function installBusybox(root: string, program: string): Promise<void> {
   }
   await writeFile(join(root, "etc/passwd"), "root:x:0:0:root:/:/bin/sh\n");
   await writeFile(join(root, "etc/group"), "root:x:0:\n");
-}
-
-/** The official image has all applets in /bin. Only Debian's shell finds them outside the `PATH`. */
-async function linkInBin(root: string): Promise<void> {
-  const bin = join(root, "bin");
-  await run(join(bin, "busybox"), ["--install", bin]);
 }
 
 /** Downloads Debian packages into a new folder, and returns the subfolder with their extracted files. */

@@ -1,18 +1,14 @@
-import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
-import { once } from "node:events";
-import { readdirSync, readFileSync, statSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { totalmem } from "node:os";
 import { basename, join } from "node:path";
-import { createInterface } from "node:readline";
-import { text } from "node:stream/consumers";
 import { UserError } from "../../../lib/system/errors.ts";
 import { packageFolder } from "../../../lib/pulumi/packageFolder.ts";
+import { type CommandError, run } from "../../../lib/system/run.ts";
 import { installExecutables } from "./cache.ts";
 import type { Go } from "./goToolchain.ts";
 import { makeLeanModules } from "./leanModules.ts";
-import { during } from "./progress.ts";
 import { versions } from "./versions.ts";
 
 const sources = join(packageFolder, "cli", "setup", "go");
@@ -28,14 +24,6 @@ export function toolSourcesHash(): string {
   return hash.digest("hex").slice(0, 12);
 }
 
-/** A Go module, and the programs that are built with it. */
-interface ToolModule {
-  readonly folder: string;
-  readonly programs: readonly string[];
-  /** Flags for `go build`, in addition to {@link buildFlags}. */
-  readonly flags: readonly string[];
-}
-
 export const pulumiProgram = "github.com/pulumi/pulumi/pkg/v3/cmd/pulumi";
 
 /** Embeds a version in the CLI, which uses it to choose between plugins. */
@@ -48,7 +36,7 @@ function mainVersionFlag(program: string, version: string): string {
 }
 
 /** The plugins have a module of their own, because their libraries do not compile with the CLI's version of Pulumi. */
-const toolModules: readonly ToolModule[] = [
+const toolModules = [
   {
     folder: join(sources, "pulumi"),
     programs: ["./cmd/...", pulumiProgram],
@@ -76,36 +64,28 @@ export async function buildTools(
   const out = join(folder, "built");
   const copies = join(folder, "copies");
   await mkdir(out);
-  const progress = new BuildProgress();
-  const env = { ...buildEnv, ...process.env, CGO_ENABLED: "0", GOTOOLCHAIN: "local" };
-
-  /** Downloads what a module needs, and lists the packages that its build will compile. */
-  async function prepare({ folder: cwd, programs, flags: ownFlags }: ToolModule) {
-    const runGo = (...args: string[]) =>
-      watchGo(go.command, args, { cwd, env, signal }, (line) => progress.take(line));
-    const flags = [...buildFlags, ...ownFlags];
-    if (isLean) {
-      flags.push(`-modfile=${await makeLeanModules(cwd, join(copies, basename(cwd)), runGo)}`);
-    }
-    return {
-      packages: await runGo("list", ...flags, "-deps", "-f", packageFormat, ...programs),
-      build: () => runGo("build", "-v", ...flags, "-o", `${out}/`, ...programs),
-    };
+  // One after the other, so that the packages they share are compiled only once.
+  for (const { folder: source, programs, flags } of toolModules) {
+    const runGo = (...args: string[]) => runInModule(go, source, args, signal);
+    const copy = join(copies, basename(source));
+    const lean = isLean ? [`-modfile=${await makeLeanModules(source, copy, runGo)}`] : [];
+    await runGo("build", ...buildFlags, ...flags, ...lean, "-o", `${out}/`, ...programs);
   }
-
-  await during(
-    `building Pulumi ${versions.pulumi} and its plugins`,
-    async () => {
-      const builds = [];
-      for (const toolModule of toolModules) builds.push(await prepare(toolModule));
-      progress.expect(builds.map(({ packages }) => packages).join("\n"));
-      // One after the other, so that the packages they share are compiled only once.
-      for (const { build } of builds) await build();
-    },
-    () => progress.done,
-  );
   await rm(copies, { recursive: true, force: true });
   await installExecutables(folder, out);
+}
+
+async function runInModule(go: Go, folder: string, args: readonly string[], signal: AbortSignal) {
+  const env = { ...buildEnv, ...process.env, CGO_ENABLED: "0", GOTOOLCHAIN: "local" };
+  try {
+    return await run(go.command, ["-C", folder, ...args], { env, timeout: 0, signal });
+  } catch (error) {
+    const { stderr, message } = error as CommandError;
+    const reason = stderr.replaceAll(/^go: downloading .*\n/gm, "") || message;
+    throw new UserError(
+      `\`go ${args[0]!}\` in cli/setup/go failed. Run the command again; packages that were compiled are kept.\n${reason.slice(-4000)}`,
+    );
+  }
 }
 
 /** The linker strips debug symbols anyway; not generating them saves a tenth of the time. */
@@ -148,78 +128,3 @@ export const buildEnv = { GOWORK: "off", GOFLAGS: "", ...garbageCollectorEnv };
 
 /** Variables that save time in builds of programs without debug symbols, and change nothing in the programs. */
 export const buildSavings = { GOFLAGS: `-gcflags=all=${compilerFlags}`, ...garbageCollectorEnv };
-
-/** The usual number of modules a build downloads, unknown in advance. Affects only the time estimate. */
-const usualModules = 280;
-
-/** The fractions of a build's time spent on downloading modules and on linking. */
-const downloadPart = 0.1;
-const linkPart = 0.03;
-
-/** Lists the import path, folder and files of each stale package. Compile time grows with source size. */
-const packageFormat =
-  "{{if .Stale}}{{.ImportPath}}\t{{.Dir}}{{range .GoFiles}}\t{{.}}{{end}}{{end}}";
-
-/** Estimates a build's progress from Go's output. */
-export class BuildProgress {
-  /** The sizes of the packages that are still to be compiled, by import path: one for each version. */
-  #remaining: Map<string, number[]> | undefined;
-  #downloadedModules = 0;
-  #totalSize = 0;
-  #compiledSize = 0;
-
-  /** @param list what `go list` has printed in {@link packageFormat}. */
-  expect(list: string, sizeOf = (file: string) => statSync(file).size): void {
-    this.#remaining = new Map();
-    for (const line of new Set(list.split("\n").filter((line) => line !== ""))) {
-      const [path = "", folder = "", ...files] = line.split("\t");
-      const size = files.reduce((sum, file) => sum + sizeOf(join(folder, file)), 0);
-      this.#remaining.set(path, [...(this.#remaining.get(path) ?? []), size]);
-      this.#totalSize += size;
-    }
-  }
-
-  /** Consumes a stderr line of `go list` or `go build`, and returns whether it was a progress line. */
-  take(line: string): boolean {
-    if (line.startsWith("go: downloading ")) {
-      this.#downloadedModules += 1;
-      return true;
-    }
-    this.#compiledSize += this.#remaining?.get(line)?.shift() ?? 0;
-    return /^[\w./~-]+$/.test(line);
-  }
-
-  /** From 0 to 1. */
-  get done(): number {
-    if (this.#remaining === undefined) {
-      return downloadPart * Math.min(1, this.#downloadedModules / usualModules);
-    }
-    const downloadShare = this.#downloadedModules === 0 ? 0 : downloadPart;
-    const compiled = this.#totalSize === 0 ? 1 : this.#compiledSize / this.#totalSize;
-    return downloadShare + (1 - downloadShare - linkPart) * compiled;
-  }
-}
-
-/**
- * Runs Go and returns its standard output. `take` gets each line of standard error and returns whether it was a
- * progress line. If Go fails, the error message includes the other lines.
- */
-export async function watchGo(
-  command: string,
-  args: readonly string[],
-  options: { readonly cwd: string; readonly env: NodeJS.ProcessEnv; readonly signal: AbortSignal },
-  take: (line: string) => boolean,
-): Promise<string> {
-  const child = spawn(command, args, { ...options, stdio: ["ignore", "pipe", "pipe"] });
-  let errorOutput = "";
-  createInterface(child.stderr).on("line", (line) => {
-    if (!take(line)) errorOutput += `${line}\n`;
-  });
-  const closed = once(child, "close") as Promise<[number | null, string | null]>;
-  const [output, [code, signal]] = await Promise.all([text(child.stdout), closed]);
-  if (code === 0) return output;
-  throw new UserError(
-    `\`go ${args[0]!}\` in cli/setup/go failed (${signal ?? `exit code ${String(code)}`}). ` +
-      `Run the command again; packages that were compiled are kept.\n${errorOutput.slice(-4000)}`,
-  );
-}

@@ -29,7 +29,6 @@ test("a permission error says what to do", () => {
   const refused = (code: string) =>
     Object.assign(new Error(`${code}: refused, open '.serf/passphrase'`), { code, path: ".serf" });
   expect(messageOf(refused("EACCES"))).toMatch(/^EACCES: .*\nThis user is not allowed to do that/);
-  expect(messageOf(refused("EROFS"))).toMatch(/must be writable/);
   expect(messageOf(refused("ENOSPC"))).toBe("ENOSPC: refused, open '.serf/passphrase'");
   expect(messageOf(new Error("No."))).toBe("No.");
 });
