@@ -1,36 +1,20 @@
 /** Pulumi hands a stack's whole configuration to the program in one environment variable, whose size Linux limits. */
-import { spawnSync } from "node:child_process";
 import { onOneLine } from "../output/printable.ts";
 import { maxExecBytes } from "./program/program.ts";
 
 /** The values by their full keys, such as `serf:groups`, with secrets in plain text. */
 type Config = Readonly<Record<string, string>>;
 
-const variable = "PULUMI_CONFIG";
-
-/** Why Pulumi cannot start the program on this machine; undefined if it can. */
-export function configSizeError(config: Config): string | undefined {
-  const bytes = variableSize(config);
-  if (bytes <= maxExecBytes) return undefined;
-  // macOS allows more, and so does Linux with larger memory pages.
-  const env = { [variable]: "x".repeat(bytes - `${variable}=`.length) };
-  const error: NodeJS.ErrnoException | undefined = spawnSync("/bin/sh", ["-c", ":"], { env }).error;
-  return error?.code === "E2BIG" ? describe(config, "but") : undefined;
-}
-
-/** Under plain Pulumi nothing of this project runs once the limit is exceeded, so the program warns before that. */
+/** Nothing of this project runs once the limit is exceeded, so the program warns before that. */
 export function configSizeWarning(config: Config): string | undefined {
-  if (variableSize(config) < 0.9 * maxExecBytes) return undefined;
-  return `${describe(config, "and")} Above the limit, Pulumi fails with "argument list too long".`;
-}
-
-function describe(config: Config, conjunction: string): string {
+  const size = variableSize(config);
+  if (size < 0.9 * maxExecBytes) return undefined;
   const [largest] = Object.keys(config).toSorted((a, b) => config[b]!.length - config[a]!.length);
   const inKB = (bytes: number) => `${Math.ceil(bytes / 1024)} kB`;
   return (
-    `The stack's configuration takes ${inKB(variableSize(config))} (its largest setting is ${onOneLine(largest!.replace(/^serf:/, ""))}), ` +
-    `${conjunction} on Linux Pulumi can pass at most ${inKB(maxExecBytes)} to a program; move large values that need no encryption ` +
-    "into files, and name those in files or envFile of their app or workload."
+    `The stack's configuration takes ${inKB(size)} (its largest setting is ${onOneLine(largest!.replace(/^serf:/, ""))}), ` +
+    `and on Linux Pulumi can pass at most ${inKB(maxExecBytes)} to a program; move large values that need no encryption into files, ` +
+    'and name those in files or envFile of their app or workload. Above the limit, Pulumi fails with "argument list too long".'
   );
 }
 
@@ -45,5 +29,5 @@ function variableSize(config: Config): number {
     /[<>&\u2028\u2029]/g,
     "\\u0000",
   );
-  return Buffer.byteLength(`${variable}=${json}`);
+  return Buffer.byteLength(`PULUMI_CONFIG=${json}`);
 }
