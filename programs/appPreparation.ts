@@ -1,6 +1,5 @@
 /** Creates the volumes of an app's new containers, and prints whether its image has a shell. */
 import { prepareApp } from "../lib/apps/preparation.ts";
-import { withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 
-await runWithStdinInput(withClientEngine(prepareApp));
+await runWithStdinInput(prepareApp);

@@ -1,9 +1,8 @@
 /** Waits until a Swarm has started an app's instances and they are ready. `serve` then switches traffic to them. */
 import { replacePreviousService, waitForTraffic } from "../lib/apps/serviceTraffic.ts";
-import { withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 
 await runWithStdinInput({
-  try: withClientEngine(waitForTraffic),
-  serve: withClientEngine(replacePreviousService),
+  try: waitForTraffic,
+  serve: replacePreviousService,
 });

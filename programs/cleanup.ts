@@ -1,5 +1,4 @@
 /** The last step of a destroy: removes what a killed `up` has created but not recorded. */
-import { clientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 import {
   removeUnrecorded,
@@ -7,6 +6,6 @@ import {
   teardownInputFrom,
 } from "../lib/cluster/teardown/teardown.ts";
 
-await runWithStdinInput((input: StoredTeardownInput) =>
-  removeUnrecorded(teardownInputFrom(input, clientEngine())),
+await runWithStdinInput((engine, input: StoredTeardownInput) =>
+  removeUnrecorded(teardownInputFrom(input, engine)),
 );

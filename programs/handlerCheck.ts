@@ -1,6 +1,5 @@
 /** Checks that an image has the scripts and interpreters of its handlers before any member is changed. */
 import { checkHandlers } from "../lib/cluster/imageChecks/handlerCheck.ts";
-import { withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 
-await runWithStdinInput(withClientEngine(checkHandlers));
+await runWithStdinInput(checkHandlers);

@@ -1,5 +1,4 @@
 /** Starts the host agent, and prints its name and address when it has joined; or stops it. */
-import { clientEngine, withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 import {
   type HostAgentInput,
@@ -8,9 +7,9 @@ import {
 } from "../lib/cluster/hostAgent/hostAgent.ts";
 
 await runWithStdinInput({
-  start: async (agent: HostAgentInput) => {
-    await startHostAgent(clientEngine(), agent);
+  start: async (engine, agent: HostAgentInput) => {
+    await startHostAgent(engine, agent);
     return { name: agent.name, address: agent.address };
   },
-  stop: withClientEngine(stopHostAgent),
+  stop: stopHostAgent,
 });

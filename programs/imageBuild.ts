@@ -1,6 +1,5 @@
 /** Builds an image with the docker client, on the client's engine. For a workload, prints the image that it has used. */
-import { withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 import { buildMemberImage } from "../lib/cluster/workloads/build.ts";
 
-await runWithStdinInput(withClientEngine(buildMemberImage));
+await runWithStdinInput(buildMemberImage);

@@ -1,6 +1,5 @@
 /** Removes an image that a stack no longer uses, and leftover images from earlier changes. */
-import { withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 import { removeImage } from "../lib/docker/images/build.ts";
 
-await runWithStdinInput(withClientEngine(removeImage));
+await runWithStdinInput(removeImage);

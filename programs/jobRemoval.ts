@@ -1,6 +1,5 @@
-/** Removes the containers of a deleted job, including containers of earlier releases. */
+/** Removes the containers of a deleted job, also those of its previous versions. */
 import { removeJob } from "../lib/apps/jobs.ts";
-import { withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 
-await runWithStdinInput(withClientEngine(removeJob));
+await runWithStdinInput(removeJob);

@@ -4,11 +4,8 @@ import {
   type MemberPreparationInput,
   prepareMember,
 } from "../lib/cluster/containers/preparation.ts";
-import { withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 
-await runWithStdinInput(
-  withClientEngine((engine, input: MemberPreparationInput) =>
-    prepareMember(engine, input, withReleaseLock),
-  ),
+await runWithStdinInput((engine, input: MemberPreparationInput) =>
+  prepareMember(engine, input, withReleaseLock),
 );

@@ -1,5 +1,4 @@
 /** Enlarges the kernel's neighbour table for a stack, or releases the stack's claim, which needs only the labels. */
-import { clientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 import { claimantOf } from "../lib/cluster/neighbourTable/demand.ts";
 import {
@@ -9,7 +8,7 @@ import {
 } from "../lib/cluster/neighbourTable/limits.ts";
 
 await runWithStdinInput({
-  claim: ({ labels, ...claim }: NeighbourTableInput) =>
-    claimEntries(clientEngine(), claimantOf(labels), claim),
-  release: ({ labels }: NeighbourTableInput) => releaseEntries(clientEngine(), claimantOf(labels)),
+  claim: (engine, { labels, ...claim }: NeighbourTableInput) =>
+    claimEntries(engine, claimantOf(labels), claim),
+  release: (engine, { labels }: NeighbourTableInput) => releaseEntries(engine, claimantOf(labels)),
 });

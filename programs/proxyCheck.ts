@@ -1,6 +1,5 @@
 /** Fails if the group proxy cannot work on a Docker host. */
 import { checkProxyImage } from "../lib/apps/groupProxy.ts";
-import { withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 
-await runWithStdinInput(withClientEngine(checkProxyImage));
+await runWithStdinInput(checkProxyImage);

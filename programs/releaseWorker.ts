@@ -3,7 +3,6 @@ import { type ReleaseInput, releaseInputFrom } from "../lib/apps/release/input.t
 import { withReleaseLock } from "../lib/apps/release/lock.ts";
 import { readRecord } from "../lib/apps/release/record.ts";
 import { runRelease } from "../lib/apps/release/run.ts";
-import { clientEngine } from "../lib/docker/engine.ts";
 import type { Stored } from "../lib/docker/storedEngines.ts";
 import { printNote } from "../lib/output/printable.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
@@ -17,7 +16,7 @@ signal.addEventListener("abort", () => {
 });
 
 const recorded = readRecord(process.env["PULUMI_COMMAND_STDOUT"]);
-await runWithStdinInput((stored: Stored<ReleaseInput>) => {
-  const input = releaseInputFrom(stored, clientEngine());
+await runWithStdinInput((engine, stored: Stored<ReleaseInput>) => {
+  const input = releaseInputFrom(stored, engine);
   return withReleaseLock(input.labels, () => runRelease(input, recorded, signal));
 });

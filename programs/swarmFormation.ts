@@ -4,12 +4,11 @@ import {
   waitForFormation,
   waitForTasks,
 } from "../lib/cluster/swarm/convergence.ts";
-import { clientEngine, withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 
 await runWithStdinInput({
-  form: withClientEngine(waitForFormation),
-  run: async (input: SwarmTasksInput) => {
-    await waitForTasks(clientEngine(), input);
+  form: waitForFormation,
+  run: async (engine, input: SwarmTasksInput) => {
+    await waitForTasks(engine, input);
   },
 });

@@ -1,6 +1,5 @@
 /** Gives the services of a Swarm the login to the registry from which nodes pull their images. */
-import { withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 import { updateRegistryAuth } from "../lib/cluster/swarm/inventory.ts";
 
-await runWithStdinInput(withClientEngine(updateRegistryAuth));
+await runWithStdinInput(updateRegistryAuth);

@@ -1,6 +1,5 @@
 /** Waits until nothing of a stack's deleted services remains on any node of the Swarm. */
-import { withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 import { waitForRemoval } from "../lib/cluster/swarm/inventory.ts";
 
-await runWithStdinInput(withClientEngine(waitForRemoval));
+await runWithStdinInput(waitForRemoval);

@@ -1,6 +1,6 @@
 /** Input, output and error handling shared by the helper scripts in `programs`. */
 import { text } from "node:stream/consumers";
-import { parseJson } from "../system/json.ts";
+import { clientEngine, type Engine } from "../docker/engine.ts";
 import { adviseForStack } from "../pulumi/organization.ts";
 import { print, printable } from "../output/printable.ts";
 import { type Labels, stackLabel } from "../naming/labels.ts";
@@ -19,15 +19,20 @@ export async function printResult(main: () => unknown): Promise<void> {
   }
 }
 
-type Command = (input: never) => unknown;
+type Command = (engine: Engine, input: never) => unknown;
 
-/** Runs a helper script with the JSON on its standard input. If it has subcommands, the first argument selects one. */
+/**
+ * Runs a helper script with the engine that Pulumi has put into its environment, and the JSON on its standard input. If it
+ * has subcommands, the first argument selects one.
+ */
 export function runWithStdinInput(
   handler: Command | Readonly<Record<string, Command>>,
 ): Promise<void> {
   return printResult(async () => {
     const input = withStackNoted(JSON.parse(await text(process.stdin))) as never;
-    return await (typeof handler === "function" ? handler : selectCommand(handler))(input);
+    const command = typeof handler === "function" ? handler : handler[process.argv[2] ?? ""];
+    if (command) return await command(clientEngine(), input);
+    throw new Error(`The command must be one of ${Object.keys(handler).join(", ")}.`);
   });
 }
 
@@ -38,14 +43,6 @@ function withStackNoted(input: unknown): unknown {
   return input;
 }
 
-function selectCommand(commands: Readonly<Record<string, Command>>): Command {
-  const [, , command = "missing"] = process.argv;
-  const names = Object.keys(commands);
-  if (names.includes(command)) return commands[command]!;
-  const allowed = new Intl.ListFormat("en-GB", { type: "disjunction" }).format(names);
-  throw new Error(`The command must be ${allowed}, but is ${command}.`);
-}
-
 /** The output of the command's previous run, which the provider passes in a variable; `initial` on the first run. */
 export function lastResult<Result>(initial: Result): Result {
   const { PULUMI_COMMAND_STDOUT: text } = process.env;
@@ -54,11 +51,6 @@ export function lastResult<Result>(initial: Result): Result {
 
 export function inputFrom(variable: string): unknown {
   const value = process.env[variable];
-  if (value === undefined)
-    throw new Error(
-      `The environment variable ${variable} is not set; set it to the program's input as JSON.`,
-    );
-  const input = parseJson(value);
-  if (input !== undefined) return withStackNoted(input);
-  throw new Error(`The environment variable ${variable} is not JSON: ${value.slice(0, 200)}`);
+  if (value === undefined) throw new Error(`The environment variable ${variable} is not set.`);
+  return withStackNoted(JSON.parse(value));
 }

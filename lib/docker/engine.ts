@@ -32,13 +32,6 @@ export function clientEngine(): Engine {
   return { name: undefined, address, source, variables: {}, client: httpClient(address) };
 }
 
-/** Gives a helper script's function the engine that Pulumi has put into the script's environment. */
-export function withClientEngine<Input, Result>(
-  handler: (engine: Engine, input: Input) => Result,
-): (input: Input) => Result {
-  return (input) => handler(clientEngine(), input);
-}
-
 /** @param name default: the engine is not an entry of the setting `engines`. */
 export function engineAt({ host, certPath }: EngineHost, source: string, name?: string): Engine {
   const address = { host, ...(certPath !== undefined && { certPath }) };

@@ -138,12 +138,12 @@ async function awaitReady(
  * The command with which Pulumi deletes a joiner, which usually has left by then. With `--target` only Pulumi knows which
  * members go. These commands then keep the budget, in any order.
  */
-export async function leaveInQueue(engine: Engine, input: LeaveInput): Promise<void> {
-  const { name, turn: queue, labels } = input;
+export async function leaveWithPermit(engine: Engine, input: LeaveInput): Promise<void> {
+  const { name, turn: permit, labels } = input;
   const leave = async () => {
     const own = (await agentContainers(engine, labels)).filter((agent) => agent.name === name);
     await removeContainers(engine, own);
   };
   // Pulumi runs these helper scripts concurrently, on the same machine and as the same user.
-  await withLock(lockPath(labels, `leaving-${queue}`), leave, { isQuiet: true });
+  await withLock(lockPath(labels, `leaving-${permit}`), leave, { isQuiet: true });
 }

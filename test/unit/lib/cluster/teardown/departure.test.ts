@@ -1,7 +1,7 @@
 import { setTimeout } from "node:timers/promises";
 import { beforeEach, expect, test, vi } from "vitest";
 import { prepareDestroy } from "../../../../../lib/apps/teardown.ts";
-import { leaveInQueue } from "../../../../../lib/cluster/rollout/leave.ts";
+import { leaveWithPermit } from "../../../../../lib/cluster/rollout/leave.ts";
 import {
   removeAllAgents,
   removeAgentsUsingVolume,
@@ -34,7 +34,7 @@ const remaining = () => engine.containers.map(({ name }) => name);
 
 test("a member leaves alone in its rollout slot, and with all others when the cluster is destroyed", async () => {
   engine.addContainer("joiner-3", { labels: { ...labels, "serf.role": "joiner" } });
-  await leaveInQueue(engine, { name: "joiner-2", turn: 0, labels });
+  await leaveWithPermit(engine, { name: "joiner-2", turn: 0, labels });
   expect(remaining()).toEqual(["joiner-1", "joiner-3"]);
   await removeAllAgents({ labels, engines: [engine] }, prepareDestroy);
   expect(remaining()).toEqual([]);

@@ -1,7 +1,7 @@
 // The steps that a plain `pulumi destroy` runs must touch only what their own state has.
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { prepareMember } from "../../../../../lib/cluster/containers/preparation.ts";
-import { leaveInQueue } from "../../../../../lib/cluster/rollout/leave.ts";
+import { leaveWithPermit } from "../../../../../lib/cluster/rollout/leave.ts";
 import {
   refuseBlockingContainers,
   removeAgentsUsingVolume,
@@ -44,7 +44,7 @@ test.each([
   add("writer", "writer", { state: "created" }, owner);
   const displacing = { volumes: [], volumeLabels: {}, displaces: ["joiner-1"], generation: "1" };
   await prepareMember(engine, { labels, ...displacing }, (_, work) => work());
-  await leaveInQueue(engine, { name: "joiner-1", turn: 0, labels });
+  await leaveWithPermit(engine, { name: "joiner-1", turn: 0, labels });
   await removeAgentsUsingVolume(engine, { labels, volume: config }, () => Promise.resolve());
   await removeUnrecorded({ labels, engines: [engine] });
   expect(engine.changes).toEqual([]);
