@@ -67,11 +67,6 @@ export function rpcPortIn(environment: readonly string[]): number | undefined {
   return assignment === undefined ? undefined : Number(assignment.slice(rpcVariable.length));
 }
 
-/** Whether a variable of a container, as `NAME=value`, comes from {@link describeContainer}. */
-export function isAgentVariable(variable: string): boolean {
-  return variable.startsWith("SERF_") || variable.startsWith(`${cpuCountVariable}=`);
-}
-
 export interface AgentContainer extends AgentStart {
   /** The group whose configuration the agent reads: a group of joiners, `seed` or `host`. */
   readonly group: string;

@@ -1,12 +1,13 @@
-/** Detects drift between a running container and its description, in settings that users can change in place. */
+/**
+ * Detects drift between a running container and its description, in settings that users can change in place. All others
+ * take a new container, which the state does not have: an `up` removes it, and `drift` reports it as a whole.
+ */
 import { lacksLimit } from "../../docker/engineInfo.ts";
 import type { FoundContainer, InspectedContainer } from "../../docker/found.ts";
-import { isAnonymous } from "../../docker/mounts.ts";
 import { inspectIfExists } from "../../docker/requests.ts";
 import { mapParallel } from "../../system/run.ts";
 import type { ContainerInputs } from "./args.ts";
-import { isAgentVariable, processLimit } from "./description.ts";
-import { recordedVariables } from "./userContainer.ts";
+import { processLimit } from "./description.ts";
 
 export interface Edit {
   readonly what: string;
@@ -15,16 +16,11 @@ export interface Edit {
 }
 
 export interface ExpectedContainer extends ContainerInputs {
-  /** The ID of the container that Pulumi has created. Default: unknown. */
-  readonly id?: string | undefined;
   /** Only a transform sets these. */
   readonly memoryReservation?: number | undefined;
   readonly cpuShares?: number | undefined;
   readonly cpuSet?: string | undefined;
 }
-
-/** Docker cannot change these in an existing container. In one that Pulumi has created, a difference is a transform's. */
-const fixedAtCreation = ["image", "command", "environment", "privileges", "ports", "volumes"];
 
 /**
  * What a container should look like, including a user's transforms. The program does not see those, so it takes their
@@ -48,7 +44,6 @@ export function asRecorded(
     ...planned,
     ...Object.fromEntries(values),
     ...(networks && { networksAdvanced: [...networks, ...added] }),
-    id: outputs.id,
     // Never planned. If a transform's values counted as drift, every `up` would recreate every member.
     memoryReservation: outputs.memoryReservation,
     cpuShares: outputs.cpuShares,
@@ -58,7 +53,7 @@ export function asRecorded(
 
 export function findContainerDrift(
   inputs: ExpectedContainer,
-  { Id, Config, HostConfig, Mounts, NetworkSettings }: InspectedContainer,
+  { HostConfig, NetworkSettings }: InspectedContainer,
 ): Edit[] {
   const networks: readonly { readonly name: string; readonly ipv4Address?: string }[] =
     inputs.networksAdvanced ?? [{ name: inputs.networkMode }];
@@ -66,27 +61,10 @@ export function findContainerDrift(
   const hasAnyAddress = (network: string) =>
     networks.some(({ name, ipv4Address }) => name === network && !ipv4Address);
   const hasWorkload = inputs.groupAdds !== undefined;
-  const { command = [], memory = 0, memorySwap = 0, cpuQuota = 0, cpuPeriod = 0 } = inputs;
-  const envs = recordedVariables({ ...inputs });
-  const nameOf = (variable: string) => variable.split("=")[0]!;
-  // The image sets other variables, and that of a workload may declare volumes.
-  const isDeclared = (variable: string) =>
-    hasWorkload ? envs.map(nameOf).includes(nameOf(variable)) : isAgentVariable(variable);
-  // A workload's values may be secrets.
-  const changed = [...new Set(envs).symmetricDifference(new Set(Config.Env?.filter(isDeclared)))];
-  const variables = sortedList([...new Set(changed.map(nameOf))]);
-  const mounts = Mounts.filter(
-    ({ Type, Name = "" }) => Type !== "tmpfs" && !(hasWorkload && isAnonymous(Name)),
-  );
-  const bindings = Object.entries(HostConfig.PortBindings ?? {});
+  const { memory = 0, memorySwap = 0, cpuQuota = 0, cpuPeriod = 0 } = inputs;
+  const { NanoCpus, CpuQuota, CpuPeriod } = HostConfig;
+  const cpus = NanoCpus > 0 ? cpusText(NanoCpus, 1e9) : cpusText(CpuQuota, CpuPeriod);
   const comparisons: [what: string, expected: string, actual: string][] = [
-    ["image", inputs.image, Config.Image],
-    ["command", command.join(" "), (Config.Cmd ?? []).join(" ")],
-    [
-      "environment",
-      "as declared",
-      changed.length === 0 ? "as declared" : `changed in ${variables}`,
-    ],
     ["memory", memoryText(memory * 2 ** 20), memoryText(HostConfig.Memory)],
     ["memory with swap", memoryText(memorySwap * 2 ** 20), memoryText(HostConfig.MemorySwap)],
     [
@@ -94,11 +72,7 @@ export function findContainerDrift(
       memoryText((inputs.memoryReservation ?? 0) * 2 ** 20),
       memoryText(HostConfig.MemoryReservation),
     ],
-    [
-      "processors",
-      cpusText({ NanoCpus: 0, CpuPeriod: cpuPeriod, CpuQuota: cpuQuota }),
-      cpusText(HostConfig),
-    ],
+    ["processors", cpusText(cpuQuota, cpuPeriod), cpus],
     ["CPU shares", String(inputs.cpuShares || "none"), String(HostConfig.CpuShares || "none")],
     ["CPU set", inputs.cpuSet || "any", HostConfig.CpusetCpus || "any"],
     ["block I/O weight", "none", String(HostConfig.BlkioWeight || "none")],
@@ -110,16 +84,6 @@ export function findContainerDrift(
     ],
     ["restart policy", inputs.restart, HostConfig.RestartPolicy.Name || "no"],
     [
-      "privileges",
-      "none",
-      sortedList([
-        ...(HostConfig.Privileged ? ["privileged"] : []),
-        ...(hasWorkload || HostConfig.ReadonlyRootfs ? [] : ["a writable root file system"]),
-        ...(hasWorkload || HostConfig.CapDrop?.includes("ALL") ? [] : ["capabilities"]),
-        ...(HostConfig.CapAdd ?? []),
-      ]),
-    ],
-    [
       "networks",
       sortedList(networks.map(({ name, ipv4Address = "" }) => `${name} ${ipv4Address}`.trim())),
       sortedList(
@@ -128,38 +92,8 @@ export function findContainerDrift(
         ),
       ),
     ],
-    [
-      "ports",
-      sortedList(
-        // The state may omit a port that the engine chooses.
-        (inputs.ports ?? []).map(({ protocol, internal, ip, external }) =>
-          portText(ip, external || 0, `${internal}/${protocol}`),
-        ),
-      ),
-      sortedList(
-        bindings.flatMap(([containerPort, hostBindings]) =>
-          (hostBindings ?? []).map(({ HostIp, HostPort }) =>
-            portText(HostIp, HostPort, containerPort),
-          ),
-        ),
-      ),
-    ],
-    [
-      "volumes",
-      sortedList(
-        inputs.volumes.map(({ volumeName, containerPath, readOnly = false }) =>
-          mountText(volumeName, containerPath, readOnly),
-        ),
-      ),
-      sortedList(
-        mounts.map(({ Name, Source, Destination, RW }) =>
-          mountText(Name ?? Source, Destination, !RW),
-        ),
-      ),
-    ],
   ];
   return comparisons
-    .filter(([what]) => Id !== inputs.id || !fixedAtCreation.includes(what))
     .filter(([, expected, actual]) => expected !== actual)
     .map(([what, expected, actual]) => ({ what, expected, found: actual }));
 }
@@ -176,27 +110,14 @@ function sortedList(texts: readonly string[]): string {
   return [...texts].sort().join(", ") || "none";
 }
 
-function portText(address: string, port: number | string, containerPort: string): string {
-  return `${address}:${Number(port) === 0 ? "auto" : port} to ${containerPort}`;
-}
-
-function mountText(volume: string, path: string, isReadOnly: boolean): string {
-  return `${volume} at ${path}${isReadOnly ? ", read-only" : ""}`;
-}
-
 function memoryText(bytes: number): string {
   if (bytes === 0) return "none";
   return bytes < 0 ? "unlimited" : `${Math.round((bytes / 2 ** 20) * 100) / 100} MiB`;
 }
 
-function cpusText({
-  NanoCpus,
-  CpuPeriod,
-  CpuQuota,
-}: Pick<InspectedContainer["HostConfig"], "NanoCpus" | "CpuPeriod" | "CpuQuota">) {
-  if (NanoCpus > 0) return String(NanoCpus / 1e9);
+function cpusText(quota: number, period: number): string {
   // The engine's default period.
-  return CpuQuota > 0 ? String(CpuQuota / (CpuPeriod || 100_000)) : "any number";
+  return quota > 0 ? String(quota / (period || 100_000)) : "any number";
 }
 
 function processesText({ PidsLimit }: InspectedContainer["HostConfig"]): string {

@@ -72,7 +72,10 @@ export function declaredIn(resources: readonly RecordedResource[]) {
     agents: new Map(
       containers
         .filter(({ role }) => isAgentRole(role))
-        .map(({ id, name, inputs }) => [name, { ...inputs, id } as ExpectedContainer]),
+        .map(({ name, inputs }) => [
+          name,
+          inputs as Partial<ExpectedContainer> as ExpectedContainer,
+        ]),
     ),
     /** The host agent, if it runs as a process. */
     host: componentInputs(hostAgentType) as

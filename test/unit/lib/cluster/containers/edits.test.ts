@@ -96,10 +96,6 @@ const found: InspectedContainer = {
   },
 };
 
-const withConfig = (changes: Partial<InspectedContainer["Config"]>): InspectedContainer => ({
-  ...found,
-  Config: { ...found.Config, ...changes },
-});
 const withHost = (changes: Partial<InspectedContainer["HostConfig"]>): InspectedContainer => ({
   ...found,
   HostConfig: { ...found.HostConfig, ...changes },
@@ -112,11 +108,7 @@ test("an unchanged container has no edits", () => {
   expect(findContainerDrift(created, found)).toEqual([]);
 });
 
-test("neither a port that Docker chooses nor the host's network is an edit", () => {
-  const chosen = { "7946/tcp": [{ HostIp: "127.0.0.1", HostPort: "" }] };
-  const auto = madeOf({ ...seed, publish: { address: "127.0.0.1", port: 0 } });
-  const bindings = { ...chosen, "7946/udp": [{ HostIp: "127.0.0.1", HostPort: "0" }] };
-  expect(findContainerDrift(auto, withHost({ PortBindings: bindings }))).toEqual([]);
+test("the host's network is no edit", () => {
   const networks = { host: { IPAddress: "", IPAMConfig: null } };
   const onHost = {
     ...withHost({ PortBindings: {} }),
@@ -136,7 +128,6 @@ test.each<[string, InspectedContainer, string, string]>([
   ["block I/O weight", withHost({ BlkioWeight: 10 }), "none", "10"],
   ["processes", withHost({ PidsLimit: null }), "128", "any number"],
   ["restart policy", withHost({ RestartPolicy: { Name: "" } }), "always", "no"],
-  ["privileges", withHost({ CapAdd: ["NET_ADMIN"] }), "none", "NET_ADMIN"],
   ["networks", withNetworks({}), "serf-test 10.9.0.2", "none"],
   [
     "networks",
@@ -147,8 +138,6 @@ test.each<[string, InspectedContainer, string, string]>([
     "serf-test 10.9.0.2",
     "other 10.8.0.9, serf-test 10.9.0.2",
   ],
-  ["image", withConfig({ Image: "x" }), "serf-test:1", "x"],
-  ["command", withConfig({ Cmd: null }), found.Config.Cmd!.join(" "), ""],
 ])("a changed %s is an edit", (what, inspected, before, now) => {
   expect(findContainerDrift(created, inspected)).toEqual([{ what, expected: before, found: now }]);
 });
@@ -180,14 +169,12 @@ test("what a transform has declared is no drift, unlike a later edit", () => {
       },
     },
   };
-  const state = { ...recorded, id: found.Id };
   // As `drift` and as the program expect it.
-  for (const expected of [state, asRecorded(created, state)]) {
+  for (const expected of [recorded, asRecorded(created, recorded)]) {
     const driftOf = (container: InspectedContainer) =>
       findContainerDrift(expected, container).map(({ what }) => what);
     expect(driftOf(transformed)).toEqual([]);
     expect(driftOf(found)).toEqual(["memory", "restart policy", "networks"]);
-    expect(driftOf({ ...transformed, Id: "another" })).toContain("privileges");
   }
 });
 
