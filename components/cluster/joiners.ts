@@ -87,7 +87,7 @@ function chooseJoinAddress({ joinAddress, base: { plan } }: JoinersArgs): pulumi
   return joinAddress;
 }
 
-/** Declares the command whose deletion makes a joiner leave in its queue. Undefined if the joiner need not wait. */
+/** Declares the command whose deletion makes a joiner leave within the budget. Undefined if the joiner need not wait. */
 function declareLeave(base: ClusterBase, joiner: PlannedMember, index: number, parent: Joiners) {
   const input = leaveInputOf(base.plan, joiner, index);
   if (input === undefined) return undefined;

@@ -54,7 +54,7 @@ class Slot {
   }
 }
 
-/** Collects members and tasks while they are declared, and then lets each go in its turn. */
+/** Collects members and tasks while they are declared, and then lets each go when the schedule says so. */
 export class Change {
   readonly #input: ChangeInput & DesiredStack;
   readonly #members = new Map<string, PlannedMember>();

@@ -30,7 +30,7 @@ export function withUserTasks(cluster: Cluster): Cluster {
   };
   interceptRegistrations(async ({ type, name, isCustom }, register) => {
     if (isCustom && !ofCluster.has(`${type}::${name}`)) {
-      // A chain of resources is one turn.
+      // A chain of resources holds the members back without a gap.
       const task = userTasks.run(name, () => register().then(() => pause(followUpTime)));
       restartIdleTimer();
       await task;

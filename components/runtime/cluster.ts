@@ -52,7 +52,7 @@ export interface Cluster {
   /** Selects the cluster's resources from the Pulumi stack, and strips the prefix from their names. */
   readonly ownResources: (resources: readonly RecordedResource[]) => readonly RecordedResource[];
   readonly engines: Engines;
-  /** The other resources of the program. Default: they do not take turns with the members. */
+  /** The other resources of the program. Default: the rollout does not wait for them. */
   readonly userTasks?: UserTasks;
 }
 

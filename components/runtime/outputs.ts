@@ -68,7 +68,7 @@ export interface DeclaredCluster {
   readonly outputs: StackOutputs;
   /** The output `seed` without a dependency on a container, whose replacement would replace what uses the output. */
   readonly stableSeed: StackOutputs["seed"];
-  /** Resolves when no resource of the cluster is waiting for its turn any more. */
+  /** Resolves when the rollout holds back no resource of the cluster any more. */
   readonly isDone?: Promise<unknown>;
 }
 

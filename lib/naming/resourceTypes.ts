@@ -56,6 +56,12 @@ export function nameFromUrn(urn: string): string {
   return urn.split("::").at(-1)!;
 }
 
+/** The outputs of the container with this Docker name; empty if the state has none. */
+export function recordedContainer(resources: readonly RecordedResource[], name: string): Outputs {
+  const containers = resources.filter(({ type }) => type === containerType);
+  return containers.find(({ outputs }) => outputs?.["name"] === name)?.outputs ?? {};
+}
+
 export function labelIn({ labels }: Outputs, label: string): string | undefined {
   return labelsIn(labels).get(label);
 }

@@ -101,7 +101,7 @@ export const upgradeNote =
   "This version has a new member image, so the upgrade replaces every member once, including the balancers. Apps, data, " +
   "keys and addresses stay.";
 
-/** Whether the recorded outputs of an image's component are those of a version with another image. */
+/** Whether the recorded outputs of an image's component are those of a state format with another image. */
 export function isEarlierImage(outputs: Readonly<Record<string, unknown>> | undefined): boolean {
   return outputs?.["ref"] !== undefined && outputs["layout"] !== imageLayout;
 }

@@ -85,7 +85,7 @@ export interface RemovedEnginesResult {
   readonly leaving: readonly string[];
 }
 
-/** @param previous the previous result; states of the first version hold only the engines. */
+/** @param previous the previous result; a state of an early format has only the engines. */
 export async function findLeavingMembers(
   engine: Engine,
   { engines, labels }: RemovedEnginesInput,

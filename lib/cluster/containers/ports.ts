@@ -1,6 +1,6 @@
 /** How the published ports of a container reach the provider. */
 import { isDeepStrictEqual } from "node:util";
-import { containerType, type RecordedResource } from "../../naming/resourceTypes.ts";
+import { recordedContainer, type RecordedResource } from "../../naming/resourceTypes.ts";
 import type { PublishedPort } from "../../settings/program/publishedPorts.ts";
 
 export interface PortArgs {
@@ -10,13 +10,8 @@ export interface PortArgs {
   readonly protocol: "tcp" | "udp";
 }
 
-export function portArgs({
-  internal,
-  port: external,
-  address: ip,
-  protocol,
-}: PublishedPort): PortArgs {
-  return { internal, external, ip, protocol };
+export function portArgs({ internal, port, address, protocol }: PublishedPort): PortArgs {
+  return { internal, external: port, ip: address, protocol };
 }
 
 /** A part of `Generations`. */
@@ -30,9 +25,7 @@ export function recordedPortsOf(
   generations: RecordedContainers,
   name: string,
 ): readonly PortArgs[] {
-  const ports = generations.recorded.resources.find(
-    ({ type, outputs }) => type === containerType && outputs?.["name"] === name,
-  )?.outputs?.["ports"];
+  const { ports } = recordedContainer(generations.recorded.resources, name);
   return generations.runs(name) && Array.isArray(ports) ? (ports as PortArgs[]) : [];
 }
 

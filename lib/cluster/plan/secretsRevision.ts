@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { secretsRevisionLabel } from "../../naming/labels.ts";
-import { containerType, labelIn, type RecordedResource } from "../../naming/resourceTypes.ts";
+import { labelIn, recordedContainer, type RecordedResource } from "../../naming/resourceTypes.ts";
 import {
   hasSecretValues,
   recordedUploads,
@@ -22,9 +22,7 @@ export function secretsRevision(
   resources: readonly RecordedResource[],
   isPlanned = false,
 ): string {
-  const { outputs = {} } =
-    resources.find(({ type, outputs }) => type === containerType && outputs?.["name"] === member) ??
-    {};
+  const outputs = recordedContainer(resources, member);
   const recorded = labelIn(outputs, secretsRevisionLabel);
   if (recorded === undefined) return "1";
   const isSame =

@@ -44,7 +44,7 @@ export async function drive(schedule: Schedule, deployment: Deployment): Promise
   };
   const currentHold = (): Hold | undefined => {
     if (observeAt === Infinity) return "preparing";
-    return userTasks.hasTurn ? "userTasks" : undefined;
+    return userTasks.holdsMembers ? "userTasks" : undefined;
   };
   const observe = async () => {
     const holders = schedule.members.filter(({ hasPermit }) => hasPermit);

@@ -14,7 +14,7 @@ export interface GraphMember {
   readonly wasStopped?: boolean;
   /**
    * For a member without a container: the running containers that have its host ports, and are stopped before it is
-   * created. It then takes its turn like a member that is replaced. Default: none.
+   * created. It then needs a permit like a member that is replaced. Default: none.
    */
   readonly displaces?: readonly string[];
 }
@@ -43,7 +43,7 @@ export interface GraphGroup {
   readonly name: string;
   readonly members: readonly GraphMember[];
   readonly hasWorkload: boolean;
-  /** Whether it has one permit, whatever `maxUnavailable` allows: it has data, or its members take turns to serve. */
+  /** Whether it has one permit, whatever `maxUnavailable` allows: it has data, or its members stand in for each other. */
   readonly isSerial: boolean;
   /** The groups and tasks that must be complete before any of its members is created or replaced. */
   readonly after: readonly string[];

@@ -18,27 +18,27 @@ import type { PlannedMember } from "../plan/agents.ts";
 /** The input of the command with which Pulumi deletes a joiner. States have these keys. */
 export interface LeaveInput {
   readonly name: string;
-  /** The member's queue. Members with the same one leave one after the other. */
+  /** The number of the permit that it needs. Members with the same one leave one after the other. */
   readonly turn: number;
   readonly labels: Labels;
   /** Not used by the command: the `up` that removes the member's group finds it here. Default: it has none. */
   readonly handover?: Handover;
 }
 
-interface QueueContext extends Pick<DesiredStack, "settings"> {
+interface LeaveCommandContext extends Pick<DesiredStack, "settings"> {
   readonly labels: Labels;
   /** The names of the command resources in the state. */
   readonly recordedCommands: ReadonlySet<string>;
 }
 
 /**
- * Each permit becomes a queue, for the runs in which Pulumi makes the members leave, and not {@link leavingSteps}.
+ * Spreads the joiners over the permits, for the runs in which Pulumi makes the members leave, and not {@link leavingSteps}.
  *
  * @param index the joiner's position among all joiners.
  * @returns undefined if it leaves at once.
  */
 export function leaveInputOf(
-  { settings, labels, recordedCommands }: QueueContext,
+  { settings, labels, recordedCommands }: LeaveCommandContext,
   { id, name, container: { workload } }: PlannedMember,
   index: number,
 ): LeaveInput | undefined {
@@ -56,12 +56,8 @@ function handoverOf(
   { convergenceTimeout }: Pick<ClusterSettings, "convergenceTimeout">,
 ): Handover | undefined {
   if (workload === undefined || workload.leaveCommand.length === 0) return undefined;
-  const {
-    leaveCommand,
-    startTimeout = convergenceTimeout,
-    minUptime = defaultMinUptime,
-  } = workload;
-  return { command: leaveCommand, timeout: startTimeout, minUptime };
+  const { startTimeout = convergenceTimeout, minUptime = defaultMinUptime } = workload;
+  return { command: workload.leaveCommand, timeout: startTimeout, minUptime };
 }
 
 /**
@@ -72,7 +68,8 @@ export function leavingMembers(
   { settings, recorded, extension }: Pick<DesiredStack, "settings" | "recorded" | "extension">,
   declared: ReadonlySet<string>,
 ): LeavingMember[] {
-  const stored = commandInputs(recorded.resources, /:Command::.+-departure$/) as LeaveInput[];
+  const commands = new RegExp(`:Command::${leaveResourceName(".+")}$`);
+  const stored = commandInputs(recorded.resources, commands) as LeaveInput[];
   const joiners = recorded.resources
     .filter(
       ({ type, outputs }) => type === containerType && labelIn(outputs, roleLabel) === "joiner",
@@ -80,7 +77,7 @@ export function leavingMembers(
     .map(({ outputs }) => ({
       name: String(outputs["name"]),
       group: labelIn(outputs, groupLabel) ?? "",
-      hasData: labelIn(outputs, workloadLabel) !== undefined && dataMountsIn(outputs).length > 0,
+      hasData: hasRecordedData(outputs),
       isPlain: labelIn(outputs, workloadLabel) === undefined,
       after: recordedAfter(outputs),
     }))
@@ -115,6 +112,11 @@ export function leavingMembers(
     byGroup.get(group)?.every(({ name, isPlain }) => isPlain && !declared.has(name)) ?? false;
   if (extension.hasPrograms) refuseStoppedApps(leaving, isRemovedApp);
   return leaving;
+}
+
+/** Whether a container in the state is that of a workload with data. Such members go one at a time. */
+export function hasRecordedData(outputs: Outputs): boolean {
+  return labelIn(outputs, workloadLabel) !== undefined && dataMountsIn(outputs).length > 0;
 }
 
 /** From a container's `SERF_WORKLOAD`, since a removed group has no settings. See `containers/workload.ts`. */

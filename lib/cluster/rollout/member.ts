@@ -71,7 +71,7 @@ export class ScheduledMember {
   }
 
   /**
-   * Always false if it is not watched. A member that has just restarted counts as up before its turn, so that it can be
+   * Always false if it is not watched. A member that has just restarted counts as up while it waits, so that it can be
    * replaced. Afterwards it counts as down, so that a version which crashes now and then does not spread.
    */
   get isDown(): boolean {

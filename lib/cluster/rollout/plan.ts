@@ -1,7 +1,7 @@
 /** Builds the graph of a change from the members that the program has declared. */
 import { UserError } from "../../system/errors.ts";
-import { specLabel, workloadLabel } from "../../naming/labels.ts";
-import { containerType, labelIn } from "../../naming/resourceTypes.ts";
+import { specLabel } from "../../naming/labels.ts";
+import { recordedContainer } from "../../naming/resourceTypes.ts";
 import { runningHostAgent } from "../../serf/process.ts";
 import { startArguments } from "../../serf/start.ts";
 import { hasEngineList } from "../../settings/engines.ts";
@@ -10,10 +10,9 @@ import type { Workload } from "../../settings/program/workload.ts";
 import { type PortArgs, recordedPortsOf } from "../containers/ports.ts";
 import { defaultMinUptime, readyTimeouts } from "../containers/readiness.ts";
 import { anonymousVolumesOf } from "../../migrations/anonymousVolumes.ts";
-import { dataMountsIn } from "../data/groupVolumes.ts";
 import type { Generations } from "../observe/generations.ts";
 import { containersOf, type PlannedMember, specOf } from "../plan/agents.ts";
-import { leavingMembers, leavingSteps } from "./leaveOrder.ts";
+import { hasRecordedData, leavingMembers, leavingSteps } from "./leaveOrder.ts";
 import type { DesiredStack } from "../desiredStack.ts";
 import {
   type Graph,
@@ -44,15 +43,11 @@ function hasData({ generations }: ChangeInput, { name, container }: PlannedMembe
   if (workload === undefined) return false;
   const found = generations.container(name);
   const scratch = scratchFolders(workload);
-  const { outputs = {} } =
-    generations.recorded.resources.find(
-      ({ type, outputs }) => type === containerType && outputs["name"] === name,
-    ) ?? {};
-  const mounts = labelIn(outputs, workloadLabel) === undefined ? [] : dataMountsIn(outputs);
-  const unnamed = (found ? anonymousVolumesOf(found) : []).filter(
-    ({ path }) => !scratch.includes(path),
+  return (
+    Object.keys(workload.volumes).length > 0 ||
+    hasRecordedData(recordedContainer(generations.recorded.resources, name)) ||
+    (found ? anonymousVolumesOf(found) : []).some(({ path }) => !scratch.includes(path))
   );
-  return Object.keys(workload.volumes).length + mounts.length + unnamed.length > 0;
 }
 
 /** Whether the state's container of a member stays as it is. */
@@ -67,7 +62,7 @@ export function keepsContainer(
   );
 }
 
-/** Whether workloads take turns with apps or with each other. They then follow the other members, which apps need. */
+/** Whether workloads start in an order with apps or with each other. They then follow the other members, which apps need. */
 export function hasStartOrder({
   agents,
   extension,
@@ -97,10 +92,8 @@ export function planGraph(
   const seed = members.find(({ group }) => group === "seed")!;
   const planned = [...Map.groupBy(members, ({ group }) => group)].map(
     ([name, own]): Omit<GraphGroup, "stage"> => {
-      const {
-        container: { workload },
-        whyNotReady,
-      } = own[0]!;
+      const { container, whyNotReady } = own[0]!;
+      const { workload } = container;
       return {
         // In `after`, the name of a group with an app stands for the app.
         name: workload || name === "seed" || name === "host" ? name : `${name} members`,
@@ -174,10 +167,8 @@ function upstreamOf(
   seed: PlannedMember,
 ): string[] {
   const { settings, agents, generations } = input;
-  const {
-    group,
-    container: { workload },
-  } = members[0]!;
+  const { group, container } = members[0]!;
+  const { workload } = container;
   if (group === "seed" || (group === "host" && agents.isHostFirst)) return [];
   const needsNewPort =
     group === "host" &&

@@ -45,7 +45,7 @@ export function waitExplainer(
       ({ phase, planned }) => phase === "waiting" && planned.isExpected,
     );
     const isWaiting =
-      userTasks.hasTurn && (isExplained || (hasChanges && schedule.held.length > 0));
+      userTasks.holdsMembers && (isExplained || (hasChanges && schedule.held.length > 0));
     waitingSince = isWaiting ? (waitingSince ?? now) : undefined;
     const isLong = now - (waitingSince ?? now) >= silentWait;
     if (isLong === isExplained) return undefined;

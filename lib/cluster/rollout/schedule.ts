@@ -27,7 +27,7 @@ export interface ScheduledTask extends GraphTask {
  * What keeps running members from going, apart from the schedule's own rules.
  *
  * - `preparing`: images, network and volumes are not there yet. A permit could be minutes old when it is used.
- * - `userTasks`: a user's resources run, or wait for their turn.
+ * - `userTasks`: a user's resources run, or wait to.
  */
 export type Hold = "preparing" | "userTasks";
 

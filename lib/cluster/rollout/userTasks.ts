@@ -21,21 +21,21 @@ export class UserTasks {
   }
 
   /** Whether the members have to wait. */
-  get hasTurn(): boolean {
+  get holdsMembers(): boolean {
     const since = Date.now() - patience * 1000;
     return this.isWaiting || [...this.#running].some(({ startedAt }) => startedAt > since);
   }
 
   /** @param work reports its own failure, and must not reject. */
   async run(name: string, work: () => Promise<void>): Promise<void> {
-    const turn: PromiseWithResolvers<void> = Promise.withResolvers();
     const task = { name, startedAt: 0 };
-    this.#waiting.add(() => {
-      this.#running.add(Object.assign(task, { startedAt: Date.now() }));
-      turn.resolve();
+    await new Promise<void>((start) => {
+      this.#waiting.add(() => {
+        this.#running.add(Object.assign(task, { startedAt: Date.now() }));
+        start();
+      });
+      if (!this.#isBlocked) this.startWaiting();
     });
-    if (!this.#isBlocked) this.startWaiting();
-    await turn.promise;
     await work();
     this.#running.delete(task);
   }

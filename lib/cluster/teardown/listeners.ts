@@ -1,4 +1,4 @@
-/** Who would notice how a stack's members end. A graceful leave takes three seconds. */
+/** Who would notice how a stack's members end. Leaving takes three seconds. */
 import type { Engine } from "../../docker/engine.ts";
 import { type FoundContainer, runningAgentContainers } from "../../docker/found.ts";
 import { parseJson } from "../../system/json.ts";

@@ -33,7 +33,7 @@ test("only a user's custom resource waits for the member", async () => {
   const resources = [declare("seed"), declare("component", false), declare("hello")];
   const calls = () => resources.map(({ mock }) => mock.calls.length);
   await vi.advanceTimersByTimeAsync(60_000);
-  expect([calls(), userTasks.hasTurn]).toEqual([[1, 1, 0], true]);
+  expect([calls(), userTasks.holdsMembers]).toEqual([[1, 1, 0], true]);
   userTasks.setBlocked(false);
   await vi.advanceTimersByTimeAsync(0);
   expect([calls(), userTasks.running]).toEqual([[1, 1, 1], ["hello"]]);
