@@ -17,18 +17,21 @@ import { isUnitTest } from "../runtime/runMode.ts";
 import { runScript } from "../runtime/runScript.ts";
 import type { GroupContainer, GroupContainers } from "../planning/model/groupContainers.ts";
 import { declareAppImage, type DeclaredImage } from "./appImages.ts";
-import type { AppVolume, MountedVolume, SharedVolumes } from "./appVolumes.ts";
+import type { MountedVolume, SharedVolumes } from "./appVolumes.ts";
 import { checkedImage } from "./checkedImage.ts";
-import { settledOptions } from "./containerOptions.ts";
-import type { GroupProxies } from "./groupProxies.ts";
-import { type ContainerContext, imageFactsOf, instanceArgs, releaseArgs } from "./instanceArgs.ts";
+import { type GroupProxies, networkOf } from "./groupProxies.ts";
+import {
+  type ContainerContext,
+  prepareInstance,
+  instanceArgs,
+  releaseArgs,
+  settledOptions,
+} from "./instanceArgs.ts";
 import { declarePreparation } from "./preparation.ts";
 
 export interface AppArgs {
   /** The app's settings, image, instances and volumes. */
   readonly plan: AppPlan;
-  /** The name of the app's network. */
-  readonly network: pulumi.Input<string>;
   /** The stack's Docker engines. */
   readonly engines: StackEngines;
   /** The proxies of all groups; undefined if no group has one. */
@@ -61,13 +64,14 @@ export class App extends pulumi.ComponentResource {
   readonly #volumes: docker.Volume[] = [];
 
   constructor(name: string, args: AppArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { plan, network } = args;
+    const { plan } = args;
     const { group, app, instances, releaseCommand } = plan;
     super(appType, name, { group }, opts);
 
     const engines = args.engines.filter(({ name }) =>
       instances.some(({ engine }) => engine === name),
     );
+    const network = networkOf(app, args.engines);
     const image = declareAppImage(name, plan.image, engines, this);
     const proxies = args.proxies?.byGroup.get(group);
     // Only single-engine stacks have shared volumes.
@@ -93,12 +97,7 @@ export class App extends pulumi.ComponentResource {
       const stoppedLater = args.groupContainers
         .on(engine, app.after)
         .then((upstream) => [...upstream, ...(args.proxies ? [args.proxies] : [])]);
-      const declared = this.#declareContainers(name, context, {
-        engine,
-        shared,
-        image,
-        stoppedLater,
-      });
+      const declared = this.#declareContainers(name, context, { shared, image, stoppedLater });
       for (const [planned, resource] of declared) {
         containers.set(planned, resource.id);
         resources.push({ resource, engine });
@@ -145,12 +144,12 @@ export class App extends pulumi.ComponentResource {
   #declareContainers(
     name: string,
     context: ContainerContext,
-    { engine, shared, image, stoppedLater }: OnEngine,
+    { shared, image, stoppedLater }: OnEngine,
   ): Map<PlannedContainer, docker.Container> {
+    const { engine } = context;
     const { app, instances, releaseCommand } = context.plan;
-    const options = this.#optionsOn(engine);
     const common = {
-      ...options,
+      ...this.#optionsOn(engine),
       ...encryptedOutputs({
         uploads: Object.keys(app.files).length > 0,
         envs: Boolean(app.fileVariables?.length),
@@ -159,50 +158,46 @@ export class App extends pulumi.ComponentResource {
       }),
     };
     const isHere = (container: PlannedContainer) => container.engine === engine.name;
-    const prepared = instances.filter(isHere).map((instance) => ({
-      instance,
-      facts: imageFactsOf(context, instance),
-      volumes: [
-        ...shared,
-        ...instance.volumes.map((volume) => this.#declareVolume(volume, engine)),
-      ],
-    }));
+    const prepared = instances.filter(isHere).map((instance) => {
+      const own = instance.volumes.map((volume) => this.#declareVolume(volume, engine));
+      return prepareInstance(context, instance, [...shared, ...own]);
+    });
     const commands = declarePreparation(name, context, prepared, this);
-    const declared = prepared.map(
-      ({ instance, facts, volumes }): [PlannedContainer, docker.Container] => {
-        const settled = settledOptions(context.plan, instance);
-        // The release sets `restart`. After a refresh the provider would let Docker restart a rejected container.
-        const lifecycle =
-          app.schedule === undefined
-            ? {
-                ignoreChanges: ["restart", ...settled],
-                dependsOn: stoppedLater.then((resources) => [...commands, ...resources]),
-              }
-            : {
-                retainOnDelete: true,
-                ignoreChanges: settled,
-                dependsOn: [...commands, this.#declareJobRemoval(context, instance, image)],
-              };
-        const args = instanceArgs(context, instance, facts, volumes);
-        this.#containerArgs.push(args);
-        return [
-          instance,
-          new docker.Container(instance.resource, args, { ...common, ...lifecycle }),
-        ];
-      },
-    );
-    if (releaseCommand === undefined || !isHere(releaseCommand)) return new Map(declared);
+    const declared = new Map<PlannedContainer, docker.Container>();
+    for (const preparedInstance of prepared) {
+      const { instance } = preparedInstance;
+      const settled = settledOptions(app, instance);
+      // The release sets `restart`. After a refresh the provider would let Docker restart a rejected container.
+      const lifecycle =
+        app.schedule === undefined
+          ? {
+              ignoreChanges: ["restart", ...settled],
+              dependsOn: stoppedLater.then((resources) => [...commands, ...resources]),
+            }
+          : {
+              retainOnDelete: true,
+              ignoreChanges: settled,
+              dependsOn: [...commands, this.#declareJobRemoval(context, instance, image)],
+            };
+      const args = instanceArgs(context, preparedInstance);
+      this.#containerArgs.push(args);
+      declared.set(
+        instance,
+        new docker.Container(instance.resource, args, { ...common, ...lifecycle }),
+      );
+    }
+    if (releaseCommand === undefined || !isHere(releaseCommand)) return declared;
     const args = releaseArgs(context, releaseCommand, shared);
     this.#containerArgs.push(args);
     const container = new docker.Container(releaseCommand.resource, args, {
       ...common,
-      dependsOn: [...commands],
-      ignoreChanges: settledOptions(context.plan, releaseCommand),
+      dependsOn: commands,
+      ignoreChanges: settledOptions(app, releaseCommand),
     });
-    return new Map(declared).set(releaseCommand, container);
+    return declared.set(releaseCommand, container);
   }
 
-  #declareVolume(planned: PlannedVolume, engine: StackEngine): AppVolume {
+  #declareVolume(planned: PlannedVolume, engine: StackEngine): MountedVolume {
     const resource = declareDataVolume(planned, this.#optionsOn(engine));
     this.#volumes.push(resource);
     return { path: planned.path, name: resource.name, resource };
@@ -235,7 +230,6 @@ export class App extends pulumi.ComponentResource {
 }
 
 interface OnEngine {
-  readonly engine: StackEngine;
   readonly shared: readonly MountedVolume[];
   readonly image: DeclaredImage;
   /** What a destroy stops after the instances, which may still use it while they shut down. */

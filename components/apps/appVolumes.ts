@@ -4,10 +4,8 @@ import * as pulumi from "@pulumi/pulumi";
 export interface MountedVolume {
   readonly path: string;
   readonly name: pulumi.Output<string>;
-}
-
-export interface AppVolume extends MountedVolume {
-  readonly resource: docker.Volume;
+  /** Default: another group declares the volume. */
+  readonly resource?: docker.Volume;
 }
 
 /**

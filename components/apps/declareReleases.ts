@@ -15,8 +15,8 @@ import type { AppsPlan } from "./layer.ts";
 
 interface DeclaredRelease {
   readonly release: ScriptComponent;
-  /** Resolves to whether it has succeeded. */
-  readonly hasSucceeded: Promise<boolean>;
+  /** Rejects unless it has succeeded. */
+  readonly verified: Promise<void>;
 }
 
 /**
@@ -63,13 +63,7 @@ export function declareReleases(
     const containers = declared.flatMap((app) => app.containers);
     const verified = verifyRelease(release.command, containers);
     slot.report(verified);
-    return {
-      release,
-      hasSucceeded: verified.then(
-        () => true,
-        () => false,
-      ),
-    };
+    return { release, verified };
   });
 }
 

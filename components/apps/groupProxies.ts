@@ -1,17 +1,20 @@
 /** The containers that give each group a stable address; decision 16 in docs/contributing/decisions.md says why. */
-import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { proxyCapability, type ProxyCheckInput } from "../../lib/apps/groupProxy.ts";
-import type { BuiltImagePlan } from "../../lib/apps/plan/images.ts";
-import { portArgs, settledPorts } from "../../lib/cluster/containers/ports.ts";
+import { planSupportImage } from "../../lib/apps/plan/images.ts";
+import type { PlannedProxy } from "../../lib/apps/plan/proxies.ts";
+import { portArgs } from "../../lib/cluster/containers/ports.ts";
+import { engineNamed } from "../../lib/docker/engine.ts";
 import type { NamedEngine } from "../../lib/docker/host.ts";
 import { storedEngine, storedVariables } from "../../lib/docker/storedEngines.ts";
 import { proxyRole } from "../../lib/naming/labels.ts";
-import { perEngineName } from "../../lib/naming/names.ts";
-import type { PublishedPort } from "../../lib/settings/program/publishedPorts.ts";
+import { perEngineName, proxyImage } from "../../lib/naming/names.ts";
+import type { App } from "../../lib/settings/apps/app.ts";
+import type { StackEngines } from "../cluster/engines.ts";
 import { runScript, type ScriptInput } from "../runtime/runScript.ts";
 import { declareAppImage } from "./appImages.ts";
-import { supportArgs, type SupportContainer } from "./supportContainer.ts";
+import type { AppsPlan } from "./layer.ts";
+import { declareSupportContainer } from "./supportContainer.ts";
 
 interface GroupProxy {
   /** The container's ID. */
@@ -21,89 +24,77 @@ interface GroupProxy {
 }
 
 export interface GroupProxiesArgs {
-  /** One proxy for each name of a group, on each engine that has instances of the group. */
+  readonly plan: AppsPlan;
   readonly proxies: readonly PlannedProxy[];
-  /** The image of the Go program in `docker/proxy`. */
-  readonly image: BuiltImagePlan;
-  /** The name of that image's resource. */
-  readonly imageName: string;
-  /** The name of the command that tries the image on an engine. */
-  readonly checkName: string;
+  readonly engines: StackEngines;
   /**
    * What must succeed before a proxy is replaced. A failure makes Pulumi stop wherever it is, which may be between the
    * deletion of a proxy and the creation of the next.
    */
   readonly after: Promise<pulumi.Resource[]>;
-  /** How many proxies may be replaced at once; undefined for all. */
-  readonly maxUnavailable: number | undefined;
 }
 
-interface PlannedProxy extends SupportContainer {
-  readonly group: string;
-  /** The name of the group's network. */
-  readonly network: pulumi.Input<string>;
-  /** Undefined if Docker chooses it. */
-  readonly address: string | undefined;
-  /** Undefined for the proxy that has the group's own name. */
-  readonly alias: string | undefined;
-  /** The host ports that lead to the group. */
-  readonly ports: readonly PublishedPort[];
-}
-
-/** The group proxies. A new proxy forwards to all running instances, until the release sends it the list of instances. */
+/**
+ * The group proxies, whose program is in `docker/proxy`. A new proxy forwards to all running instances, until the release
+ * sends it the list of instances.
+ */
 export class GroupProxies extends pulumi.ComponentResource {
   readonly byGroup: ReadonlyMap<string, readonly GroupProxy[]>;
 
   constructor(name: string, args: GroupProxiesArgs, opts?: pulumi.ComponentResourceOptions) {
     super("serf:cluster:GroupProxies", name, {}, opts);
 
-    const engines = [...new Set(args.proxies.map(({ engine }) => engine))];
-    const image = declareAppImage(args.imageName, args.image, engines, this);
+    const { plan, proxies } = args;
+    const { labels, nameOf, settings } = plan;
+    const engines = [...new Set(proxies.map(({ engine }) => engineNamed(args.engines, engine)))];
+    const imagePlan = planSupportImage(plan, proxyImage, "proxy");
+    const image = declareAppImage(nameOf(`${proxyImage}-image`), imagePlan, engines, this);
     const checks = engines.map((engine) => {
-      const { labels } = args.proxies[0]!;
       const input: ScriptInput<ProxyCheckInput> = { image: image.idOn(engine.name), labels };
       const run = { create: "proxyCheck", input, environment: storedVariables(engine) };
-      return runScript(perEngineName(engine, args.checkName), run, { parent: this });
+      return runScript(perEngineName(engine, nameOf("proxy-check")), run, { parent: this });
     });
-    const containers: docker.Container[] = [];
+    const containers: pulumi.Resource[] = [];
     const declare = (proxy: PlannedProxy): GroupProxy => {
-      const { engine } = proxy;
-      const previous = containers[containers.length - (args.maxUnavailable ?? Infinity)] ?? [];
+      const { id, group, app, alias, address: ipv4Address } = proxy;
+      const engine = engineNamed(args.engines, proxy.engine);
+      const network = networkOf(app, args.engines);
+      // By `proxies.GROUP`, a proxy tells the group's other proxies from its instances.
+      const aliases = [alias ?? group, `proxies.${group}`];
+      const previous = containers[containers.length - (settings.maxUnavailable ?? Infinity)] ?? [];
       const dependsOn = args.after.then((resources) => resources.concat(checks, previous));
-      const container = new docker.Container(
-        proxy.resource,
-        containerArgs(proxy, image.idOn(engine.name)),
+      const container = declareSupportContainer(
+        plan,
+        id,
         {
-          parent: this,
-          provider: engine.link.providers.docker,
-          deleteBeforeReplace: true,
-          dependsOn,
-          ignoreChanges: settledPorts(proxy.ports.map(portArgs), proxy.recordedPorts),
+          engine,
+          role: proxyRole,
+          group,
+          limits: { memory: 64, cpus: 1 },
+          image: image.idOn(engine.name),
+          command: ["serve", group, ...(alias === undefined ? [] : [alias])],
+          capabilities: { drops: ["ALL"], adds: [proxyCapability] },
+          sysctls: { "net.ipv4.ip_forward": "1" },
+          // For resetting its connections. By default the provider kills a container.
+          destroyGraceSeconds: 10,
+          ports: alias === undefined ? app.ports.map(portArgs) : [],
+          networkMode: "bridge",
+          networksAdvanced: [{ name: network, aliases, ...(ipv4Address && { ipv4Address }) }],
         },
+        { parent: this, dependsOn },
       );
       containers.push(container);
-      return { container: container.id, engine: storedEngine(engine), alias: proxy.alias };
+      return { container: container.id, engine: storedEngine(engine), alias };
     };
-    const groups = Map.groupBy(args.proxies, ({ group }) => group);
-    this.byGroup = new Map([...groups].map(([group, proxies]) => [group, proxies.map(declare)]));
+    const groups = Map.groupBy(proxies, ({ group }) => group);
+    this.byGroup = new Map([...groups].map(([group, own]) => [group, own.map(declare)]));
     this.registerOutputs();
   }
 }
 
-function containerArgs(proxy: PlannedProxy, image: pulumi.Input<string>): docker.ContainerArgs {
-  const { group, alias, network, address: ipv4Address, ports } = proxy;
-  // By `proxies.GROUP`, a proxy tells the group's other proxies from its instances.
-  const aliases = [alias ?? group, `proxies.${group}`];
-  return {
-    ...supportArgs(proxy, proxyRole, group, { memory: 64, cpus: 1 }),
-    image,
-    command: ["serve", group, ...(alias === undefined ? [] : [alias])],
-    capabilities: { drops: ["ALL"], adds: [proxyCapability] },
-    sysctls: { "net.ipv4.ip_forward": "1" },
-    // For resetting its connections. By default the provider kills a container.
-    destroyGraceSeconds: 10,
-    ...(ports.length > 0 && { ports: ports.map(portArgs) }),
-    networkMode: "bridge",
-    networksAdvanced: [{ name: network, aliases, ...(ipv4Address && { ipv4Address }) }],
-  };
+/** The name of the network of an app's instances and proxies. */
+export function networkOf(app: App, [{ network }]: StackEngines): pulumi.Input<string> {
+  return app.network === undefined
+    ? network.networkName
+    : pulumi.interpolate`${network.networkName}-${app.network}`;
 }

@@ -5,7 +5,6 @@ import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/
 import { isInFolder, stagedPath } from "../../lib/apps/volumeFiles.ts";
 import { commonArgs } from "../../lib/cluster/containers/args.ts";
 import { describeUserContainer } from "../../lib/cluster/containers/userContainer.ts";
-import type { Engine } from "../../lib/docker/engine.ts";
 import { type Mount, scratchLabels } from "../../lib/docker/mounts.ts";
 import {
   appLabel,
@@ -24,7 +23,9 @@ import {
   stopFirstLabel,
   timeoutLabel,
 } from "../../lib/naming/labels.ts";
+import type { App } from "../../lib/settings/apps/app.ts";
 import { hostFoldersOf } from "../../lib/settings/apps/mounts.ts";
+import type { StackEngine } from "../cluster/engines.ts";
 import { envArgs, uploadArgs } from "../cluster/userContainer.ts";
 import { checkedMounts, readImageFolders } from "../planning/checks/dataChecks.ts";
 import { isUnitTest } from "../runtime/runMode.ts";
@@ -32,7 +33,6 @@ import { withKeptVariables } from "../../lib/migrations/envFileSpecs.ts";
 import { isUnchangedLegacy, legacyAliases } from "../../lib/migrations/startedInstances.ts";
 import type { MountedVolume } from "./appVolumes.ts";
 import { commandArgs } from "./commandArgs.ts";
-import { containerOptionArgs } from "./containerOptions.ts";
 import { healthCheckArgs } from "./healthCheckArgs.ts";
 
 /** What the containers of an app on one engine have in common. */
@@ -42,21 +42,29 @@ export interface ContainerContext {
   readonly network: pulumi.Input<string>;
   /** The image's ID. */
   readonly image: pulumi.Output<string>;
-  readonly engine: Engine;
+  readonly engine: StackEngine;
   /** Whether a proxy has the group's DNS name. Otherwise the instances have that name. */
   readonly hasProxy: boolean;
 }
 
-/** The properties of an instance that depend on its image. */
-export interface ImageFacts {
+/** An instance with its volumes, and the properties that depend on its image. */
+export interface PreparedInstance {
+  readonly instance: PlannedInstance;
+  /** The volumes that the settings name. */
+  readonly volumes: readonly MountedVolume[];
   /** Whether a container of state format 2 keeps running, in which case its declaration must not change. */
   readonly isLegacy: pulumi.Output<boolean>;
   /** The volumes for the folders in which the image keeps data, and which the settings do not name. */
   readonly folders: pulumi.Output<readonly Mount[]>;
+  /** Both kinds of volumes. */
+  readonly mounts: pulumi.Output<Mount[]>;
 }
 
-export function imageFactsOf(context: ContainerContext, instance: PlannedInstance): ImageFacts {
-  const { plan, image } = context;
+export function prepareInstance(
+  { plan, image, engine }: ContainerContext,
+  instance: PlannedInstance,
+  volumes: readonly MountedVolume[],
+): PreparedInstance {
   const { recorded } = instance;
   const wanted = {
     labels: new Map(Object.entries(instanceLabels(plan, instance))),
@@ -73,9 +81,14 @@ export function imageFactsOf(context: ContainerContext, instance: PlannedInstanc
   const folders = pulumi
     .all([image, isLegacy])
     .apply(async ([image, isLegacy]) =>
-      isLegacy ? [] : await foldersOf(context, instance, image),
+      isLegacy || isUnitTest()
+        ? []
+        : checkedMounts(instance.data, await readImageFolders(engine, image)),
     );
-  return { isLegacy, folders };
+  // Not inside an `apply`, which a preview skips for a new image: a saved plan would lack the dependencies on the volumes.
+  const named = pulumi.output(volumes.map(({ path, name }) => ({ path, name })));
+  const mounts = pulumi.all([named, folders]).apply((all) => all.flat());
+  return { instance, volumes, isLegacy, folders, mounts };
 }
 
 /**
@@ -86,9 +99,7 @@ export function imageFactsOf(context: ContainerContext, instance: PlannedInstanc
  */
 export function instanceArgs(
   context: ContainerContext,
-  instance: PlannedInstance,
-  { isLegacy, folders }: ImageFacts,
-  volumes: readonly MountedVolume[],
+  { instance, isLegacy, mounts }: PreparedInstance,
 ): docker.ContainerArgs {
   const { plan, hasProxy } = context;
   const { group, app } = plan;
@@ -100,11 +111,6 @@ export function instanceArgs(
   const isUnchanged = hasSameSettings && !recorded!.labels.has(scheduleLabel);
   const skipsStaging = (path: string) =>
     schedule !== undefined || (isUnchanged && recorded!.files.has(path));
-  // Not inside the `apply`, which a preview skips for a new image: a saved plan would lack the dependencies on the
-  // volumes.
-  const mounts = pulumi
-    .all([pulumi.output(volumes.map(({ path, name }) => ({ path, name }))), folders])
-    .apply((all) => all.flat());
   const isStaged = mounts.apply(
     (mounts) => (file: string) =>
       mounts.some(({ path }) => isInFolder(file, path)) && !skipsStaging(file),
@@ -115,11 +121,7 @@ export function instanceArgs(
     ...commandArgs(context, instance, app.command),
     ...healthCheckArgs(context, instance),
     hostname: instance.hostname,
-    volumes: mounts.apply((mounts) =>
-      mounts.length > 0
-        ? mounts.map(({ path, name }) => ({ containerPath: path, volumeName: name }))
-        : undefined,
-    ),
+    volumes: mounts.apply((mounts) => (mounts.length > 0 ? mounts.map(volumeArgs) : undefined)),
     labels: labelList(instanceLabels(plan, instance)),
     restart: schedule === undefined ? "always" : "no",
     start: isLegacy,
@@ -145,9 +147,7 @@ export function releaseArgs(
   return {
     ...appArgs(context, container),
     ...uploadsOf(context, container, isStaged),
-    ...(shared.length > 0 && {
-      volumes: shared.map(({ path, name }) => ({ containerPath: path, volumeName: name })),
-    }),
+    ...(shared.length > 0 && { volumes: shared.map(volumeArgs) }),
     ...commandArgs(context, container, plan.app.release),
     hostname: container.hostname,
     labels: labelList(containerLabelsOf(plan, container, releaseRole)),
@@ -161,16 +161,14 @@ export function releaseArgs(
 /** @param isStaged whether the release installs the file at a path of the setting `files`. */
 function uploadsOf(
   { plan: { app, secretFiles }, image }: ContainerContext,
-  { spec, generation, recorded }: PlannedContainer,
+  container: PlannedContainer,
   isStaged: pulumi.Input<(path: string) => boolean>,
 ): Pick<docker.ContainerArgs, "uploads"> {
-  if (!hasAny(app.files)) return secretFiles.size > 0 ? { uploads: uploadArgs(secretFiles) } : {};
+  if (Object.keys(app.files).length === 0)
+    return secretFiles.size > 0 ? { uploads: uploadArgs(secretFiles) } : {};
   // A container that keeps running is not replaced just to let other users run its files.
-  const mayKeepModes =
-    recorded?.hasProviderModes === true &&
-    recorded.labels.get(specLabel) === spec &&
-    recorded.generation === generation;
-  const keepsModes = mayKeepModes && image.apply((id) => id === recorded.image);
+  const kept = keptContainer(container);
+  const keepsModes = kept?.hasProviderModes === true && image.apply((id) => id === kept.image);
   const uploads = pulumi.all([isStaged, keepsModes]).apply(([isStaged, keepsModes]) => {
     const files = readUploads(app)
       .map((file) => (file.isExecutable && !keepsModes ? withMode(file) : file))
@@ -190,6 +188,7 @@ function appArgs({ plan, image }: ContainerContext, { spec }: PlannedContainer) 
     target,
     readOnly,
   }));
+  const { capabilities = {}, ...options } = app.containerOptions;
   return {
     image,
     ...commonArgs(description, app.user),
@@ -198,16 +197,32 @@ function appArgs({ plan, image }: ContainerContext, { spec }: PlannedContainer) 
     ...(mounts.length > 0 && { mounts }),
     // If omitted, the provider reads back the network's name and replaces the container.
     networkMode: "bridge",
-    ...containerOptionArgs(app.containerOptions),
+    ...options,
+    // The provider crashes in the next preview if `capabilities` has no entry.
+    ...(Object.values(capabilities).flat().length > 0 && { capabilities }),
   };
 }
 
-async function foldersOf(
-  { engine }: ContainerContext,
-  { data }: PlannedInstance,
-  image: string,
-): Promise<readonly Mount[]> {
-  return isUnitTest() ? [] : checkedMounts(data, await readImageFolders(engine, image));
+function volumeArgs({ path, name }: MountedVolume | Mount) {
+  return { containerPath: path, volumeName: name };
+}
+
+/**
+ * The inputs of `containerOptions` that the provider must not compare. It reads them back as the engine has completed or
+ * rewritten them, and would replace the container in every `up`. A real change of the options changes the container's spec.
+ */
+export function settledOptions(app: App, container: PlannedContainer): string[] {
+  const names = Object.keys(app.containerOptions);
+  // The engine adds a security option for `privileged`, and for a namespace of the host.
+  return names.length > 0 && keptContainer(container)
+    ? [...new Set([...names, "securityOpts"])]
+    : [];
+}
+
+/** The state's container, unless its settings or its generation replace it. */
+function keptContainer({ spec, generation, recorded }: PlannedContainer) {
+  const isKept = recorded?.labels.get(specLabel) === spec && recorded.generation === generation;
+  return isKept ? recorded : undefined;
 }
 
 function ownAlias({ member }: PlannedInstance): string {
@@ -216,13 +231,9 @@ function ownAlias({ member }: PlannedInstance): string {
 
 function instanceLabels(plan: AppPlan, instance: PlannedInstance): Record<string, string> {
   const { stopFirst, checkCommand, schedule, timeZone, runTimeout } = plan.app;
+  const role = schedule === undefined ? appRole : jobRole;
   return {
-    ...containerLabelsOf(
-      plan,
-      instance,
-      schedule === undefined ? appRole : jobRole,
-      instance.member,
-    ),
+    ...containerLabelsOf(plan, instance, role, instance.member),
     ...scratchLabels(instance.data.scratch),
     ...(stopFirst && { [stopFirstLabel]: "true" }),
     ...(checkCommand.length > 0 && { [checkCommandLabel]: "true" }),
@@ -247,8 +258,4 @@ function containerLabelsOf(
     [generationLabel]: generation,
     ...(engine !== undefined && { [engineLabel]: engine }),
   };
-}
-
-function hasAny(map: object): boolean {
-  return Object.keys(map).length > 0;
 }

@@ -1,26 +1,23 @@
-import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { addressesOf } from "../../lib/apps/balancer/ports.ts";
-import { portArgs, settledPorts } from "../../lib/cluster/containers/ports.ts";
+import { portProxyLabels } from "../../lib/apps/balancer/image.ts";
+import { addressesOf, portProxyName, proxiedPorts } from "../../lib/apps/balancer/ports.ts";
+import { portArgs } from "../../lib/cluster/containers/ports.ts";
 import { portProxyRole } from "../../lib/naming/labels.ts";
+import { serviceName } from "../../lib/naming/names.ts";
 import { dataFolder } from "../../lib/serf/config.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { httpPort } from "../../lib/settings/apps/ports.ts";
-import { supportArgs, type SupportContainer } from "./supportContainer.ts";
+import type { StackEngine } from "../cluster/engines.ts";
+import type { Images } from "../cluster/images.ts";
+import type { AppsPlan } from "./layer.ts";
+import { declareSupportContainer } from "./supportContainer.ts";
 
 export interface PortProxiesArgs {
-  /** One container for each port of the host. */
-  readonly proxies: readonly (SupportContainer & { readonly port: number })[];
-  /** The host's address at which the ports are published. */
-  readonly address: string;
-  /** The common prefix of the balancers' names. */
-  readonly balancers: string;
-  /** The ID of the balancer's image, which has HAProxy. */
-  readonly image: pulumi.Input<string>;
-  /** The volume with the balancers' sockets. */
-  readonly dataVolume: string;
-  /** The name of the cluster's network. */
-  readonly network: pulumi.Input<string>;
+  /** The plan of a stack with several balancers. */
+  readonly plan: AppsPlan;
+  /** Includes the balancer's image, which has HAProxy. */
+  readonly images: Images;
+  readonly engine: StackEngine;
 }
 
 /**
@@ -28,41 +25,42 @@ export interface PortProxiesArgs {
  * depends only on its port and address, so that no other change interrupts its connections.
  */
 export class PortProxies extends pulumi.ComponentResource {
-  /** The IDs of the containers. */
+  /** The IDs of the containers, one for each port. */
   readonly containers: readonly pulumi.Output<string>[];
 
   constructor(name: string, args: PortProxiesArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { proxies, address, balancers, image, dataVolume, network } = args;
     super("serf:cluster:HeldPorts", name, {}, opts);
 
-    this.containers = proxies.map((proxy) => {
-      const ports = addressesOf(address).map((ip) =>
-        portArgs({ internal: httpPort, port: proxy.port, address: ip, protocol: "tcp" }),
-      );
-      return new docker.Container(
-        proxy.resource,
+    const { plan, images, engine } = args;
+    const { names, generations } = plan;
+    const { settings, apps, image } = plan.balancer!;
+    const balancers = serviceName(names.prefix, balancerGroup);
+    this.containers = proxiedPorts(settings, apps).map((port) => {
+      // What it uses of the image is in its labels.
+      const ignoreChanges = generations.runs(portProxyName(balancers, port)) ? ["image"] : [];
+      return declareSupportContainer(
+        plan,
+        portProxyName(balancerGroup, port),
         {
+          engine,
+          role: portProxyRole,
+          group: balancerGroup,
           // An idle proxy takes 30 MiB.
-          ...supportArgs(proxy, portProxyRole, balancerGroup, { memory: 512, cpus: 2 }),
-          image,
+          limits: { memory: 512, cpus: 2 },
+          labels: portProxyLabels(),
+          image: images.all.find(({ ref }) => ref === image.ref)!.id,
           entrypoints: ["haproxy"],
           command: ["-db", "-f", "/etc/port.cfg"],
-          envs: [`BALANCER=${balancers}`, `PORT=${proxy.port}`],
-          volumes: [{ volumeName: dataVolume, containerPath: dataFolder, readOnly: true }],
-          ports,
+          envs: [`BALANCER=${balancers}`, `PORT=${port}`],
+          // It has the balancers' sockets.
+          volumes: [{ volumeName: names.volumes.data, containerPath: dataFolder, readOnly: true }],
+          ports: addressesOf(settings.address).map((address) =>
+            portArgs({ internal: httpPort, port, address, protocol: "tcp" }),
+          ),
           networkMode: "bridge",
-          networksAdvanced: [{ name: network }],
+          networksAdvanced: [{ name: engine.network.networkName }],
         },
-        {
-          parent: this,
-          provider: proxy.engine.link.providers.docker,
-          deleteBeforeReplace: true,
-          // What it uses of the image is in its labels; see `portProxyLabels`.
-          ignoreChanges: [
-            ...(proxy.isRunning ? ["image"] : []),
-            ...settledPorts(ports, proxy.recordedPorts),
-          ],
-        },
+        { parent: this, ignoreChanges },
       ).id;
     });
     this.registerOutputs();

@@ -1,74 +1,70 @@
 /** The containers that support the apps: the scheduler, the group proxies and the port proxies. */
-import { type PortArgs, recordedPortsOf } from "../../lib/cluster/containers/ports.ts";
-import { type ContainerLimits, cpuPeriod, cpuQuota } from "../../lib/docker/limits.ts";
+import * as docker from "@pulumi/docker";
+import type * as pulumi from "@pulumi/pulumi";
 import {
-  generationLabel,
-  groupLabel,
-  labelList,
-  type Labels,
-  roleLabel,
-} from "../../lib/naming/labels.ts";
+  type PortArgs,
+  recordedPortsOf,
+  settledPorts,
+} from "../../lib/cluster/containers/ports.ts";
+import { type ContainerLimits, cpuPeriod, cpuQuota } from "../../lib/docker/limits.ts";
+import { generationLabel, groupLabel, labelList, roleLabel } from "../../lib/naming/labels.ts";
 import { logging } from "../../lib/serf/config.ts";
-import type { StackPlan } from "../planning/model/stackPlan.ts";
 import type { ImageEngine } from "../cluster/pulledImage.ts";
+import type { StackPlan } from "../planning/model/stackPlan.ts";
 
-export interface SupportContainer {
-  /** The Pulumi resource name. */
-  readonly resource: string;
-  /** The container's name. */
-  readonly name: string;
+interface SupportContainerArgs extends Omit<docker.ContainerArgs, "labels" | "ports"> {
   readonly engine: ImageEngine;
-  /** The stack's labels. */
-  readonly labels: Labels;
-  /** A new generation recreates the container. */
-  readonly generation: string;
-  readonly isRunning: boolean;
-  /** Its ports in the state. */
-  readonly recordedPorts: readonly PortArgs[];
+  readonly role: string;
+  readonly group: string;
+  readonly limits: ContainerLimits;
+  /** In addition to the stack's. Default: none. */
+  readonly labels?: Readonly<Record<string, string>>;
+  /** Default: none. */
+  readonly ports?: PortArgs[];
 }
 
-export function planSupportContainer(
-  { nameOf, names, labels, generations }: StackPlan,
+/**
+ * Declares a container without any privileges, unless the arguments add one.
+ *
+ * @param id its name without the cluster's prefix.
+ */
+export function declareSupportContainer(
+  plan: StackPlan,
   id: string,
-  engine: ImageEngine,
-): SupportContainer {
-  const name = `${names.prefix}-${id}`;
-  const generation = generations.ofContainer(name);
-  return {
-    resource: nameOf(id),
-    name,
-    engine,
-    labels,
-    generation,
-    isRunning: generations.runs(name),
-    recordedPorts: recordedPortsOf(generations, name),
-  };
-}
-
-/** The arguments shared by all support containers. They drop all privileges. */
-export function supportArgs(
-  { name, labels, generation }: SupportContainer,
-  role: string,
-  group: string,
-  limits: ContainerLimits,
-) {
-  return {
-    name,
-    labels: labelList({
-      ...labels,
-      [roleLabel]: role,
-      [groupLabel]: group,
-      [generationLabel]: generation,
-    }),
-    readOnly: true,
-    capabilities: { drops: ["ALL"] },
-    securityOpts: ["no-new-privileges=true"],
-    memory: limits.memory,
-    memorySwap: limits.memory,
-    cpuPeriod,
-    cpuQuota: cpuQuota(limits),
-    logDriver: logging.driver,
-    logOpts: { ...logging.options },
-    restart: "always",
-  };
+  { engine, role, group, limits, labels, ports = [], ...args }: SupportContainerArgs,
+  { ignoreChanges = [], ...opts }: pulumi.CustomResourceOptions,
+): docker.Container {
+  const { generations } = plan;
+  const name = `${plan.names.prefix}-${id}`;
+  return new docker.Container(
+    plan.nameOf(id),
+    {
+      name,
+      labels: labelList({
+        ...plan.labels,
+        ...labels,
+        [roleLabel]: role,
+        [groupLabel]: group,
+        [generationLabel]: generations.ofContainer(name),
+      }),
+      readOnly: true,
+      capabilities: { drops: ["ALL"] },
+      securityOpts: ["no-new-privileges=true"],
+      memory: limits.memory,
+      memorySwap: limits.memory,
+      cpuPeriod,
+      cpuQuota: cpuQuota(limits),
+      logDriver: logging.driver,
+      logOpts: { ...logging.options },
+      restart: "always",
+      ...(ports.length > 0 && { ports }),
+      ...args,
+    },
+    {
+      ...opts,
+      provider: engine.link.providers.docker,
+      deleteBeforeReplace: true,
+      ignoreChanges: [...ignoreChanges, ...settledPorts(ports, recordedPortsOf(generations, name))],
+    },
+  );
 }

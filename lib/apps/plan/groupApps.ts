@@ -1,4 +1,5 @@
 import type { PlacedMember } from "../../cluster/plan/members.ts";
+import type { Engine } from "../../docker/engine.ts";
 import { type App, hasInstances } from "../../settings/apps/app.ts";
 import type { AppGroup } from "../../settings/apps/groups.ts";
 
@@ -22,4 +23,13 @@ export function planApps(
     const instances = app?.schedule === undefined ? members : members.slice(0, 1);
     return app && hasInstances(app) && instances.length > 0 ? [{ group, app, instances }] : [];
   });
+}
+
+/** The engines that have instances of these apps. */
+export function enginesWith<T extends Engine>(
+  apps: readonly GroupApp[],
+  engines: readonly T[],
+): T[] {
+  const instances = apps.flatMap(({ instances }) => instances);
+  return engines.filter(({ name }) => instances.some(({ engine }) => engine === name));
 }

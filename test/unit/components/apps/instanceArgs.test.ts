@@ -1,6 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
 import { expect, test } from "vitest";
-import { type ContainerContext, imageFactsOf } from "../../../../components/apps/instanceArgs.ts";
+import {
+  type ContainerContext,
+  prepareInstance,
+} from "../../../../components/apps/instanceArgs.ts";
 import type { InstanceFolders } from "../../../../lib/cluster/data/imageFolders.ts";
 import type { PlannedInstance } from "../../../../lib/apps/plan/app.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
@@ -26,9 +29,16 @@ test("an instance gets no mounts if its volume has moved off the folder in which
   await declare(async () => {
     const context = { plan, engine, image: pulumi.output("db") } as unknown as ContainerContext;
     const instance = { data } as PlannedInstance;
-    const folders = imageFactsOf(context, instance).folders as unknown as Promises;
-    const { isKnown, isSecret, promise, allResources } = folders;
-    const [mounts] = await Promise.allSettled([promise(), isKnown, isSecret, allResources()]);
+    const prepared = prepareInstance(context, instance, []);
+    const outputs = [prepared.mounts, prepared.folders] as unknown as Promises[];
+    const [mounts] = await Promise.allSettled(
+      outputs.flatMap(({ promise, isKnown, isSecret, allResources }) => [
+        promise(),
+        isKnown,
+        isSecret,
+        allResources(),
+      ]),
+    );
     expect(mounts).toHaveProperty(
       "reason.message",
       expect.stringContaining("groups.db.app would start without its data in /data"),
