@@ -43,7 +43,7 @@ await command(deployCommands.preview, preview, {
     if (isReviewed) return;
     const review = build
       ? markdownReport("Images of stack", stack, "The build check could not run.", [], [message])
-      : failedReview(undefined, message, stack);
+      : failedReview(message, stack);
     await reviewWriter(markdown)(review);
   },
 });

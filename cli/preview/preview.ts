@@ -30,7 +30,7 @@ export async function runPreview(
     return parsePreview(output) ?? { error: output };
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
-    const preview = parsePreview(error.stdout);
+    const preview = parsePreview(error.stdout) ?? {};
     return { ...preview, error: reasonOf(preview, error.stderr || error.stdout || error.message) };
   }
 }

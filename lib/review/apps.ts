@@ -6,7 +6,6 @@ import {
   appLabel,
   appRole,
   groupLabel,
-  labelsIn,
   portProxyRole,
   proxyRole,
   releaseRole,
@@ -24,6 +23,8 @@ import {
   groupOf,
   inputsOf,
   isHidden,
+  labelsOf,
+  previousLabelsOf,
   partsOf,
   type Preview,
   type PreviewStep,
@@ -85,13 +86,12 @@ function instanceOf({ urn }: PreviewStep): string {
   return /^(.*)-app$/.exec(partsOf(urn).name)?.[1] ?? "";
 }
 
-function labelsOf(step: PreviewStep): ReadonlyMap<string, string> {
-  return labelsIn(inputsOf(step)["labels"]);
-}
-
 export function appReviewNotes(steps: readonly PreviewStep[]): string[] {
   const changes = steps.flatMap(instancesIn);
   const apps = changes.filter(({ role }) => role === appRole);
+  const releases = changes.filter(
+    ({ role, action }) => role === releaseRole && (action === "create" || action === "replace"),
+  );
   const sentences = [...Map.groupBy(apps, ({ group }) => group)].flatMap(
     ([group, groupChanges]) => {
       const parts = actionPhrases.flatMap(([action, singular, plural]) => {
@@ -102,12 +102,7 @@ export function appReviewNotes(steps: readonly PreviewStep[]): string[] {
       });
       if (parts.length === 0) return [];
       const version = groupChanges.map((app) => app.version).find(Boolean) ?? "";
-      const runsRelease = changes.some(
-        ({ action, role, ...other }) =>
-          role === releaseRole &&
-          other.group === group &&
-          (action === "create" || action === "replace"),
-      );
+      const runsRelease = releases.some((release) => release.group === group);
       const releaseClause = runsRelease ? ", after its command `release`" : "";
       const takesOverData = groupChanges.some((app) => app.takesOverData && app.count > 0);
       return [
@@ -208,23 +203,15 @@ function balancerNotes(changes: readonly InstanceChange[]): string[] {
 function instancesIn(step: PreviewStep): InstanceChange[] {
   if (![containerType, serviceType].includes(partsOf(step.urn).type)) return [];
   const states = [step.oldState?.inputs, step.newState && inputsOf(step)];
-  const [before, after] = states.map((inputs) => labelsIn(inputs?.["labels"]));
-  const labels = after!.size > 0 ? after! : before!;
-  const [oldVersion, newVersion] = [before, after].map((stateLabels) => stateLabels!.get(appLabel));
-  const isOtherVersion =
-    oldVersion &&
-    newVersion &&
-    oldVersion !== newVersion &&
-    ![oldVersion, newVersion].some(isHidden);
-  const version = isOtherVersion ? `, from ${oldVersion} to ${newVersion}` : "";
-  const [countBefore, countAfter] = states.map((inputs) => Number(memberCountOf(inputs))) as [
-    number,
-    number,
-  ];
+  const labels = labelsOf(step);
+  const [from, to] = [previousLabelsOf(step).get(appLabel), labels.get(appLabel)];
+  const isOtherVersion = from && to && from !== to && ![from, to].some(isHidden);
+  const version = isOtherVersion ? `, from ${from} to ${to}` : "";
+  const [countBefore = 0, countAfter = 0] = states.map((inputs) => Number(memberCountOf(inputs)));
   const action = actionOf(step);
   const role = labels.get(roleLabel);
   // A proxy's command is `serve GROUP [ALIAS]`.
-  const command = (states[1] ?? states[0])?.["command"];
+  const { command } = inputsOf(step);
   const isAlias = role === proxyRole && Array.isArray(command) && command.length > 2;
   const change = { role, group: groupOf(step, labels), version, isAlias };
   if (action !== "replace")
@@ -233,17 +220,10 @@ function instancesIn(step: PreviewStep): InstanceChange[] {
   const hasOwnVolume = mountsIn(step.oldState).some(({ name }) => !entryOf(name, change).isShared);
   const isRenewed = labels.has(stopFirstLabel) || hasOwnVolume;
   const takesOverData = isRenewed && recordedData(step.oldState?.inputs ?? {}).length > 0;
+  const kept = Math.min(countBefore, countAfter);
   return [
-    {
-      ...change,
-      takesOverData,
-      action: isRenewed ? "renew" : action,
-      count: Math.min(countBefore, countAfter),
-    },
-    {
-      ...change,
-      action: countAfter > countBefore ? "create" : "delete",
-      count: Math.abs(countAfter - countBefore),
-    },
+    { ...change, action: isRenewed ? "renew" : action, count: kept, takesOverData },
+    { ...change, action: "create", count: countAfter - kept },
+    { ...change, action: "delete", count: countBefore - kept },
   ];
 }

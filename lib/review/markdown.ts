@@ -20,7 +20,7 @@ import {
   type PreviewStep,
   warningsOf,
   changesResource,
-  reasonOf,
+  atMost,
 } from "./preview.ts";
 import { programChanges, removedDataWarnings } from "./programs.ts";
 import { serviceSummary } from "./services.ts";
@@ -52,9 +52,7 @@ export function markdownReview(preview: Preview, reviewed: ReviewedStack): strin
   ].join("\n\n");
   if (lines.length === 0) return `${head}\n`;
   for (let shown = lines.length; ; shown = Math.floor(shown / 2)) {
-    const hidden = lines.length - shown;
-    const more = hidden > 0 ? `\n  … and ${hidden} more` : "";
-    const changes = codeBlock(lines.slice(0, shown).join("\n") + more, "diff");
+    const changes = codeBlock(atMost(shown, lines).join("\n"), "diff");
     const review = `${head}\n\n<details><summary>All changes</summary>\n\n${changes}\n\n</details>\n`;
     if (shown === 0 || review.length <= maxCharacters) return review;
   }
@@ -72,14 +70,10 @@ export function textReview(preview: Preview, reviewed: ReviewedStack): string {
   ].join("\n");
 }
 
-export function failedReview(preview: Preview | undefined, output: string, stack: string): string {
-  const reason = reasonOf(preview, output);
-  return [
-    `### Stack \`${stack}\``,
-    "**The preview failed, so nothing is known of what an `up` would change.**",
-    codeBlock(reason.slice(0, maxCharacters / 2), "text"),
-    `Fix that, then run ${ownCommand("preview", `--stack ${stack}`)} to see the change.\n`,
-  ].join("\n\n");
+export function failedReview(reason: string, stack: string): string {
+  const verdict = "The preview failed, so nothing is known of what an `up` would change.";
+  const advice = `Fix that, then run ${ownCommand("preview", `--stack ${stack}`)} to see the change.`;
+  return markdownReport("Stack", stack, verdict, [advice], [reason.slice(0, maxCharacters / 2)]);
 }
 
 /** The result of a build check or of a review stack, in the form of a review. `outputs` are shown verbatim. */

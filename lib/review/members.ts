@@ -3,13 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Edit } from "../cluster/containers/edits.ts";
 import { configurationsIn } from "../cluster/configuration/configurationVariables.ts";
 import { agentDrift, describeEdits } from "../cluster/observe/observedCluster.ts";
-import {
-  generationLabel,
-  groupLabel,
-  labelsIn,
-  roleLabel,
-  workloadLabel,
-} from "../naming/labels.ts";
+import { generationLabel, groupLabel, labelsIn, roleLabel } from "../naming/labels.ts";
 import {
   commandType,
   containerType,
@@ -23,6 +17,7 @@ import {
   dockerNameOf,
   inputsOf,
   isHidden,
+  labelsOf,
   partsOf,
   type PreviewStep,
 } from "./preview.ts";
@@ -42,8 +37,6 @@ export interface MemberChange {
   /** The settings and the drift that cause the change; empty only if the member stays. */
   readonly reasons: readonly string[];
   readonly group: string;
-  /** Default: false. */
-  readonly hasWorkload?: boolean;
   /** Whether it returns because its agent runs, but does not answer. Default: false. */
   readonly isSilent?: boolean;
   /** Whether it reloads its workload, for which it needs a permit. Default: false. */
@@ -99,33 +92,24 @@ function withHostMoves(changes: readonly MemberChange[]): MemberChange[] {
 
 function memberChange(step: PreviewStep, reloaded: ReloadedGroups): FoundChange | undefined {
   if (partsOf(step.urn).type !== containerType) return undefined;
-  const labels = labelsIn(inputsOf(step)["labels"]);
+  const labels = labelsOf(step);
   const role = labels.get(roleLabel);
   if (role !== "seed" && role !== "joiner" && role !== "host") return undefined;
   const group = labels.get(groupLabel) ?? "";
   const outcome = outcomeOf(step, reloaded.has(group) ? "reloads" : "stays");
+  if (outcome === undefined) return undefined;
   const differing =
     outcome === "restarts" ? changedInputs(step) : (reloaded.get(group)?.keys ?? []);
   const inputs = lifecycleInputs(step) ?? differing;
-  const hasWorkload = labels.has(workloadLabel);
   const hasEditedTemplates = outcome === "reloads" && reloaded.get(group)!.hasEditedTemplates;
-  return (
-    outcome && {
-      name: dockerNameOf(step),
-      role,
-      group,
-      outcome,
-      inputs,
-      hasWorkload,
-      hasEditedTemplates,
-    }
-  );
+  const name = dockerNameOf(step);
+  return { name, role, group, outcome, inputs, hasEditedTemplates };
 }
 
 /** Also the labels that differ, and the inputs that are removed, of which the provider does not report all. */
 function changedInputs(step: PreviewStep): string[] {
   const [before, after] = [step.oldState?.inputs ?? {}, inputsOf(step)];
-  const labelsOf = ({ labels }: typeof before) => Object.fromEntries(labelsIn(labels));
+  const labelMap = ({ labels }: Outputs) => Object.fromEntries(labelsIn(labels));
   return [
     ...changedProperties(step).map((input) => {
       // They depend on a workload's image.
@@ -135,7 +119,7 @@ function changedInputs(step: PreviewStep): string[] {
       return isAlias ? "aliases" : input;
     }),
     ...Object.keys(before).filter((input) => !(input in after)),
-    ...differingKeys(labelsOf(before), labelsOf(after)),
+    ...differingKeys(labelMap(before), labelMap(after)),
   ];
 }
 
@@ -199,15 +183,7 @@ function hostProcessChange(step: PreviewStep, isProcessChanged: boolean): FoundC
   const changedOutcome = fixed.length > 0 ? "restarts" : "reloads";
   const outcome = outcomeOf(step, isChanged ? changedOutcome : "stays");
   const inputs = lifecycleInputs(step) ?? (fixed.length > 0 ? fixed : differing);
-  return (
-    outcome && {
-      name: dockerNameOf(step),
-      role: "host",
-      group: "host",
-      outcome,
-      inputs,
-    }
-  );
+  return outcome && { name: dockerNameOf(step), role: "host", group: "host", outcome, inputs };
 }
 
 /** The groups of container agents whose configuration is rewritten with different content, with the keys that differ. */

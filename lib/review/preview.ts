@@ -1,6 +1,6 @@
 /** The inputs of a review: Pulumi's preview output, the pull request and the policy violations. */
 import { readFileSync } from "node:fs";
-import { groupLabel } from "../naming/labels.ts";
+import { groupLabel, labelsIn } from "../naming/labels.ts";
 import { compareNames, summarizeNames } from "../serf/members.ts";
 import { type RecordedResource, unknownString, type Outputs } from "../naming/resourceTypes.ts";
 import { parseJson } from "../system/json.ts";
@@ -55,18 +55,31 @@ export function dockerNameOf(step: PreviewStep): string {
   return typeof name === "string" && !isHidden(name) ? name : partsOf(step.urn).name;
 }
 
-/** Warnings beyond this number are counted instead of shown. */
-const maxWarnings = 10;
+/** The labels in {@link inputsOf}. */
+export function labelsOf(step: PreviewStep): ReadonlyMap<string, string> {
+  return labelsIn(inputsOf(step)["labels"]);
+}
+
+export function previousLabelsOf({ oldState }: PreviewStep): ReadonlyMap<string, string> {
+  return labelsIn(oldState?.inputs?.["labels"]);
+}
 
 /** The warnings of the program and of Pulumi, each on one line and once, since every instance of an app may give the same. */
-export function warningsOf({ diagnostics = [] }: Preview): string[] {
-  const texts = diagnostics
-    .filter(({ severity }) => severity === "warning")
-    .map(({ message = "" }) => onOneLine(withoutLabel(message).replaceAll(/\s*\n\s*/g, " ")));
-  const warnings = [...new Set(texts)];
-  const hidden = warnings.length - maxWarnings;
-  if (hidden <= 0) return warnings;
-  return [...warnings.slice(0, maxWarnings), `… and ${hidden} more, which a plain preview prints`];
+export function warningsOf(preview: Preview): string[] {
+  const texts = messagesOf(preview, "warning").map((text) => text.replaceAll(/\s*\n\s*/g, " "));
+  return atMost(10, [...new Set(texts.map(onOneLine))]);
+}
+
+function messagesOf({ diagnostics = [] }: Preview, wanted: "error" | "warning"): string[] {
+  return diagnostics
+    .filter(({ severity }) => severity === wanted)
+    .map(({ message = "" }) => withoutLabel(message));
+}
+
+/** Counts the lines beyond a limit, instead of showing them. */
+export function atMost(limit: number, lines: readonly string[]): string[] {
+  const hidden = lines.length - limit;
+  return hidden > 0 ? [...lines.slice(0, limit), `… and ${hidden} more`] : [...lines];
 }
 
 const actions = ["create", "update", "replace", "delete", "same"] as const;
@@ -120,11 +133,8 @@ export function isUsersResource(step: PreviewStep): boolean {
 }
 
 /** The errors of a failed preview, or else its other output, without the `error:` prefix. */
-export function reasonOf(preview: Preview | undefined, output: string): string {
-  const messages = (preview?.diagnostics ?? [])
-    .filter(({ severity }) => severity === "error")
-    .map(({ message = "" }) => withoutLabel(message));
-  return messages.join("\n") || withoutLabel(output);
+export function reasonOf(preview: Preview, output: string): string {
+  return messagesOf(preview, "error").join("\n") || withoutLabel(output);
 }
 
 function withoutLabel(message: string): string {
@@ -196,25 +206,20 @@ export function refusal({ violations = [] }: Preview): string {
 
 /** Whether a preview failed only because of policy violations, so that it can still be reviewed. */
 export function failedOnlyByPolicy(preview: Preview): boolean {
-  const errors = preview.diagnostics?.filter(({ severity }) => severity === "error");
   // For a policy violation, the preview itself has no other error message.
-  const hasOtherError = errors?.some(({ message }) => message?.trim() !== "error: preview failed");
+  const hasOtherError = messagesOf(preview, "error").some((text) => text !== "preview failed");
   return preview.steps !== undefined && refusal(preview) !== "" && !hasOtherError;
 }
-
-/** Sentences beyond this number are counted instead of shown. */
-const maxSentences = 20;
 
 /** A sentence for each policy and what it reports, with the resources. */
 export function policySentences(violations: readonly PolicyViolation[]): string[] {
   const groups = Map.groupBy(violations, ({ policy, message }) => `${policy} ${message}`);
-  const hidden = groups.size - maxSentences;
-  const sentences = [...groups.values()].slice(0, maxSentences).map((group) => {
+  const sentences = [...groups.values()].map((group) => {
     const { policy, message } = group[0]!;
     const names = group.flatMap(({ resource }) => resource ?? []);
     return `${policy}${names.length === 0 ? "" : ` (${summarizeNames(names, 3)})`}: ${message}`;
   });
-  return hidden > 0 ? [...sentences, `… and ${hidden} more`] : sentences;
+  return atMost(20, sentences);
 }
 
 /** The group of a container or a service, or else the name of its resource. */

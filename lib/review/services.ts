@@ -1,5 +1,5 @@
 /** What a preview does to the services of a stack whose members are run by Swarm. */
-import { appRole, roleLabel, labelsIn } from "../naming/labels.ts";
+import { appRole, roleLabel } from "../naming/labels.ts";
 import { compareNames } from "../serf/members.ts";
 import { serviceType } from "../naming/resourceTypes.ts";
 import {
@@ -7,6 +7,7 @@ import {
   changedPaths,
   dockerNameOf,
   inputsOf,
+  labelsOf,
   partsOf,
   type PreviewStep,
 } from "./preview.ts";
@@ -53,7 +54,7 @@ function serviceChange(
   if (partsOf(step.urn).type !== serviceType || action === undefined) return undefined;
   const after = step.newState && inputsOf(step);
   const before = action === "same" ? after : step.oldState?.inputs;
-  if (labelsIn(inputsOf(step)["labels"]).get(roleLabel) === appRole) return undefined;
+  if (labelsOf(step).get(roleLabel) === appRole) return undefined;
   const paths = action === "same" ? [] : changedPaths(step);
   // Swarm compares these properties with running tasks; the others affect only later tasks.
   const causes = paths.filter((path) => /^(taskSpec|endpointSpec)\b/.test(path));
@@ -144,9 +145,6 @@ function describeChange(change: ServiceChange): string {
   }[change.outcome];
 }
 
-/** If more services than this change, they are counted instead of named. */
-const maxNamedServices = 3;
-
 function serviceVerdict(changes: readonly ServiceChange[]): string {
   const withOutcome = (outcome: ServiceChange["outcome"]) =>
     changes.filter((change) => change.outcome === outcome);
@@ -155,11 +153,11 @@ function serviceVerdict(changes: readonly ServiceChange[]): string {
   ];
   const changed = withOutcome("updated").filter((change) => !isScaled(change));
   const parts = [
-    ...lifecycleClauses(withOutcome("created"), "created"),
-    ...lifecycleClauses(withOutcome("deleted"), "deleted"),
+    ...lifecycleClause(withOutcome("created"), "created"),
+    ...lifecycleClause(withOutcome("deleted"), "deleted"),
     ...passiveClause(withOutcome("recreated"), "taken down and created again"),
     ...restarted.map((batch) => `the tasks of ${subject(batch)} are replaced, ${paceOf(batch)}`),
-    ...scalingClauses(changes.filter(isScaled)),
+    ...scalingClause(changes.filter(isScaled)),
     ...passiveClause(changed, "updated"),
   ];
   if (parts.length === 0) return "No service is touched.";
@@ -194,23 +192,17 @@ function serviceWarnings(changes: readonly ServiceChange[]): string[] {
   return [
     ...(deleted.length === changes.length
       ? ["All services are deleted: the cluster is removed."]
-      : lifecycleClauses(deleted, "deleted").map(toSentence)),
+      : lifecycleClause(deleted, "deleted").map(toSentence)),
     ...(several.length > 0 ? [`All members${ofServices} are down at the same time.${advice}`] : []),
   ];
 }
 
-function lifecycleClauses(
-  changes: readonly ServiceChange[],
-  verb: "created" | "deleted",
-): string[] {
-  const groups = changes.length > maxNamedServices ? [changes] : changes.map((change) => [change]);
-  return groups.flatMap((batch) => {
-    const counts = batch.map(({ before, after }) => (verb === "created" ? after : before));
-    const total = totalOf(counts);
-    const members = total === 0 ? [] : [`${total} ${total === 1 ? "member" : "members"}`];
-    if (counts.includes(onEachNode)) members.push(onEachNode);
-    return passiveClause(batch, `${verb} with ${members.join(" and ")}`);
-  });
+function lifecycleClause(changes: readonly ServiceChange[], verb: "created" | "deleted"): string[] {
+  const counts = changes.map(({ before, after }) => (verb === "created" ? after : before));
+  const total = totalOf(counts);
+  const members = total === 0 ? [] : [`${total} ${total === 1 ? "member" : "members"}`];
+  if (counts.includes(onEachNode)) members.push(onEachNode);
+  return passiveClause(changes, `${verb} with ${members.join(" and ")}`);
 }
 
 function totalOf(counts: readonly MemberCount[]): number {
@@ -226,15 +218,11 @@ function subject(changes: readonly ServiceChange[]): string {
   return changes.length === 1 ? `service ${changes[0]!.name}` : `${changes.length} services`;
 }
 
-function scalingClauses(changes: readonly ServiceChange[]): string[] {
-  if (changes.length > maxNamedServices) {
-    const before = totalOf(changes.map((change) => change.before));
-    const after = totalOf(changes.map((change) => change.after));
-    return [`${subject(changes)} are scaled from ${before} to ${after} members in all`];
-  }
-  return changes.map(
-    (change) => `${subject([change])} is scaled from ${change.before} to ${change.after}`,
-  );
+function scalingClause(changes: readonly ServiceChange[]): string[] {
+  const before = totalOf(changes.map((change) => change.before));
+  const after = totalOf(changes.map((change) => change.after));
+  const unit = changes.length > 1 ? " members in all" : "";
+  return passiveClause(changes, `scaled from ${before} to ${after}${unit}`);
 }
 
 function toSentence(clause: string): string {

@@ -1,10 +1,10 @@
 /** What a preview does to the workloads in members, and whether it is an upgrade to a new member image. */
 import { permitsOf } from "../cluster/rollout/graph.ts";
-import { groupLabel, labelsIn, workloadLabel } from "../naming/labels.ts";
+import { groupLabel, workloadLabel } from "../naming/labels.ts";
 import { containerType, imageType, serfImageType } from "../naming/resourceTypes.ts";
 import { isEarlierImage, upgradeNote } from "../serf/image.ts";
 import { getsWorkloadVolumes, mountsIn, unusedDataNote } from "./data.ts";
-import { actionOf, inputsOf, partsOf, type PreviewStep } from "./preview.ts";
+import { actionOf, labelsOf, partsOf, previousLabelsOf, type PreviewStep } from "./preview.ts";
 
 export function upgradeNotes(steps: readonly PreviewStep[]): string[] {
   const hadEarlierImage = steps.some(
@@ -23,15 +23,12 @@ export function upgradeNotes(steps: readonly PreviewStep[]): string[] {
  * @param maxUnavailable how many members a change may take down at once; undefined: all.
  */
 export function workloadSummary(steps: readonly PreviewStep[], maxUnavailable: number | undefined) {
-  const labelsOf = ({ oldState }: PreviewStep) => labelsIn(oldState?.inputs?.["labels"]);
-  const running = steps.filter(
-    (step) =>
-      partsOf(step.urn).type === containerType &&
-      actionOf(step) &&
-      labelsOf(step).has(workloadLabel),
-  );
+  const running = steps
+    .filter((step) => partsOf(step.urn).type === containerType && actionOf(step))
+    .filter((step) => previousLabelsOf(step).has(workloadLabel));
+  const byGroup = Map.groupBy(running, (step) => previousLabelsOf(step).get(groupLabel)!);
   const [warnings, notes] = [[] as string[], [] as string[]];
-  for (const [group, members] of Map.groupBy(running, (step) => labelsOf(step).get(groupLabel)!)) {
+  for (const [group, members] of byGroup) {
     const replaced = members.filter((step) => actionOf(step) === "replace");
     const removed = members.filter((step) => actionOf(step) === "delete");
     const hasVolumes = members.some(
@@ -50,9 +47,7 @@ export function workloadSummary(steps: readonly PreviewStep[], maxUnavailable: n
       ({ oldState }) => (oldState?.inputs?.["ports"] ?? []) as { external: number }[],
     );
     const closed = [...new Set(ports.map(({ external }) => external))].join(", ");
-    const staysWorkload = replaced.some((step) =>
-      labelsIn(inputsOf(step)["labels"]).has(workloadLabel),
-    );
+    const staysWorkload = replaced.some((step) => labelsOf(step).has(workloadLabel));
     const restarts = `The workload of ${group} ${staysWorkload ? "restarts" : "stops"} in ${replaced.length} of ${members.length} members, and ${loss}.`;
     if (isAllDown && staysWorkload)
       warnings.push(

@@ -231,7 +231,7 @@ describe("whatever others write", () => {
     const row = { declared: "running", found: "removed", side: "engine" };
     const issue = await shapeOf(driftBody("dev", [{ ...row, what: "a" }]));
     const commented = (reason: string) => {
-      const review = parseReview(failedReview(undefined, reason, "dev"), "review.md");
+      const review = parseReview(failedReview(reason, "dev"), "review.md");
       const rest = { writtenFor: undefined, commit: undefined, runUrl: undefined };
       return commentOf({ reviews: [review], ...rest });
     };

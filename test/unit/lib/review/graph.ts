@@ -1,7 +1,8 @@
 import { type Graph, inStages } from "../../../../lib/cluster/rollout/graph.ts";
 import { leavingSteps } from "../../../../lib/cluster/rollout/leaveOrder.ts";
+import { workloadLabel } from "../../../../lib/naming/labels.ts";
 import { type MemberChange, memberChanges } from "../../../../lib/review/members.ts";
-import type { Preview } from "../../../../lib/review/preview.ts";
+import { dockerNameOf, labelsOf, type Preview } from "../../../../lib/review/preview.ts";
 
 /** Adds the fact that the program records, to a preview that no program has made. */
 export function withGraph(
@@ -9,11 +10,10 @@ export function withGraph(
   maxUnavailable?: number,
   serialGroups?: readonly string[],
 ): Preview {
-  const graph = graphOf(
-    memberChanges(preview.steps ?? [], new Map(), []),
-    maxUnavailable,
-    serialGroups,
-  );
+  const { steps = [] } = preview;
+  const workloads = steps.filter((step) => labelsOf(step).has(workloadLabel)).map(dockerNameOf);
+  const changes = memberChanges(steps, new Map(), []);
+  const graph = graphOf(changes, maxUnavailable, serialGroups, workloads);
   return { ...preview, facts: [...(preview.facts ?? []), { kind: "rollout", graph }] };
 }
 
@@ -22,6 +22,7 @@ export function graphOf(
   changes: readonly MemberChange[],
   maxUnavailable: number | undefined,
   serialGroups: readonly string[] = ["balancer"],
+  workloads: readonly string[] = [],
 ): Graph {
   const declared = changes.filter(({ outcome }) => outcome !== "leaves");
   const seeds = declared.filter(({ role }) => role === "seed").map(({ group }) => group);
@@ -31,7 +32,7 @@ export function graphOf(
       name,
       isExpected: !["stays", "reloads"].includes(outcome),
     })),
-    hasWorkload: members.some(({ hasWorkload }) => hasWorkload),
+    hasWorkload: members.some((member) => workloads.includes(member.name)),
     isSerial: serialGroups.includes(name),
     after: name === "seed" || maxUnavailable !== undefined ? [] : seeds,
     timeout: 60,

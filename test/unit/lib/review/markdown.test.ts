@@ -81,13 +81,13 @@ describe("a preview that failed", () => {
     expect(reasonOf(preview, "")).toContain(
       'joiners must be a whole number from 0 to 1000, but is "many"',
     );
-    const review = failedReview(preview, "", "cap");
+    const review = failedReview(reasonOf(preview, ""), "cap");
     expect(review).toContain("**The preview failed");
     expect(review).toContain('joiners must be a whole number from 0 to 1000, but is "many"');
   });
 
   test("without a JSON diagnostic shows Pulumi's output, which cannot close the code block", () => {
-    const review = failedReview(undefined, "error: no stack\n```\n# loud", "cap");
+    const review = failedReview(reasonOf({}, "error: no stack\n```\n# loud"), "cap");
     expect(review).toContain("````text\nno stack\n");
     expect(review.match(/^````(text)?$/gm)).toEqual(["````text", "````"]);
   });

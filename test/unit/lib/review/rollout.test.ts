@@ -54,14 +54,14 @@ test("a few at a time: new members, joiners, the seed, the host agent, and leavi
 });
 
 test("workloads follow the other members, group by group", () => {
-  const workloads = ["db-1", "db-2", "web-1", "web-2"].map((name): MemberChange => ({
+  const names = ["db-1", "db-2", "web-1", "web-2"];
+  const workloads = names.map((name): MemberChange => ({
     ...change("joiner", "restarts"),
     name,
-    hasWorkload: true,
     group: name.split("-")[0]!,
   }));
   const all = [change("seed", "restarts"), ...workloads];
-  const steps = rolloutSteps(all, graphOf(all, 2, ["db"]));
+  const steps = rolloutSteps(all, graphOf(all, 2, ["db"], names));
   expect(steps.map((members) => members.map(({ name }) => name).join())).toEqual([
     "seed",
     "db-1",

@@ -101,7 +101,7 @@ test("services that are created, scaled or reconfigured restart no members", () 
   const global = { before: undefined, after: undefined };
   expect(verdictOf(service("web", same))).toBe("No service is touched.");
   expect(verdictOf(service("web", create), service("host", create, global))).toBe(
-    "Service host is created with one on each node; service web is created with 3 members.",
+    "2 services are created with 3 members and one on each node.",
   );
   const scaled = service("web", update("mode.replicated.replicas"), { before: 2, after: 6 });
   expect(verdictOf(scaled, service("db", same))).toBe(
@@ -120,7 +120,7 @@ test("the destruction of a cluster is reported once", () => {
   ]);
 });
 
-test("more than a few services are counted, and their list is truncated", () => {
+test("several services are counted, and their list is truncated", () => {
   const named = (step: Step, size?: Size) =>
     Array.from({ length: 120 }, (_, index) => service(`web-${index}`, step, size));
   expect(summary(service("db", same), ...named({ op: "delete" })).warnings).toEqual([

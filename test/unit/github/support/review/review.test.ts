@@ -25,7 +25,7 @@ test("warnings are found", () => {
 });
 
 test("a preview that failed is a review, too", () => {
-  const text = failedReview(undefined, "error: @octocat <b> ```\n#1", "dev");
+  const text = failedReview("@octocat <b> ```\n#1", "dev");
   const { verdict, lead, changes } = parseReview(text, "dev.md");
   expect(verdict).toBe("The preview failed, so nothing is known of what an `up` would change.");
   expect(lead).toBe(
