@@ -144,18 +144,25 @@ export function isRequired({ meaning }: Argument): boolean {
   return meaning === "";
 }
 
-/** @param typeListsValues whether the type already lists the allowed values. Default: true. */
-export function sentences(setting: Argument, typeListsValues = true): string {
+/** @param isTypeScript whether the reader sees the argument's type, which may say what is allowed. Default: true. */
+export function sentences(setting: Argument, isTypeScript = true): string {
   const { description, allowed, argument, meaning, default: fallback } = setting;
   const isInType =
-    allowed === undefined ||
-    argument === "boolean" ||
-    (typeListsValues && argument?.startsWith('"'));
+    allowed === undefined || argument === "boolean" || (isTypeScript && typeSaysAll(setting));
   const summary = isInType ? `${description}.` : `${description}: ${allowed}.`;
   const hasNoDefault = meaning === "" || (meaning ?? fallback) === undefined;
   if (hasNoDefault) return summary;
   const isEmpty = fallback === "{}" || fallback === "[]";
   return `${summary} Default: ${meaning ?? (isEmpty ? "none" : fallback!)}.`;
+}
+
+/** `allowed` describes YAML, which also takes a string where the type has only a list. */
+function typeSaysAll({ argument = "", allowed = "" }: Argument): boolean {
+  const isPlainCollection =
+    /^a (list of strings, .*|list of names|map from names to (strings|names))$/;
+  return (
+    argument.startsWith('"') || /Serf\w+Args/.test(argument) || isPlainCollection.test(allowed)
+  );
 }
 
 function comment(text: string): string[] {

@@ -8,10 +8,7 @@ export interface SerfClusterArgs {
    * are groups.
    */
   readonly joiners?: number;
-  /**
-   * Named groups of joiners: a map from names to count, tags, handlers, agent, workload, app, on, serfVersion,
-   * builderImage and runtimeImage. Default: none.
-   */
+  /** Named groups of joiners. Default: none. */
   readonly groups?: Readonly<Record<string, SerfGroupArgs>>;
   /**
    * Whether members join through the seed's address (ip), the seed's name (dns) or the host agent (gateway). Default:
@@ -76,14 +73,11 @@ export interface SerfClusterArgs {
    */
   readonly dockerCertPath?: string;
   /**
-   * The Docker engines that run the members as containers (all in one Swarm; the first must be a manager): a list of
-   * maps with name, host, certPath and labels. Default: none.
+   * The Docker engines that run the members as containers (all in one Swarm; the first must be a manager). Default:
+   * none.
    */
   readonly engines?: readonly SerfEngineArgs[];
-  /**
-   * The resource limits of each agent's container: a map with memory, a whole number from 32 to 65536 MiB, and cpus,
-   * a number from 0.1 to 64. Default: 128 MiB, 1 CPU.
-   */
+  /** The resource limits of each agent's container. Default: 128 MiB, 1 CPU. */
   readonly limits?: SerfLimitsArgs;
   /** Serf's timing profile, which sets how often agents probe and how long they wait for each other. Default: lan. */
   readonly profile?: "lan" | "wan" | "local";
@@ -106,32 +100,23 @@ export interface SerfClusterArgs {
    * total. Default: none.
    */
   readonly tags?: pulumi.Input<Readonly<Record<string, pulumi.Input<string>>>>;
-  /**
-   * Event handlers, in addition to the built-in load handler: a map from scripts to the events that they handle.
-   * Default: none.
-   */
+  /** Event handlers, in addition to the built-in load handler. Default: none. */
   readonly handlers?: Readonly<Record<string, string | boolean | SerfHandlerArgs>>;
   /**
    * The directory that contains your own handler scripts: a relative path inside the project, for example ./handlers.
    * Default: none; only the scripts in docker/handlers are available.
    */
   readonly handlerFolder?: string;
-  /**
-   * Events that `up` sends, in order, until every member's handlers have succeeded with them: a list of maps with
-   * name, payload and coalesce. Default: none.
-   */
+  /** Events that `up` sends, in order, until every member's handlers have succeeded with them. Default: none. */
   readonly events?: readonly SerfEventArgs[];
   /**
    * The names of agents that you run yourself, which may join the cluster but which deployments do not wait for: a
    * list of member names, in which * stands for any characters, for example monitor-*. Default: none.
    */
   readonly guests?: readonly string[];
-  /** Prometheus metrics of the cluster, which the seed serves: a map with port and address. Default: none. */
+  /** Prometheus metrics of the cluster, which the seed serves. Default: none. */
   readonly metrics?: SerfMetricsArgs;
-  /**
-   * The HAProxy load balancer, which routes requests to the groups' apps: a map with port, address, tls and the other
-   * balancer settings. Default: none.
-   */
+  /** The HAProxy load balancer, which routes requests to the groups' apps. Default: none. */
   readonly balancer?: SerfBalancerArgs;
   /** The gossip encryption key (a secret): base64 of 16, 24 or 32 bytes. Default: generated with the stack. */
   readonly gossipKey?: pulumi.Input<string>;
@@ -187,10 +172,7 @@ export interface SerfGroupArgs {
    * 512 bytes in total. Default: none.
    */
   readonly tags?: pulumi.Input<Readonly<Record<string, pulumi.Input<string>>>>;
-  /**
-   * Event handlers of the group's members, which add to the cluster-wide handlers or override them: a map from
-   * scripts to the events that they handle. Default: none.
-   */
+  /** Event handlers of the group's members, which add to the cluster-wide handlers or override them. Default: none. */
   readonly handlers?: Readonly<Record<string, string | boolean | SerfHandlerArgs>>;
   /**
    * Keys of Serf's own configuration, which override the cluster-wide ones: a map with any of log_level,
@@ -246,23 +228,13 @@ export interface SerfWorkloadArgs {
    * nginx:1.30. Default: none; then build must be set.
    */
   readonly image?: pulumi.Input<string>;
-  /**
-   * The directory to build the image from, which contains a Dockerfile: the path of a folder, for example ./web,
-   * ../web, /srv/web or ~/web, or a map with context, dockerfile, target, args, pull, secrets, ssh. Default: none;
-   * then image must be set.
-   */
+  /** The directory to build the image from, which contains a Dockerfile. Default: none; then image must be set. */
   readonly build?: string | SerfBuildArgs;
-  /**
-   * The arguments to the entrypoint, which override the image's default command: a list of strings, or one string
-   * with balanced quotes. Default: none.
-   */
+  /** The arguments to the entrypoint, which override the image's default command. Default: none. */
   readonly command?: readonly pulumi.Input<string>[];
-  /** Environment variables, in plain text: a map from names to strings. Default: none. */
+  /** Environment variables, in plain text. Default: none. */
   readonly environment?: pulumi.Input<Readonly<Record<string, pulumi.Input<string>>>>;
-  /**
-   * Environment variables that take their values from entries of the top-level secrets setting: a map from names to
-   * names. Default: none.
-   */
+  /** Environment variables that take their values from entries of the top-level secrets setting. Default: none. */
   readonly secretEnvironment?: Readonly<Record<string, string>>;
   /**
    * The user and group that the workload, the agent and the handlers run as: a name or an ID, also with a group, for
@@ -279,32 +251,23 @@ export interface SerfWorkloadArgs {
    * [ADDRESS:]HOST_PORT:APP_PORT[/udp], for example 2222:22, auto:22 or 0.0.0.0:53:53/udp. Default: none.
    */
   readonly ports?: readonly string[];
-  /**
-   * The memory and CPU limits of each member, for the workload and the agent together: a map with memory, a whole
-   * number from 32 to 65536 MiB, and cpus, a number from 0.1 to 64. Default: no limits.
-   */
+  /** The memory and CPU limits of each member, for the workload and the agent together. Default: no limits. */
   readonly limits?: SerfLimitsArgs;
-  /**
-   * The program to run instead of the image's entrypoint and default command: a list of strings, or one string with
-   * balanced quotes. Default: none.
-   */
+  /** The program to run instead of the image's entrypoint and default command. Default: none. */
   readonly entrypoint?: readonly string[];
   /**
    * A local file with lines of NAME=value to add to environment, encrypted in the state. Of several files the last
    * one wins: the path of a file, for example .env.production, or a list of them. Default: none.
    */
   readonly envFile?: string | readonly string[];
-  /** Entries of the top-level secrets setting to provide as files in /run/secrets: a list of names. Default: none. */
+  /** Entries of the top-level secrets setting to provide as files in /run/secrets. Default: none. */
   readonly secrets?: readonly string[];
   /**
    * Local files or folders to copy into the container, at most 96.5 MB in total: a map from absolute paths to paths
    * such as ./site.conf. Default: none.
    */
   readonly files?: Readonly<Record<string, string>>;
-  /**
-   * Files that each member renders from the member list, and keeps up to date: a map from absolute paths in the
-   * container to maps with source, check, reload and once. Default: none.
-   */
+  /** Files that each member renders from the member list, and keeps up to date. Default: none. */
   readonly templates?: Readonly<Record<string, SerfTemplateArgs>>;
   /**
    * Each member's own volumes, which persist when its container is removed: a map from names to absolute paths in the
@@ -328,7 +291,7 @@ export interface SerfWorkloadArgs {
   readonly check?: string;
   /**
    * A command that runs in the container, and exits with 0 when the workload is ready. The value image stands for the
-   * image's HEALTHCHECK: a list of strings, one string for the image's /bin/sh, or image or none. Default: none.
+   * image's HEALTHCHECK. Default: none.
    */
   readonly checkCommand?: readonly string[];
   /**
@@ -345,10 +308,10 @@ export interface SerfWorkloadArgs {
   readonly stopTimeout?: number;
   /**
    * A command that runs in a member before a lower count or the removal of its group removes it, for example to hand
-   * over its data: a list of strings, one string for the image's /bin/sh, or none. Default: none.
+   * over its data. Default: none.
    */
   readonly leaveCommand?: readonly string[];
-  /** The groups whose apps or workloads must be ready before this workload starts: a list of names. Default: none. */
+  /** The groups whose apps or workloads must be ready before this workload starts. Default: none. */
   readonly after?: readonly string[];
 }
 
@@ -359,14 +322,13 @@ export interface SerfTemplateArgs {
    */
   readonly source: string;
   /**
-   * A command that gets the path of a new file as its last argument, and exits with 0 if the file may be used: a list
-   * of strings, or one string with balanced quotes. Default: none.
+   * A command that gets the path of a new file as its last argument, and exits with 0 if the file may be used.
+   * Default: none.
    */
   readonly check?: string | readonly string[];
   /**
    * What makes the workload read a changed file, either a command or one of the signals SIGHUP, SIGQUIT, SIGUSR1,
-   * SIGUSR2, SIGWINCH. With restart, an edit of the template replaces the members: a list of strings, or one string
-   * with balanced quotes. Default: none.
+   * SIGUSR2, SIGWINCH. With restart, an edit of the template replaces the members. Default: none.
    */
   readonly reload?: string | readonly string[];
   /** Whether the file is left alone once it is written, for a program that keeps its state there. Default: false. */
@@ -380,9 +342,8 @@ export interface SerfAppArgs {
    */
   readonly image?: pulumi.Input<string>;
   /**
-   * The directory to build the image from, which contains a Dockerfile: the path of a folder, for example ./web,
-   * ../web, /srv/web or ~/web, or a map with context, dockerfile, target, args, pull, secrets, ssh. Default: none;
-   * then image or container must be set.
+   * The directory to build the image from, which contains a Dockerfile. Default: none; then image or container must
+   * be set.
    */
   readonly build?: string | SerfBuildArgs;
   /**
@@ -401,8 +362,8 @@ export interface SerfAppArgs {
    */
   readonly check?: string;
   /**
-   * A command that runs in the container, and exits with 0 when the app is healthy: a list of strings, one string for
-   * the image's /bin/sh, or none. Default: the image's HEALTHCHECK, unless check is set.
+   * A command that runs in the container, and exits with 0 when the app is healthy. Default: the image's HEALTHCHECK,
+   * unless check is set.
    */
   readonly checkCommand?: readonly string[];
   /**
@@ -438,38 +399,29 @@ export interface SerfAppArgs {
    * to 63 letters, digits, dots, dashes and underscores. Default: none.
    */
   readonly aliases?: readonly string[];
-  /** The groups whose apps or workloads must be ready before this app starts: a list of names. Default: none. */
+  /** The groups whose apps or workloads must be ready before this app starts. Default: none. */
   readonly after?: readonly string[];
-  /**
-   * The program to run instead of the image's entrypoint and default command: a list of strings, or one string with
-   * balanced quotes. Default: none.
-   */
+  /** The program to run instead of the image's entrypoint and default command. Default: none. */
   readonly entrypoint?: readonly string[];
-  /**
-   * The arguments to the entrypoint, which override the image's default command: a list of strings, or one string
-   * with balanced quotes. Default: none.
-   */
+  /** The arguments to the entrypoint, which override the image's default command. Default: none. */
   readonly command?: readonly pulumi.Input<string>[];
   /**
    * A command that runs once per cluster before the new instances start, such as a database migration. It is passed
-   * as arguments to the entrypoint: a list of strings, or one string with balanced quotes. Default: none.
+   * as arguments to the entrypoint. Default: none.
    */
   readonly release?: readonly string[];
   /** Seconds to wait for the release command to finish: a whole number from 1 to 86400. Default: 600. */
   readonly releaseTimeout?: number;
-  /** Environment variables, in plain text: a map from names to strings. Default: none. */
+  /** Environment variables, in plain text. Default: none. */
   readonly environment?: pulumi.Input<Readonly<Record<string, pulumi.Input<string>>>>;
   /**
    * A local file with lines of NAME=value to add to environment, encrypted in the state. Of several files the last
    * one wins: the path of a file, for example .env.production, or a list of them. Default: none.
    */
   readonly envFile?: string | readonly string[];
-  /**
-   * Environment variables that take their values from entries of the top-level secrets setting: a map from names to
-   * names. Default: none.
-   */
+  /** Environment variables that take their values from entries of the top-level secrets setting. Default: none. */
   readonly secretEnvironment?: Readonly<Record<string, string>>;
-  /** Entries of the top-level secrets setting to provide as files in /run/secrets: a list of names. Default: none. */
+  /** Entries of the top-level secrets setting to provide as files in /run/secrets. Default: none. */
   readonly secrets?: readonly string[];
   /**
    * Local files or folders to copy into the container, at most 96.5 MB in total: a map from absolute paths to paths
@@ -508,10 +460,7 @@ export interface SerfAppArgs {
    * with all members and apps.
    */
   readonly network?: string;
-  /**
-   * The memory and CPU limits of each instance: a map with memory, a whole number from 32 to 65536 MiB, and cpus, a
-   * number from 0.1 to 64. Default: no limits.
-   */
+  /** The memory and CPU limits of each instance. Default: no limits. */
   readonly limits?: SerfLimitsArgs;
   /**
    * The user and group that the app runs as: a name or an ID, also with a group, for example 1000:1000. Default: the
@@ -569,14 +518,11 @@ export interface SerfBuildArgs {
   readonly dockerfile?: string;
   /** The target stage of the Dockerfile to build: the name of a stage. Default: the last one. */
   readonly target?: string;
-  /** Build arguments, in plain text: a map from names to strings. Default: none. */
+  /** Build arguments, in plain text. Default: none. */
   readonly args?: Readonly<Record<string, string>>;
   /** Whether to rebuild with docker build --pull when a tag in the Dockerfile's FROM has moved. Default: false. */
   readonly pull?: boolean;
-  /**
-   * Entries of the top-level secrets setting to expose to RUN --mount=type=secret,id=NAME: a list of names. Default:
-   * none.
-   */
+  /** Entries of the top-level secrets setting to expose to RUN --mount=type=secret,id=NAME. Default: none. */
   readonly secrets?: readonly string[];
   /**
    * SSH agents or keys to expose to RUN --mount=type=ssh: a list of default, for your SSH agent, or ID=PATH, for a
