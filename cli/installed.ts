@@ -7,28 +7,15 @@ import { print } from "../lib/output/printable.ts";
 import { projectFolder } from "../lib/pulumi/projectFiles.ts";
 import { hasProxy, proxyEnvironment } from "../lib/system/proxies.mjs";
 import { isInOtherProgram } from "../lib/pulumi/usage.ts";
-import { commandList } from "./commandLines/help.ts";
+import { inspectCommands, serfCommands } from "./commandLines/cluster.ts";
+import { commandList, commandsByTopic } from "./commandLines/help.ts";
 import { main } from "./setup/main.ts";
 import { requireInstallation } from "./init/installation.ts";
 
-/** These also work on the clusters of another program. */
-const clusterCommands = [
-  "members",
-  "status",
-  "drift",
-  "logs",
-  "shell",
-  "event",
-  "query",
-  "monitor",
-  "forget",
-];
-
-/** These need a project that `init` has written. */
-const stackCommands = [
-  ...["import", "start", "preview", "review", "rollback", "stop", "backup", "restore"],
-  ...["stacks", "rotate-key", "pulumi", "setup"],
-];
+/** These also work on the clusters of another program. The others need a project that `init` has written. */
+const clusterCommands: readonly string[] = Object.values({ ...inspectCommands, ...serfCommands })
+  .map(({ name }) => name)
+  .filter((name) => name !== "rotate-key");
 
 await main(async () => {
   const unsupported = platformError();
@@ -39,8 +26,8 @@ await main(async () => {
     print(commandList());
     return 0;
   }
-  const commands = ["init", ...stackCommands, ...clusterCommands];
-  if (!commands.includes(name)) {
+  const commands = Object.values(commandsByTopic).flat();
+  if (!commands.some((line) => line.name === name)) {
     const problem = name === "" ? "No command was named" : `${name} is not a command`;
     throw new UserError(`${problem}.\n\n${commandList()}`);
   }
@@ -52,7 +39,7 @@ await main(async () => {
   // Files that the command line names are relative to the user's folder.
   process.env["INIT_CWD"] = process.cwd();
   if (name !== "init") process.chdir(projectFolder(process.cwd()) ?? ".");
-  if (stackCommands.includes(name) && isInOtherProgram()) {
+  if (name !== "init" && !clusterCommands.includes(name) && isInOtherProgram()) {
     throw new UserError(
       `${name} needs a project that \`npx serf-cluster init\` has written, and this folder is not in one. A program of your ` +
         "own is deployed with `pulumi` itself.",

@@ -1,11 +1,10 @@
 /** Describes the public interface of a checkout as sorted lines, each of which starts with its kind. */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import ts from "typescript";
 import { isMap } from "../../lib/system/json.ts";
 import { describeCommand, describeCommonOptions } from "./commands.ts";
 import { configurationKeys } from "./configuration.ts";
-import { nodesIn, Source } from "./source.ts";
+import { Source } from "./source.ts";
 
 interface Manifest {
   readonly scripts: Readonly<Record<string, string>>;
@@ -27,16 +26,16 @@ export async function extractInterface(root: string): Promise<string[]> {
     ),
     ...find("github/*.ts").map((file) => [file, file] as const),
   ];
-  // The first release has no package.
-  const installed = find("cli/installed.ts");
   const packageEntry = find("{.,components}/package/serfCluster.ts");
-  const files = ["index.ts", ...commands.map(([, file]) => file), ...installed, ...packageEntry];
+  const files = ["index.ts", ...commands.map(([, file]) => file), ...packageEntry];
   const source = new Source(root, files);
 
   const lines = [
     ...commands.flatMap(([name, file]) => describeCommand(source, name, file)),
     ...describeCommonOptions(source.file("cli/stack/arguments.ts")),
-    ...installed.flatMap((file) => describeInstalledCommands(source.file(file))),
+    ...quoted("cli/commandLines/*.ts", /name: "([\w-]+)"/g).map(
+      (name) => `command serf-cluster ${name}`,
+    ),
     ...(await configurationKeys(root)).map((key) => `setting ${key}`),
     ...describeOutputs(source),
     ...quoted("lib/**/labels.ts", /"(serf\.[\w.-]+)"/g).map((label) => `label ${label}`),
@@ -50,13 +49,6 @@ export async function extractInterface(root: string): Promise<string[]> {
     ),
   ];
   return [...new Set(lines)].sort();
-}
-
-/** The commands of `npx serf-cluster`, which are the only lists of strings in its file. */
-function describeInstalledCommands(file: ts.SourceFile): string[] {
-  return nodesIn(file, ts.isArrayLiteralExpression)
-    .flatMap(({ elements }) => elements.filter(ts.isStringLiteral))
-    .map(({ text }) => `command serf-cluster ${text}`);
 }
 
 function describeOutputs(source: Source): string[] {

@@ -32,7 +32,7 @@ describe("the public interface", () => {
 /** A rename of each kind: the line that it must lose, the file, and the text before and after. */
 const renames = [
   ["command rotate-key", "package.json", '"rotate-key":', '"rotate":'],
-  ["command serf-cluster monitor", "cli/installed.ts", '"monitor"', '"watch"'],
+  ["command serf-cluster monitor", "cli/commandLines/cluster.ts", '"monitor"', '"watch"'],
   ["option preview --offline", "cli/commandLines/deploy.ts", "offline: {", "local: {"],
   ["option * --stack", "cli/stack/arguments.ts", "stack: { value", "name: { value"],
   ["option query takes 2 arguments", "cli/commandLines/cluster.ts", ', "[PAYLOAD]"', ""],
