@@ -1,7 +1,6 @@
 /** `npm run query -- NAME [PAYLOAD]`: sends a query and prints the members' answers. */
 import { memberNameOf, withOwnership } from "../lib/cluster/membership/own.ts";
 import { withoutSuffix } from "../lib/naming/names.ts";
-import type { Member } from "../lib/serf/members.ts";
 import { UserError } from "../lib/system/errors.ts";
 import { queryErrors } from "../lib/serf/eventLimits.ts";
 import type { QueryRecord } from "../lib/serf/messages.ts";
@@ -37,11 +36,8 @@ await command(
         throw new UserError(explained((error as Error).message, options.tag));
       });
       const recipients = await queryRecipients(target, agent, query, matching);
-      const width = Math.max(
-        ...[...recipients.own.map(({ name }) => name), ...recipients.others].map(
-          ({ length }) => length,
-        ),
-      );
+      const names = [...recipients.own.map(({ name }) => name), ...recipients.others];
+      const width = Math.max(...names.map(({ length }) => length));
       return await runQuery(target.engine, rpc, query, recipients, {
         deliveryTime: queryTime((await rpc.members()).length, target.settings.profile),
         onRecord: (record) => (options.json ? printJson(record) : printAnswer(record, width)),
@@ -57,13 +53,10 @@ await command(
   },
 );
 
-function isAlive({ status }: Member): boolean {
-  return status === "alive";
-}
-
 /** A short name means the stack's own member, also if a stack on another machine has the same name. */
 async function fullNames(agent: Agent, stack: string, nodes: readonly string[]): Promise<string[]> {
-  const alive = withOwnership(await agent.rpc.members(), agent.all).filter(isAlive);
+  const members = withOwnership(await agent.rpc.members(), agent.all);
+  const alive = members.filter(({ status }) => status === "alive");
   const own = alive.filter(({ isOwn = true }) => isOwn);
   return nodes.map((node) => {
     const member =

@@ -31,7 +31,8 @@ await command(
   appCommands.rollback,
   async ({ isNamed, positionals: named, options, ...invocation }) => {
     const { stack } = invocation;
-    const { target, history } = await readHistory(invocation);
+    const target = await invocation.withTools();
+    const history = await readHistory(target);
     if (options.list) {
       print(formatTable(versionRows(history.versions)));
       return 0;

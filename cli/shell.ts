@@ -1,11 +1,10 @@
 /** `npm run shell`: runs a program in the container of an app or of a member. */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { dirname } from "node:path";
 import { type Engine, environmentFor } from "../lib/docker/engine.ts";
 import { createContainer } from "../lib/docker/requests.ts";
 import { ownCommand } from "../lib/output/advice.ts";
 import { UserError } from "../lib/system/errors.ts";
+import { foreground } from "../lib/system/foreground.mjs";
 import { programBehind, secretsEntrypointIn, restoreEnvCommand } from "../lib/apps/entrypoint.ts";
 import { hasWorkload } from "../lib/cluster/containers/readiness.ts";
 import type { FoundContainer } from "../lib/docker/found.ts";
@@ -52,20 +51,12 @@ await command(
     await warnIfForeignCluster(target);
     // Allocate a TTY only when run from a terminal, so that the output can be piped.
     const flags = process.stdin.isTTY ? ["--interactive", "--tty"] : ["--interactive"];
-
-    const { engine } = chosen;
-    if (!isNew) {
-      const entry = await environmentCommand(engine, chosen);
-      return await runClient(engine, [
-        "exec",
-        ...flags,
-        chosen.id,
-        ...entry,
-        ...commandOf(program),
-      ]);
-    }
-    const container = await createSimilarContainer(engine, chosen.id, commandOf(program));
-    return await runClient(engine, ["start", "--attach", "--interactive", container]);
+    const { engine, id } = chosen;
+    const run = commandOf(program);
+    const args = isNew
+      ? ["start", "--attach", "--interactive", await createSimilarContainer(engine, id, run)]
+      : ["exec", ...flags, id, ...(await environmentCommand(engine, chosen)), ...run];
+    return await foreground("docker", args, { env: environmentFor(engine) });
   },
 );
 
@@ -80,13 +71,6 @@ async function environmentCommand(engine: Engine, container: FoundContainer): Pr
 /** A single string is a shell command; several strings are a program and its arguments. */
 function commandOf([first = "sh", ...others]: readonly string[]): string[] {
   return others.length === 0 ? ["sh", "-c", first] : [first, ...others];
-}
-
-async function runClient(engine: Engine, args: readonly string[]): Promise<number> {
-  const client = spawn("docker", args, { stdio: "inherit", env: environmentFor(engine) });
-  // The exit code is null if a signal killed the client.
-  const [code] = (await once(client, "exit")) as [number | null];
-  return code ?? 1;
 }
 
 /** Creates a container with the image, environment, secrets and network of an app's container, and returns its ID. */

@@ -6,7 +6,6 @@ import { checkReachability } from "../../lib/cluster/membership/reachability.ts"
 import { containerView, hostView, type View } from "../../lib/cluster/membership/views.ts";
 import {
   describeObjects,
-  type FoundState,
   mountedVolumeNames,
   readObjects,
   selectObjects,
@@ -21,11 +20,7 @@ import type { DeclaredService } from "../../lib/cluster/swarm/members.ts";
 import { findTemplateProblems, type TemplateProblem } from "../../lib/cluster/templates/report.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { isEngineOnThisHost } from "../../lib/docker/engineInfo.ts";
-import {
-  type FoundContainer,
-  type FoundVolume,
-  runningAgentContainers,
-} from "../../lib/docker/found.ts";
+import { type FoundContainer, runningAgentContainers } from "../../lib/docker/found.ts";
 import { listContainers, readInventories } from "../../lib/docker/inventory.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { poll } from "../../lib/system/poll.ts";
@@ -161,11 +156,7 @@ async function listGossipKeys(engine: Engine, stack: string, members: number) {
  * @returns a row for each object; the other states that created some of the objects; and the data volumes that outlived
  * their app or the stack, which are not drift.
  */
-export async function unrecorded(target: Stack): Promise<{
-  readonly rows: DriftRow[];
-  readonly others: FoundState[];
-  readonly kept: FoundVolume[];
-}> {
+export async function unrecorded(target: Stack) {
   const { labels: ownerLabels, recorded } = ownerOf(target);
   const isLost = !readRecordedState(target.resources).hasResources;
   const labels = isLost ? labelsOf(currentProject(), target.stack) : ownerLabels;

@@ -1,4 +1,5 @@
 /** Follows a cluster's events, and switches to another agent when the connection is lost. */
+import { isUtf8 } from "node:buffer";
 import { buffer } from "node:stream/consumers";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { UserError } from "../../lib/system/errors.ts";
@@ -90,22 +91,13 @@ export async function payloadFrom(argument: string | undefined): Promise<Uint8Ar
   return argument === "-" ? await buffer(process.stdin) : Buffer.from(argument ?? "");
 }
 
-export interface ReadablePayload {
-  readonly payload: string;
-  readonly encoding: "utf-8" | "base64";
-}
-
 /** Text when the payload is UTF-8 that is safe to print on a terminal, else base64. */
-export function readablePayload(bytes: Uint8Array): ReadablePayload {
-  try {
-    const text = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
-    // Control characters except tabs and line ends, and those for bidirectional text.
-    const isUnsafe = /(?![\t\n\r])\p{Cc}|\p{Bidi_Control}/u.test(text);
-    if (!isUnsafe) return { payload: text, encoding: "utf-8" };
-  } catch {
-    // Not UTF-8.
-  }
-  return { payload: Buffer.from(bytes).toString("base64"), encoding: "base64" };
+export function readablePayload(bytes: Uint8Array) {
+  const payload = Buffer.from(bytes);
+  // Control characters except tabs and line ends, and those for bidirectional text.
+  const isUnsafe = /(?![\t\n\r])\p{Cc}|\p{Bidi_Control}/u.test(payload.toString());
+  const encoding = isUtf8(payload) && !isUnsafe ? "utf-8" : "base64";
+  return { payload: payload.toString(encoding), encoding } as const;
 }
 
 /** A payload for people to read. Trailing whitespace is removed, and base64 is marked as such. */

@@ -11,12 +11,6 @@ import { ownCommand } from "../../lib/output/advice.ts";
 import { onOneLine } from "../../lib/output/printable.ts";
 import { stackFileOf } from "../../lib/pulumi/projectFiles.ts";
 
-export interface ImportReport {
-  readonly text: string;
-  /** Whether the user has to decide something, or to copy data. */
-  readonly needsAction: boolean;
-}
-
 interface Source extends ParsedProject, Pick<ImportOptions, "stack" | "isDeployed" | "engine"> {
   /** The Compose files. */
   readonly files: readonly string[];
@@ -31,7 +25,8 @@ const ofAllApps = [
 const unknownEnvFiles =
   "env_file: this Compose does not say which files it has read. Check that none is outside the project, or install a current version.";
 
-export function importReport(source: Source, imported: ImportedStack): ImportReport {
+/** `needsAction` says whether the user has to decide something, or to copy data. */
+export function importReport(source: Source, imported: ImportedStack) {
   const leftOut = leftOutServices(source, imported);
   const linesOf = (level: ImportNote["level"]) => [
     ...leftOut.flatMap((service) => (service.level === level ? service.text : [])),

@@ -68,31 +68,23 @@ export function outputFile(option: string, typed: string): string {
 export function reviewWriter(markdown: string | undefined): (text: string) => Promise<void> {
   if (markdown === undefined) return () => Promise.resolve();
   const file = outputFile("markdown", markdown);
-  return (text) =>
-    writeFile(file, text).catch((error: unknown) => {
-      throw new UserError(
-        `--markdown is "${file}", which cannot be written: ${(error as Error).message}`,
-      );
-    });
+  return (text) => writeFile(file, text);
 }
 
-function policyPack(): string {
-  return isInstalled ? ownPath("dist/policy") : "policy";
-}
+const policyPack = isInstalled ? ownPath("dist/policy") : "policy";
 
 /** Keeps Pulumi's SDK from loading the project's TypeScript for the policies, which it cannot do with version 7. */
 export function policyEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  const preload = `--import=${pathToFileURL(join(policyPack(), "preload.mjs")).href}`;
+  const preload = `--import=${pathToFileURL(join(policyPack, "preload.mjs")).href}`;
   return { ...env, NODE_OPTIONS: `${env["NODE_OPTIONS"] ?? ""} ${preload}`.trim() };
 }
 
 /** The options that run the policies with the stack's policy configuration, or else the default one. The project's own files come first. */
 export function policyFlags(stack: string): string[] {
-  const pack = policyPack();
-  const files = ["policy", pack].flatMap((folder) =>
+  const files = ["policy", policyPack].flatMap((folder) =>
     [stack, "default"].map((name) => `${folder}/config/${name}.json`),
   );
   const settings = files.find((file) => existsSync(file));
-  const flags = ["--policy-pack", pack];
+  const flags = ["--policy-pack", policyPack];
   return settings === undefined ? flags : [...flags, "--policy-pack-config", settings];
 }

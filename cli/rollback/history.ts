@@ -13,7 +13,6 @@ import { listOwnContainers } from "../../lib/docker/inventory.ts";
 import { upCommand } from "../../lib/output/advice.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { groupLabel, memberLabel, stopFirstLabel } from "../../lib/naming/labels.ts";
-import type { CommandStack } from "../stack/arguments.ts";
 import { ownerOf, type Stack } from "../stack/state.ts";
 
 export interface History {
@@ -31,19 +30,15 @@ export interface History {
   readonly rejected: readonly string[];
 }
 
-/** Also returns the stack with its tools, which are needed to reach the engine. */
-export async function readHistory(
-  invocation: CommandStack,
-): Promise<{ readonly target: Stack; readonly history: History }> {
-  const { stack } = invocation;
-  const { hasServices, resources } = readRecordedState(invocation.resources);
+export async function readHistory(target: Stack): Promise<History> {
+  const { stack } = target;
+  const { hasServices, resources } = readRecordedState(target.resources);
   if (hasServices) {
     throw new UserError(
       `Stack ${stack} has swarm: services, where each app is released by itself, so there is no previous version of all. Set ` +
         `the previous image, or restore the folder, and run ${upCommand()}.`,
     );
   }
-  const target = await invocation.withTools();
   const { labels } = ownerOf(target);
   await awaitRunningRelease(labels);
   const containers = await listOnEach(target.engines, (engine) =>
@@ -74,29 +69,18 @@ export async function readHistory(
   const marks = await readMarks(containers);
   const exclusive = containers.filter(({ labels }) => takingOver.has(labels[groupLabel]!));
   const attempted = await attemptedImages(versions, lastWriters(exclusive, marks));
-  const hasContainer = (group: string) =>
-    containers.some(({ id, labels }) => marks.has(id) && labels[groupLabel] === group);
+  const newestOf = (group: string) =>
+    containers.find(({ id, labels }) => marks.has(id) && labels[groupLabel] === group);
   const unsettled = Object.keys(current).filter(
-    (group) => Object.hasOwn(attempted, group) || (takingOver.has(group) && !hasContainer(group)),
+    (group) => Object.hasOwn(attempted, group) || (takingOver.has(group) && !newestOf(group)),
   );
   const rejected = Object.keys(current).filter((group) => {
-    const newest = containers.find(
-      ({ id, labels }) => marks.has(id) && labels[groupLabel] === group,
-    );
+    const newest = newestOf(group);
     return newest !== undefined && !marks.get(newest.id);
   });
   const unrecorded = Object.keys(attempted).length > 0 ? [{ ...current, ...attempted }] : [];
-  return {
-    target,
-    history: {
-      versions: [...unrecorded, ...versions],
-      containers,
-      withData,
-      takingOver,
-      unsettled,
-      rejected,
-    },
-  };
+  const all = [...unrecorded, ...versions];
+  return { versions: all, containers, withData, takingOver, unsettled, rejected };
 }
 
 /** The images that a failed release has left on the data of apps. It records only versions that were healthy. */

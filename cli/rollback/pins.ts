@@ -11,17 +11,8 @@ import { hasEngineList } from "../../lib/settings/engines.ts";
 import { replaceFile } from "../../lib/system/writtenFiles.ts";
 import type { Stack } from "../stack/state.ts";
 
-export interface Pins {
-  readonly groups: readonly string[];
-  readonly write: () => Promise<void>;
-  readonly undo: () => Promise<void>;
-}
-
 /** @throws UserError if the file cannot be changed. Nothing is written yet. */
-export async function preparePins(
-  { stack, settings, engine }: Stack,
-  restored: Version,
-): Promise<Pins> {
+export async function preparePins({ stack, settings, engine }: Stack, restored: Version) {
   const file = stackFileOf(stack);
   const images: Record<string, string> = {};
   for (const [group, image] of Object.entries(restored)) {

@@ -106,13 +106,7 @@ function typedArguments() {
 }
 
 /** @param {NodeJS.ErrnoException} error */
-function exitWithError({ message, code, syscall }) {
-  if (syscall === "spawn npm") {
-    console.error(
-      "setup: npm is not on the PATH, and the packages are installed with it: https://nodejs.org/en/download",
-    );
-    process.exit(1);
-  }
+function exitWithError({ message, code }) {
   console.error(`setup: ${message}`);
   if (code === "EACCES" || code === "EPERM" || code === "EROFS") {
     console.error(

@@ -18,8 +18,8 @@ import { currentLogin, parallelDiffEnv, pulumiProvider } from "./parts/pulumi.ts
 export interface ImageNeeds {
   /** Only a stack with a balancer needs it. Default: false. */
   readonly haproxy?: boolean;
-  /** The build arguments of the images that the stack's settings replace. Default: none. */
-  readonly replaced?: readonly ("BUILDER_IMAGE" | "RUNTIME_IMAGE")[];
+  /** The settings with which the stack names other images. Default: none. */
+  readonly replaced?: readonly ("builderImage" | "runtimeImage")[];
 }
 
 /** Finds all tools at the same time, and provides those that are missing. */

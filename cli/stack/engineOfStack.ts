@@ -85,15 +85,8 @@ export function namesEngineOrImages(stack: string): boolean {
 export function imageNeeds(settings: StackSettings, bringsUp: boolean): ImageNeeds {
   return {
     haproxy: bringsUp && settings.balancer !== undefined && !settings.balancer.image,
-    replaced: replacedImages((key) => settings.isSet(key)),
+    replaced: (["builderImage", "runtimeImage"] as const).filter(settings.isSet),
   };
-}
-
-export function replacedImages(isSet: (key: "builderImage" | "runtimeImage") => boolean) {
-  return [
-    ...(isSet("builderImage") ? (["BUILDER_IMAGE"] as const) : []),
-    ...(isSet("runtimeImage") ? (["RUNTIME_IMAGE"] as const) : []),
-  ];
 }
 
 /** Warns on standard error if the displayed cluster belongs to somebody else's stack of the same name. */

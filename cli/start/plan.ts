@@ -33,15 +33,7 @@ export async function clearPlan(file: string): Promise<void> {
       `--save-plan is "${file}", which exists and is not a plan; name another file, or remove that one.`,
     );
   }
-  await removePlan(file);
-}
-
-async function removePlan(file: string): Promise<void> {
-  await rm(file, { force: true }).catch((error: unknown) => {
-    throw new UserError(
-      `--save-plan is "${file}", which cannot be written: ${(error as Error).message}`,
-    );
-  });
+  await rm(file, { force: true });
 }
 
 /** Such a plan would deploy the stack to a machine that is deleted after the job, and report success. */
@@ -63,7 +55,7 @@ export function refuseRunnerEngine({
 export async function addOrigin(file: string, origin: PlanOrigin): Promise<void> {
   const text = await readFile(file, "utf8");
   if (text.includes(offlineEngine)) {
-    await removePlan(file);
+    await rm(file);
     throw new UserError(
       `No plan was saved for stack ${origin.stack}, since its preview contacted no engine and named none: preview ` +
         "where the engine answers, or set dockerHost to an address that begins with ssh://.",

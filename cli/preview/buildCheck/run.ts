@@ -20,7 +20,6 @@ import { dockerTools } from "../../setup/toolchain.ts";
 import { parseStack } from "../../import/importedStack.ts";
 import { interruptible } from "../../stack/interruptible.ts";
 import { reviewWriter } from "../preview.ts";
-import { replacedImages } from "../../stack/engineOfStack.ts";
 import { type CheckContext, checkGroup, needsSerfImage, NotChecked } from "./images.ts";
 
 /** @returns the exit code. */
@@ -58,11 +57,10 @@ function readWithoutSecrets(stack: string): Settings {
 async function contextOf(settings: Settings): Promise<CheckContext> {
   const engine = clientEngine();
   const needsGo = groupsOf(settings).some((group) => needsSerfImage(settings, group));
-  const { env } = await dockerTools(engine, {
-    replaced: replacedImages(
-      (key) => settings[key] !== undefined || (key === "builderImage" && !needsGo),
-    ),
-  });
+  const replaced = (["builderImage", "runtimeImage"] as const).filter(
+    (key) => settings[key] !== undefined || (key === "builderImage" && !needsGo),
+  );
+  const { env } = await dockerTools(engine, { replaced });
   process.env["PATH"] = env["PATH"];
   const fallbacks = {
     builderImage: env["SERF_BUILDER_IMAGE"] || undefined,

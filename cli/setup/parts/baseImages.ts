@@ -22,19 +22,14 @@ const fallbacks = {
  */
 export function baseImageProvider(
   engine: Engine,
-  replaced: readonly (keyof typeof fallbacks)[] = [],
+  replaced: readonly (keyof typeof fallbackImages)[] = [],
 ): Provider {
   const needed = Object.entries(fallbacks).filter(
-    ([name]) => !replaced.some((other) => other === name),
+    ([, image]) => !replaced.some((setting) => fallbackImages[setting] === image),
   );
+  const source = "Debian's busybox and this machine's Go";
   const providerOf = (images: Readonly<Record<string, string>>) =>
-    imageProvider(
-      engine,
-      "docker",
-      images,
-      "Debian's busybox and this machine's Go",
-      makeSerfBaseImages,
-    );
+    imageProvider(engine, "docker", images, source, makeSerfBaseImages);
   const [all, reduced] = [providerOf(fallbacks), providerOf(Object.fromEntries(needed))];
   if (replaced.length === 0) return all;
   // Commands that do not read the settings look for all images, and must come to the same choice.

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { expect, test, vi } from "vitest";
-import type { ReadablePayload } from "../../../cli/events/events.ts";
+import type { readablePayload } from "../../../cli/events/events.ts";
 import type { Member } from "../../../lib/serf/members.ts";
 import { connectToHostAgent } from "../../../lib/serf/open.ts";
 import { SerfRpc } from "../../../lib/serf/rpc.ts";
@@ -19,7 +19,7 @@ const containers = [seed, joiner(1), joiner(2)];
 
 const project = projectWith({ [stack]: config });
 
-interface Line extends Partial<ReadablePayload> {
+interface Line extends Partial<ReturnType<typeof readablePayload>> {
   readonly time: string;
   readonly type: string;
   readonly name?: string;

@@ -72,5 +72,5 @@ test("setup pulls no base image that the settings take from a mirror", () => {
       builderImage: "mirror/golang",
       runtimeImage: "",
     }),
-  ).toEqual({ haproxy: false, replaced: ["BUILDER_IMAGE"] });
+  ).toEqual({ haproxy: false, replaced: ["builderImage"] });
 });

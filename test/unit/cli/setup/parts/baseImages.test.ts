@@ -29,11 +29,11 @@ test.each([
 test("setup does not need the images that a stack's settings replace", async () => {
   const empty = { client: { request: () => Promise.resolve([]) } } as unknown as Engine;
   expect(await baseImageProvider(empty).find()).toBeUndefined();
-  expect(await baseImageProvider(empty, ["BUILDER_IMAGE", "RUNTIME_IMAGE"]).find()).toEqual({
+  expect(await baseImageProvider(empty, ["builderImage", "runtimeImage"]).find()).toEqual({
     tools: [],
     env: {},
   });
-  const partly = baseImageProvider(empty, ["RUNTIME_IMAGE"]);
+  const partly = baseImageProvider(empty, ["runtimeImage"]);
   expect(await partly.find()).toBeUndefined();
   expect(partly.missing()).toContain("docker pull golang");
   expect(partly.missing()).not.toContain("busybox");
