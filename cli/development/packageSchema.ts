@@ -74,13 +74,7 @@ const outputs = {
 export function packageSchema(): string {
   const types = [
     ...Object.entries(parts).map(([name, settings]) => [name, inputs(settings)] as const),
-    ...Object.entries(outputTypes).map(
-      ([name, properties]) =>
-        [
-          name,
-          { properties, required: Object.keys(properties).filter((key) => key !== "port") },
-        ] as const,
-    ),
+    ...Object.entries(outputTypes).map(([name, fields]) => [name, asOutputs(fields)] as const),
   ];
   const { properties: inputProperties, required: requiredInputs } = inputs(clusterArguments);
   const schema = {
@@ -98,12 +92,16 @@ export function packageSchema(): string {
           "A HashiCorp Serf cluster on a Docker engine. Creation completes when all members see each other.",
         inputProperties,
         requiredInputs,
-        properties: outputs,
-        required: Object.keys(outputs).filter((key) => key !== "balancer"),
+        ...asOutputs(outputs),
       },
     },
   };
   return `${JSON.stringify(schema, undefined, 2)}\n`;
+}
+
+function asOutputs(properties: object) {
+  const required = Object.keys(properties).filter((key) => !["port", "balancer"].includes(key));
+  return { properties, required };
 }
 
 function inputs(settings: Arguments) {
@@ -144,13 +142,11 @@ function typeSpec(type: string, setting: Argument, isSecret: boolean): TypeSpec 
   if (type === "unknown") return { $ref: "pulumi.json#/Any", plain: true };
   if (type.startsWith("Serf")) return { ...reference(type), plain: true };
   if (type.startsWith('"')) return { type: "string", plain: true };
-  const unionMembers = type.split(" | ");
-  if (unionMembers.length > 1) {
+  if (type.includes(" | "))
     return {
-      oneOf: unionMembers.map((member) => typeSpec(member, setting, isSecret)),
+      oneOf: type.split(" | ").map((part) => typeSpec(part, setting, isSecret)),
       plain: true,
     };
-  }
   const isInteger = setting.allowed?.startsWith("a whole number");
   return { type: type === "number" && isInteger ? "integer" : type, plain: true };
 }

@@ -65,46 +65,36 @@ export async function planRun(name: SuiteName, typed: readonly string[]): Promis
   const { projects, alsoNamed = [], measuring }: Suite = suites[name];
   const args = typed.filter((arg) => arg !== "--record");
   const { filter: files, options } = parseCLI(["vitest", "run", ...args]);
-  // vitest would add the user's projects to the suite's.
-  const inProjects = (names: readonly string[]) => (options.project ? [] : projectArgs(names));
   const runsForHours = name !== "main" && name !== "quick" && !options.mergeReports;
-  const reporters = reporterArgs(args, { printsErrorsEarly: runsForHours });
-
-  if (args.length < typed.length) {
-    if (measuring === undefined) {
-      throw new UserError("--record is an option of `test:failures` and `test:swarm` only.");
-    }
-    const recorder = [
-      "--reporter=./test/live/support/recording/reporter.ts",
-      "--no-file-parallelism",
-    ];
-    const selection = [
-      ...inProjects(measuring.projects),
-      ...(files.length > 0 ? [] : measuring.files),
-    ];
-    return { vitestArgs: [...selection, ...reporters, ...recorder, ...args], needsTools: true };
-  }
-
-  const { project, shard, mergeReports } = options;
-  const candidates = [project ?? [...projects, ...(files.length > 0 ? alsoNamed : [])]].flat();
-  const selected = files.length > 0 ? await projectsWith(files, candidates) : candidates;
   const argsFor = (names: readonly string[]): string[] => [
-    ...inProjects(names),
+    // vitest would add the user's projects to the suite's.
+    ...(options.project ? [] : projectArgs(names)),
     ...reporterArgs(args, {
       printsErrorsEarly: runsForHours,
       isQuiet: name === "main" && names.every(isUnit),
     }),
     ...args,
   ];
+
+  if (args.length < typed.length) {
+    if (measuring === undefined) {
+      throw new UserError("--record is an option of `test:failures` and `test:swarm` only.");
+    }
+    const vitestArgs = [
+      ...argsFor(measuring.projects),
+      ...["--reporter=./test/live/support/recording/reporter.ts", "--no-file-parallelism"],
+      ...(files.length > 0 ? [] : measuring.files),
+    ];
+    return { vitestArgs, needsTools: true };
+  }
+
+  const { project, shard, mergeReports } = options;
+  const candidates = [project ?? [...projects, ...(files.length > 0 ? alsoNamed : [])]].flat();
+  const selected = files.length > 0 ? await projectsWith(files, candidates) : candidates;
   const [unit, live] = [selected.filter(isUnit), selected.filter((project) => !isUnit(project))];
   const whole = { vitestArgs: argsFor(selected), needsTools: live.length > 0 && !mergeReports };
-  if (
-    name !== "main" ||
-    (project ?? shard ?? mergeReports) ||
-    unit.length === 0 ||
-    live.length === 0
-  )
-    return whole;
+  const isWholeMain = name === "main" && !(project ?? shard ?? mergeReports);
+  if (!isWholeMain || unit.length === 0 || live.length === 0) return whole;
   // Options such as `-t` and `--outputFile` apply to a run as a whole.
   const hasOptions = args.length > files.length;
   return { ...whole, unitArgs: argsFor(unit), ...(!hasOptions && { liveArgs: argsFor(live) }) };
@@ -113,10 +103,7 @@ export async function planRun(name: SuiteName, typed: readonly string[]): Promis
 /** A reporter that the user names replaces only vitest's default one. */
 export function reporterArgs(
   typed: readonly string[],
-  {
-    printsErrorsEarly,
-    isQuiet = false,
-  }: { readonly printsErrorsEarly: boolean; readonly isQuiet?: boolean },
+  { printsErrorsEarly = false, isQuiet = false },
 ): string[] {
   const standard = `--reporter=${isQuiet ? "minimal" : "default"}`;
   return [

@@ -4,19 +4,16 @@ import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { SerfCluster } from "./serfCluster.ts";
 import { clusterType } from "../../lib/cluster/state/ownResources.ts";
+import { packageFolder } from "../../lib/pulumi/packageFolder.ts";
+
+const readJson = (path: string): unknown =>
+  JSON.parse(readFileSync(join(packageFolder, path), "utf8"));
 
 const { version } = readJson("package.json") as { readonly version: string };
-const schema = readJson("plugin", "schema.json") as {
+const schema = readJson("plugin/schema.json") as {
   readonly resources: Readonly<Record<string, { readonly properties: object }>>;
 };
 const outputs = Object.keys(schema.resources[clusterType]!.properties);
-
-/** Reads a JSON file relative to the package root, which is three folders up. */
-function readJson(...path: string[]): object {
-  return JSON.parse(
-    readFileSync(join(import.meta.dirname, "..", "..", "..", ...path), "utf8"),
-  ) as object;
-}
 
 function construct(
   name: string,

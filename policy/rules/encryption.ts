@@ -19,13 +19,10 @@ import {
   type StackResource,
   type StackRule,
   unknownValue,
-  type Violation,
 } from "./rule.ts";
 
 /** The file with the gossip keys in a service's container. */
 const keyringFile = "/etc/serf/config/keyring";
-
-const keyLengths = [16, 24, 32];
 
 export const encryption: StackRule = {
   name: "encrypted-gossip",
@@ -50,16 +47,18 @@ export const encryption: StackRule = {
       (service) => keyringsOf(service, resources).length === 0,
     );
     const keyrings = new Set(services.flatMap((service) => keyringsOf(service, resources)));
+    const checkKeys = (holder: StackResource, input: "stdin" | "data") =>
+      keyProblems(holder, input, resources).map((message) => ({ urn: holder.urn, message }));
     return [
       ...(hasContainers && writers.length === 0
         ? [{ message: "No command writes a gossip key for the containers." }]
         : []),
-      ...[...writers, ...starters].flatMap((command) => keyViolations(command, "stdin", resources)),
+      ...[...writers, ...starters].flatMap((command) => checkKeys(command, "stdin")),
       ...withoutKeyring.map(({ urn }) => ({
         urn,
         message: `taskSpec.containerSpec.secrets has no docker.Secret of this stack as ${keyringFile}.`,
       })),
-      ...[...keyrings].flatMap((keyring) => keyViolations(keyring, "data", resources)),
+      ...[...keyrings].flatMap((keyring) => checkKeys(keyring, "data")),
     ];
   },
 };
@@ -80,49 +79,38 @@ function keyringsOf(
 }
 
 /** Validates the keys in a command's `stdin` or in a keyring's `data`. */
-function keyViolations(
+function keyProblems(
   resource: StackResource,
   input: "stdin" | "data",
   resources: readonly StackResource[],
-): Violation[] {
-  const { urn, inputs } = resource;
-  const value = inputs[input];
+): string[] {
+  const value = resource.inputs[input];
   const turnedOff = `${input} has no gossipKey: encryptGossip must be true, but is false.`;
   if (value === unknownValue) {
     const generated = resources.filter((other) => other.urn.includes(`${clusterSecretsType}$`));
-    if (!inputDependsOn(resource, input, generated)) {
-      return [
-        { urn, message: `${input} is not known, and is not made from the cluster's secrets.` },
-      ];
-    }
+    if (!inputDependsOn(resource, input, generated))
+      return [`${input} is not known, and is not made from the cluster's secrets.`];
     // The RPC token of a new stack is generated in any case, and hides the key next to it.
     const isOff = resources.some(
-      (other) =>
-        other.type === clusterSecretsType && (other.inputs["encryptGossip"] ?? true) !== true,
+      ({ type, inputs }) =>
+        type === clusterSecretsType && (inputs["encryptGossip"] ?? true) !== true,
     );
-    return isOff ? [{ urn, message: turnedOff }] : [];
+    return isOff ? [turnedOff] : [];
   }
-  const isKeyring = input === "data";
-  if (!isKeyring && jsonIn(value)["gossipKey"] === "") return [{ urn, message: turnedOff }];
-  const keys = isKeyring
-    ? parseJson(Buffer.from(String(value), "base64").toString())
-    : [jsonIn(value)["gossipKey"] || undefined];
-  if (!isStringArray(keys) || keys.length === 0) {
-    const noKeysMessage = "data must be a JSON list of gossip keys in base64, but has no keys.";
-    return [{ urn, message: isKeyring ? noKeysMessage : "stdin has no gossipKey." }];
+  if (input === "stdin") {
+    const { gossipKey } = jsonIn(value);
+    if (typeof gossipKey !== "string") return ["stdin has no gossipKey."];
+    return gossipKey === "" ? [turnedOff] : lengthProblems("The gossipKey in stdin", [gossipKey]);
   }
-  const lengths = keys.map((key) => Buffer.from(key, "base64").length);
-  const invalidLength = lengths.find((length) => !keyLengths.includes(length));
-  if (invalidLength === undefined) return [];
-  const subject = isKeyring ? "A key in data" : "The gossipKey in stdin";
-  return [
-    {
-      urn,
-      message: `${subject} must have 16, 24 or 32 bytes in base64, but has ${invalidLength}.`,
-    },
-  ];
+  const keys = listIn(parseJson(Buffer.from(String(value), "base64").toString()));
+  if (keys.length > 0 && keys.every((key) => typeof key === "string"))
+    return lengthProblems("A key in data", keys);
+  return ["data must be a JSON list of gossip keys in base64, but has no keys."];
 }
 
-function isStringArray(value: unknown): value is readonly string[] {
-  return Array.isArray(value) && value.every((item) => typeof item === "string");
+function lengthProblems(subject: string, keys: readonly string[]): string[] {
+  const lengths = keys.map((key) => Buffer.from(key, "base64").length);
+  const invalid = lengths.find((length) => ![16, 24, 32].includes(length));
+  if (invalid === undefined) return [];
+  return [`${subject} must have 16, 24 or 32 bytes in base64, but has ${invalid}.`];
 }

@@ -30,13 +30,10 @@ export const memberLimit: StackRule = {
     const resources = all.filter(
       (resource) => resource.type !== serviceType || !belongsToApp(resource),
     );
-    const uncounted = resources.filter((resource) => replicasOf(resource) === unknownValue);
-    if (uncounted.length > 0) {
-      const message = found("mode.replicated.replicas", unknownValue, "a number");
-      return uncounted.map(({ urn }) => ({ urn, message }));
-    }
-    const counts = resources.map((resource) => (isMember(resource) ? 1 : countTasks(resource)));
-    const members = counts.reduce((sum, count) => sum + count, 0);
+    const uncounted = resources.filter((resource) => membersIn(resource) === unknownValue);
+    const message = found("mode.replicated.replicas", unknownValue, "a number");
+    if (uncounted.length > 0) return uncounted.map(({ urn }) => ({ urn, message }));
+    const members = resources.reduce((sum, resource) => sum + Number(membersIn(resource)), 0);
     if (members <= maxMembers) return [];
     return [{ message: `The stack must have at most ${maxMembers} members, but has ${members}.` }];
   },
@@ -67,13 +64,8 @@ export const neighbourTable: StackRule = {
       typeof engine !== "string"
         ? [`The stack has ${count}`, "Set tuneKernel to true, which enlarges it; if it is larger,"]
         : [`The engine ${engine} has ${count} of ${members.length}`, "Enlarge it there, and"];
-    return [
-      {
-        message:
-          `${subject} members, which need ${neededEntries} entries, but the table has ${entries}. ${advice} set \`entries\` of this ` +
-          "policy to its size.",
-      },
-    ];
+    const need = `${subject} members, which need ${neededEntries} entries, but the table has ${entries}.`;
+    return [{ message: `${need} ${advice} set \`entries\` of this policy to its size.` }];
   },
 };
 
@@ -86,15 +78,11 @@ function engineOf({ inputs }: StackResource): unknown {
   return labelOf(inputs, engineLabel);
 }
 
-function replicasOf({ type, inputs }: StackResource): unknown {
-  return type === serviceType ? mapIn(mapIn(inputs["mode"])["replicated"])["replicas"] : undefined;
-}
-
-/** The number of members in a service. Counts as one if only the Swarm knows the number. */
-function countTasks(resource: StackResource): number {
-  if (resource.type !== serviceType) return 0;
-  const replicas = replicasOf(resource);
-  return typeof replicas === "number" ? replicas : 1;
+/** A service counts as one member if only the Swarm knows the number of its tasks. */
+function membersIn(resource: StackResource): number | typeof unknownValue {
+  if (resource.type !== serviceType) return isMember(resource) ? 1 : 0;
+  const { replicas } = mapIn(mapIn(resource.inputs["mode"])["replicated"]);
+  return typeof replicas === "number" || replicas === unknownValue ? replicas : 1;
 }
 
 export const protection: StackRule = {

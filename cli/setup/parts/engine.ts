@@ -43,10 +43,8 @@ export const clientProvider: Provider = {
 /** @throws UserError if the user has selected a non-default Docker engine that does not respond. */
 async function findRunningEngine(engine: Engine, source: string): Promise<Part | undefined> {
   const name = "Docker engine";
-  const {
-    address: { host },
-    source: choice = "",
-  } = engine;
+  const { host } = engine.address;
+  const choice = engine.source ?? "";
   if (host === defaultHost) {
     const version = await localVersion(engine).catch(() => undefined);
     return version === undefined ? undefined : { tools: [{ name, version, source }] };
