@@ -1,6 +1,7 @@
 /**
  * A client of the Docker engine's HTTP API, for requests that are too frequent to start the docker client for each.
  */
+import { parseJson } from "../system/json.ts";
 import { retry } from "../system/poll.ts";
 import { connectTo, type EngineConnection, type EngineStream, exchange } from "./connection.ts";
 import type { EngineHost } from "./host.ts";
@@ -52,21 +53,7 @@ export interface EngineRequest {
   readonly onData?: (chunk: Buffer) => void;
 }
 
-export interface EngineClient {
-  /**
-   * @returns the parsed JSON of the response; any other content as a buffer; for `HEAD`, the headers.
-   * @throws EngineError when the engine refuses the request, cannot be reached or does not answer in time.
-   */
-  request(request: EngineRequest): Promise<unknown>;
-  /**
-   * Sends a request that turns its connection into a stream. Throws like {@link request}.
-   *
-   * Source: https://docs.docker.com/reference/api/engine/version/v1.41/#tag/Container/operation/ContainerAttach
-   */
-  upgrade(request: EngineRequest): Promise<EngineStream>;
-  /** The N of the API version 1.N that is used with the engine. Throws like {@link request}. */
-  apiVersion(): Promise<number>;
-}
+export type EngineClient = Pick<HttpClient, "request" | "upgrade" | "apiVersion">;
 
 const clients = new Map<string, EngineClient>();
 
@@ -82,7 +69,7 @@ const defaultTimeout = 30_000;
 
 const maxAttempts = 6;
 
-class HttpClient implements EngineClient {
+class HttpClient {
   readonly #address: EngineHost;
   #connection: EngineConnection | undefined;
   #version: string | undefined;
@@ -93,6 +80,10 @@ class HttpClient implements EngineClient {
     this.#address = address;
   }
 
+  /**
+   * @returns the parsed JSON of the response; any other content as a buffer; for `HEAD`, the headers.
+   * @throws EngineError when the engine refuses the request, cannot be reached or does not answer in time.
+   */
   async request(request: EngineRequest): Promise<unknown> {
     const { found } = await retry(() => this.#send(request), {
       isTransient: (error) => isTransientImageError(request, error),
@@ -102,10 +93,16 @@ class HttpClient implements EngineClient {
     return found;
   }
 
+  /**
+   * Sends a request that turns its connection into a stream. Throws like {@link request}.
+   *
+   * Source: https://docs.docker.com/reference/api/engine/version/v1.41/#tag/Container/operation/ContainerAttach
+   */
   async upgrade(request: EngineRequest): Promise<EngineStream> {
     return (await this.#send(request, { connection: "Upgrade", upgrade: "tcp" })).stream!;
   }
 
+  /** The N of the API version 1.N that is used with the engine. Throws like {@link request}. */
   async apiVersion(): Promise<number> {
     if (this.#version === undefined) await this.request({ method: "GET", path: "/version" });
     return Number(this.#version!.split(".")[1]);
@@ -178,11 +175,9 @@ export function query(parameters: Readonly<Record<string, unknown>>): string {
 }
 
 function parseErrorMessage(data: Buffer, status: number): string {
-  try {
-    return (JSON.parse(data.toString()) as { message: string }).message;
-  } catch {
-    return data.toString().trim() || `status ${status}`;
-  }
+  const text = data.toString().trim();
+  const { message } = (parseJson(text) ?? {}) as { readonly message?: string };
+  return message ?? (text || `status ${status}`);
 }
 
 /**

@@ -1,6 +1,6 @@
-import { realpathSync } from "node:fs";
 import { hostname, release } from "node:os";
 import { UserError } from "../system/errors.ts";
+import { realPath } from "../system/localFiles.ts";
 import { tryReadFile } from "../system/optionalFiles.ts";
 import { type EngineClient, EngineError, query } from "./api.ts";
 import type { Engine } from "./engine.ts";
@@ -159,16 +159,9 @@ function hasListener(socket: string): boolean | undefined {
   const lines = readProc("net/unix").matchAll(/^\S+: \S+ \S+ 00010000 \S+ \S+ +\d+ (\/.*)$/gm);
   const paths = [...lines].map(([, path]) => path!);
   if (paths.length === 0) return undefined;
-  return paths.map(resolvedPath).includes(resolvedPath(socket));
-}
-
-function resolvedPath(path: string): string {
-  try {
-    return realpathSync(path);
-  } catch {
-    // The file was removed, or is in another mount namespace.
-    return path;
-  }
+  // A file may have been removed, or be in another mount namespace.
+  const resolved = (path: string) => realPath(path) ?? path;
+  return paths.map(resolved).includes(resolved(socket));
 }
 
 function readProc(name: string): string {

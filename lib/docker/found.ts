@@ -100,10 +100,6 @@ export interface InspectedContainer {
     readonly BlkioWeight: number;
     readonly PidsLimit: number | null;
     readonly RestartPolicy: { readonly Name: string; readonly MaximumRetryCount?: number };
-    readonly Privileged: boolean;
-    readonly ReadonlyRootfs: boolean;
-    readonly CapAdd: readonly string[] | null;
-    readonly CapDrop: readonly string[] | null;
     readonly PortBindings: Readonly<
       Record<string, readonly { readonly HostIp: string; readonly HostPort: string }[] | null>
     > | null;

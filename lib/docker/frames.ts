@@ -27,9 +27,3 @@ export function frameReader(): (chunk: Buffer) => Streams<Buffer> {
     return { stdout: Buffer.concat(contents.stdout), stderr: Buffer.concat(contents.stderr) };
   };
 }
-
-/** Splits a program's complete output into its streams. Decoding comes last, since frames can split a character. */
-export function demultiplex(output: Buffer): Streams<string> {
-  const { stdout, stderr } = frameReader()(output);
-  return { stdout: stdout.toString(), stderr: stderr.toString() };
-}

@@ -11,7 +11,7 @@ import {
 } from "../naming/labels.ts";
 import { namesFromLabels } from "../naming/names.ts";
 import { query } from "./api.ts";
-import { type Engine, type Engines, requireEngine } from "./engine.ts";
+import { type Engine, type Engines, listOnEach, requireEngine } from "./engine.ts";
 import type {
   EngineEndpoint,
   FoundContainer,
@@ -30,20 +30,12 @@ import { hostPathOf, reportedData } from "./mounts.ts";
  * @param labels the labels that containers and images must have.
  */
 export async function listAll(engines: Engines, labels: FoundLabels) {
-  const perEngine = await Promise.all(
-    engines.map((engine) =>
-      Promise.all([
-        listContainers(engine, labels),
-        listImages(engine, labels),
-        listVolumes(engine),
-      ]),
-    ),
-  );
-  return {
-    containers: perEngine.flatMap(([containers]) => containers),
-    images: perEngine.flatMap(([, images]) => images),
-    volumes: perEngine.flatMap(([, , volumes]) => volumes),
-  };
+  const [containers, images, volumes] = await Promise.all([
+    listOnEach(engines, (engine) => listContainers(engine, labels)),
+    listOnEach(engines, (engine) => listImages(engine, labels)),
+    listOnEach(engines, listVolumes),
+  ]);
+  return { containers, images, volumes };
 }
 
 /**
@@ -113,7 +105,7 @@ export function stackImage(image: FoundImage, labels: Labels): FoundImage | unde
 
 /** The containers with all these labels, including those that are not running. */
 export function listContainers(engine: Engine, labels: FoundLabels): Promise<FoundContainer[]> {
-  return findContainers(engine, filters(labels));
+  return findContainers(engine, { label: labelFilter(labels) });
 }
 
 /** A list of containers has their uptime only as text; see `HumanDuration` in https://github.com/docker/go-units. */
@@ -205,7 +197,7 @@ export async function listNetworks(engine: Engine): Promise<FoundNetwork[]> {
 }
 
 export async function listImages(engine: Engine, labels: FoundLabels): Promise<FoundImage[]> {
-  const path = `/images/json?${query({ filters: filters(labels) })}`;
+  const path = `/images/json?${query({ filters: { label: labelFilter(labels) } })}`;
   const listed = (await engine.client.request({ method: "GET", path })) as {
     readonly Id: string;
     readonly RepoTags: readonly string[] | null;
@@ -219,19 +211,19 @@ export async function listImages(engine: Engine, labels: FoundLabels): Promise<F
   }));
 }
 
+interface ApiVolume {
+  readonly Name: string;
+  readonly Labels: FoundLabels | null;
+  readonly CreatedAt?: string;
+  readonly Driver?: string;
+  readonly Options?: object | null;
+}
+
 /** @param onlyUnused whether to list only volumes that no container uses, running or stopped. */
 export async function listVolumes(engine: Engine, onlyUnused = false): Promise<FoundVolume[]> {
   const path = `/volumes${onlyUnused ? `?${query({ filters: { dangling: ["true"] } })}` : ""}`;
   const { Volumes: listed } = (await engine.client.request({ method: "GET", path })) as {
-    readonly Volumes:
-      | readonly {
-          Name: string;
-          Labels: FoundLabels | null;
-          CreatedAt?: string;
-          Driver?: string;
-          Options?: object | null;
-        }[]
-      | null;
+    readonly Volumes: readonly ApiVolume[] | null;
   };
   return (listed ?? []).map(({ Name, Labels, CreatedAt, Driver = "local", Options }) => ({
     engine,
@@ -243,6 +235,7 @@ export async function listVolumes(engine: Engine, onlyUnused = false): Promise<F
   }));
 }
 
-function filters(labels: FoundLabels): { label: string[] } {
-  return { label: Object.entries(labels).map(([key, value]) => `${key}=${value}`) };
+/** The value of the API's filter `label`. */
+export function labelFilter(labels: FoundLabels): string[] {
+  return Object.entries(labels).map(([key, value]) => `${key}=${value}`);
 }

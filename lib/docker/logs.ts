@@ -6,7 +6,7 @@ import { type Mask, maskOf } from "../output/masking.ts";
 import { quoted } from "../output/printable.ts";
 import { ignoreEngineError, query } from "./api.ts";
 import type { Engine } from "./engine.ts";
-import { demultiplex } from "./frames.ts";
+import { frameReader } from "./frames.ts";
 import { containerMask } from "./secrets.ts";
 
 /** How many entries of a log are read, so that some are left without the stack frames. */
@@ -97,9 +97,9 @@ async function readLog(
     .request({ method: "GET", path, timeout })
     .catch(ignoreEngineError);
   if (!Buffer.isBuffer(log)) return "";
-  const { stdout, stderr } = demultiplex(log);
+  const { stdout, stderr } = frameReader()(log);
   return [stdout, stderr]
-    .flatMap((stream) => mask(stream, true).split("\n"))
+    .flatMap((stream) => mask(stream.toString(), true).split("\n"))
     .filter(Boolean)
     .join("\n");
 }

@@ -45,8 +45,8 @@ export async function createContainer(engine: Engine, spec: object): Promise<str
   return (created as { Id: string }).Id;
 }
 
-export async function startContainer(engine: Engine, id: string, timeout = 60_000): Promise<void> {
-  await engine.client.request({ method: "POST", path: `/containers/${id}/start`, timeout });
+export async function startContainer(engine: Engine, id: string): Promise<void> {
+  await engine.client.request({ method: "POST", path: `/containers/${id}/start`, timeout: 60_000 });
 }
 
 /** Waits up to `timeout` milliseconds for a container to exit. */
@@ -82,9 +82,6 @@ export async function createVolume(
   name: string,
   labels: Readonly<Record<string, string>>,
 ): Promise<void> {
-  await engine.client.request({
-    method: "POST",
-    path: "/volumes/create",
-    body: { Name: name, Labels: labels },
-  });
+  const body = { Name: name, Labels: labels };
+  await engine.client.request({ method: "POST", path: "/volumes/create", body });
 }

@@ -86,8 +86,6 @@ export function prefixOf(cidr: string): number {
   return parseCidr(cidr)?.prefix ?? 0;
 }
 
-export { isIPv4 as isAddress };
-
 function parseCidr(text: string): { base: number; prefix: number } | undefined {
   const [, address = "", length] = /^(.+)\/(\d\d?)$/.exec(text) ?? [];
   const base = parseAddress(address);

@@ -6,6 +6,7 @@ import { taskName } from "../naming/names.ts";
 import { EngineError, query } from "./api.ts";
 import type { Engine } from "./engine.ts";
 import type { FoundLabels } from "./found.ts";
+import { labelFilter } from "./inventory.ts";
 import { removeIfExists } from "./requests.ts";
 
 const paths = { service: "/services", secret: "/secrets", configuration: "/configs" } as const;
@@ -64,7 +65,7 @@ export async function listSwarmObjects(
     readonly ID: string;
     readonly CreatedAt: string;
     readonly Spec: { readonly Name: string; readonly Labels?: FoundLabels | null };
-    readonly UpdateStatus?: { readonly State?: string; readonly Message?: string };
+    readonly UpdateStatus?: SwarmObject["update"];
   }[];
   return listed.map(({ ID: id, CreatedAt, Spec, UpdateStatus: update }) => ({
     kind,
@@ -119,7 +120,7 @@ export async function listNodes(engine: Engine) {
 }
 
 async function list(engine: Engine, path: string, labels: FoundLabels = {}): Promise<unknown> {
-  const label = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
+  const label = labelFilter(labels);
   const filters = label.length === 0 ? "" : `?${query({ filters: { label } })}`;
   return await engine.client.request({ method: "GET", path: path + filters });
 }

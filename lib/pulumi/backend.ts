@@ -1,8 +1,9 @@
 import { spawnSync } from "node:child_process";
-import { readFileSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { homedir, hostname, userInfo } from "node:os";
 import { join } from "node:path";
-import { isMissing } from "../system/optionalFiles.ts";
+import { isMap, parseJson } from "../system/json.ts";
+import { isMissing, tryReadFile } from "../system/optionalFiles.ts";
 import { ownFolder } from "./ownFolder.ts";
 import { projectLocations } from "./projectFiles.ts";
 import { shellQuote } from "../system/shellQuote.ts";
@@ -87,21 +88,18 @@ export function pulumiHome(env: NodeJS.ProcessEnv): string {
   return env["PULUMI_HOME"] || join(homedir(), ".pulumi");
 }
 
+/** Source: https://github.com/pulumi/pulumi/tree/v3.276.0/sdk/go/common/util/securestore */
+export function loginIn(env: NodeJS.ProcessEnv): Login {
+  const credentials = parseJson(tryReadFile(join(pulumiHome(env), "credentials.json")) ?? "");
+  if (!isMap(credentials)) return {};
+  const url = credentials["current"] as string | undefined;
+  return { url, isEncrypted: "$pulumiSecureStore" in credentials };
+}
+
 export interface Login {
   readonly url?: string | undefined;
   /** Whether it is encrypted with a key in the system's credential store, so that only Pulumi knows the URL. */
   readonly isEncrypted?: boolean;
-}
-
-/** Source: https://github.com/pulumi/pulumi/tree/v3.276.0/sdk/go/common/util/securestore */
-export function loginIn(env: NodeJS.ProcessEnv): Login {
-  try {
-    const text = readFileSync(join(pulumiHome(env), "credentials.json"), "utf8");
-    const credentials = JSON.parse(text) as { readonly current?: string };
-    return { url: credentials.current, isEncrypted: "$pulumiSecureStore" in credentials };
-  } catch {
-    return {};
-  }
 }
 
 /** The local user or, in a GitHub Actions workflow, the user who triggered the run. */

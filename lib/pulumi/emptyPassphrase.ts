@@ -1,10 +1,11 @@
 /** A CI system passes a secret that was never set as an empty string, and Pulumi accepts that as a passphrase. */
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parse } from "yaml";
 import { backendAddress, backendName, backendUrl, hasOrganizations } from "./backend.ts";
 import { githubRunner } from "../system/githubRunner.ts";
+import { tryReadFile } from "../system/optionalFiles.ts";
 import { ownFolder } from "./ownFolder.ts";
 import { readYaml, stackFileOf } from "./projectFiles.ts";
 
@@ -40,11 +41,7 @@ function isCi(env: NodeJS.ProcessEnv): boolean {
 function passphraseIn(env: NodeJS.ProcessEnv): string | undefined {
   const file = env[`${passphraseVariable}_FILE`];
   if (env[passphraseVariable] !== undefined || !file) return env[passphraseVariable];
-  try {
-    return readFileSync(file, "utf8").trim();
-  } catch {
-    return undefined;
-  }
+  return tryReadFile(file)?.trim();
 }
 
 /** Pulumi Cloud has keys of its own, and a stack's file can name another secrets provider. */

@@ -8,6 +8,7 @@ import { decodedText } from "../system/localFiles.ts";
 import { parseStackName } from "./organization.ts";
 
 interface ProjectFile {
+  readonly name: string;
   readonly backend?: { readonly url?: string } | null;
   readonly stackConfigDir?: string | null;
   readonly config?: object | null;
@@ -53,7 +54,7 @@ export function projectName(): string {
         "cluster.",
     );
   }
-  return (parse(readYaml("Pulumi.yaml")) as { readonly name: string }).name;
+  return readProjectFile().name;
 }
 
 export function stackFileOf(stack: string): string {

@@ -130,9 +130,6 @@ function internalModule(path) {
 
 /** @typedef {(...args: unknown[]) => unknown} AnyFunction */
 
-/** Marks a patch, so that it is not wrapped again. */
-const isPatch = Symbol.for("serf-cluster.patch");
-
 /**
  * Does nothing if the object has no such function, or if the property is read-only.
  *
@@ -145,10 +142,5 @@ function replaceFunction(owner, name, patch) {
   /** @type {unknown} */
   const original = Reflect.get(owner, name);
   if (typeof original !== "function") return false;
-  if (isPatch in original) return true;
-  return Reflect.set(
-    owner,
-    name,
-    Object.assign(patch(/** @type {AnyFunction} */ (original)), { [isPatch]: true }),
-  );
+  return Reflect.set(owner, name, patch(/** @type {AnyFunction} */ (original)));
 }

@@ -111,8 +111,10 @@ function contentOf({ name, payload }: Content) {
   return { Name: packed(name), Payload: packed(payload.length) };
 }
 
-function packedList(items: readonly number[]): number {
-  return containerHead(items.length) + sum(items);
+/** The bytes of a list or map whose items have these lengths. */
+export function packedList(items: readonly number[]): number {
+  const header = items.length < 16 ? 1 : 3;
+  return items.reduce((sum, length) => sum + length, header);
 }
 
 /** The bytes of a map from the fields' names to values of these lengths. */
@@ -156,13 +158,4 @@ function validate(
 export function packed(content: string | number): number {
   const length = typeof content === "string" ? Buffer.byteLength(content) : content;
   return length + (length < 32 ? 1 : 3);
-}
-
-/** The bytes of the header of a list or map. */
-export function containerHead(items: number): number {
-  return items < 16 ? 1 : 3;
-}
-
-export function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, number) => total + number, 0);
 }

@@ -86,12 +86,8 @@ export function sealedGeneration(volumeFiles: ReadonlyMap<string, string>): stri
   return isIntact ? generation : undefined;
 }
 
-/** Whether the files of a part are as they were when it was sealed. */
-export function isSealed(volumeFiles: ReadonlyMap<string, string>, part: SealedPart): boolean {
-  return intactGeneration(volumeFiles, part) !== undefined;
-}
-
-function intactGeneration(
+/** The generation of a part; undefined unless its files are as they were when it was sealed. */
+export function intactGeneration(
   volumeFiles: ReadonlyMap<string, string>,
   part: SealedPart,
 ): string | undefined {

@@ -1,11 +1,14 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync, readlinkSync, realpathSync } from "node:fs";
-import { mkdir, readFile, rename, rm, truncate, writeFile } from "node:fs/promises";
+import { readlinkSync, realpathSync } from "node:fs";
+import { mkdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { parseJson } from "../system/json.ts";
+import { tryReadFile } from "../system/optionalFiles.ts";
 import { poll } from "../system/poll.ts";
 import { startTimeOf } from "../system/startTime.mjs";
+import { replaceFile } from "../system/writtenFiles.ts";
 import type { AgentOptions } from "./config.ts";
 import { openRotatingLog } from "./rotatingLog.ts";
 import { stopGrace, type StopMode } from "./stop.ts";
@@ -45,13 +48,9 @@ export interface AgentProcess {
 export type ProcessIdentity = Pick<AgentProcess, "pid" | "born">;
 
 export function readRunningAgent(dir: string): AgentProcess | undefined {
-  try {
-    const recorded = JSON.parse(readFileSync(agentFiles(dir).process, "utf8")) as AgentProcess;
-    return isRunning(recorded) ? recorded : undefined;
-  } catch {
-    // A file that is missing, or was truncated by a full disk or a crash, identifies no agent.
-    return undefined;
-  }
+  // A file that is missing, or was truncated by a full disk or a crash, identifies no agent.
+  const agent = parseJson(tryReadFile(agentFiles(dir).process) ?? "") as AgentProcess | undefined;
+  return agent && isRunning(agent) ? agent : undefined;
 }
 
 /** The file name of an image's Serf binary. Each image has its own, so that a partial copy never runs. */
@@ -99,9 +98,8 @@ const commonArguments = ["agent", "-config-file=agent.json", "-snapshot=snapshot
 
 /** Whether a process with this command line is a host agent that {@link startAgent} has started. */
 export function isAgentCommand([binary = "", ...args]: readonly string[]): boolean {
-  const { binary: expectedBinary } = agentFiles(".");
   return (
-    basename(binary) === expectedBinary &&
+    basename(binary) === agentFiles(".").binary &&
     commonArguments.every((argument, index) => args[index] === argument)
   );
 }
@@ -125,15 +123,9 @@ export async function startAgent(
     });
     await once(child, "spawn");
     child.unref();
-    const agent = {
-      pid: child.pid!,
-      born: startTimeOf(child.pid!) ?? "",
-      args,
-      options,
-      generation,
-    };
-    await writeFile(`${files.process}.new`, JSON.stringify(agent));
-    await rename(`${files.process}.new`, files.process);
+    const pid = child.pid!;
+    const agent = { pid, born: startTimeOf(pid) ?? "", args, options, generation };
+    await replaceFile(files.process, JSON.stringify(agent));
   } finally {
     log.destroy();
   }

@@ -1,5 +1,6 @@
 /** The settings with which a stack's members are part of a cluster across machines. */
-import { isAddress, overlaps } from "../docker/subnet.ts";
+import { isIPv4 } from "node:net";
+import { overlaps } from "../docker/subnet.ts";
 import { unknownString } from "../naming/resourceTypes.ts";
 import { flag, json, optionalText, text, wholeNumber } from "./values/kinds.ts";
 
@@ -26,7 +27,7 @@ const unreachableNetworks = ["0.0.0.0/8", "127.0.0.0/8", "224.0.0.0/3"];
 
 function isReachableAddress(address: string): boolean {
   const isIn = (network: string) => overlaps(network, `${address}/32`);
-  return isAddress(address) && !unreachableNetworks.some(isIn);
+  return isIPv4(address) && !unreachableNetworks.some(isIn);
 }
 
 function parsePeer(received: string): string | undefined {

@@ -64,10 +64,7 @@ export const engineSettings = {
   },
 } satisfies Record<keyof EngineSetting, object>;
 
-// Not `Intl.ListFormat`, whose first use takes 14 ms in every command.
-export const engineKeys = Object.keys(engineSettings)
-  .join(", ")
-  .replace(/, (\w+)$/, " and $1");
+export const engineKeys = "name, host, certPath and labels";
 
 export function readEngines(reader: SettingsReader, key: string): EngineSetting[] {
   const engines = reader.withinEach(key, engineKeys).flatMap((engineReader): EngineSetting[] => {

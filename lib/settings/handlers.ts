@@ -1,7 +1,7 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { listHandlerFolder } from "../docker/images/handlerFiles.ts";
-import { byUsage, setAdvice } from "../output/advice.ts";
+import { isInOtherProgram } from "../pulumi/usage.ts";
 import { isMap } from "../system/json.ts";
 import { sizeOf } from "../system/localFiles.ts";
 import { wholeNumber } from "./values/kinds.ts";
@@ -70,9 +70,7 @@ export function parseHandlers(
       const isOff = isFlag(handlers[name], false);
       // A handler can be turned off even if its file is missing.
       if (isOff && builtInEvents.has(name)) return [];
-      const error =
-        nameError("handlers", name) ??
-        fileError("handlers", name, name in configured, files, folder);
+      const error = nameError("handlers", name) ?? fileError("handlers", name, files, folder);
       if (error !== undefined) report(error);
       return isOff ? [] : [parseHandler("handlers", name, handlers[name], report)];
     });
@@ -101,7 +99,7 @@ export function groupHandlerErrors(
 ): string[] {
   return Object.keys(handlers)
     .filter((name) => !mayBeInImage || files.some((file) => file.name === name))
-    .flatMap((name) => fileError(`groups.${group}.handlers`, name, true, files, folder) ?? []);
+    .flatMap((name) => fileError(`groups.${group}.handlers`, name, files, folder) ?? []);
 }
 
 /** Whether a handler is a part of docker/member, and so runs in any image. */
@@ -141,7 +139,6 @@ function nameError(setting: string, name: string): string | undefined {
 function fileError(
   setting: string,
   name: string,
-  isConfigured: boolean,
   files: readonly HandlerFile[],
   folder: string,
 ): string | undefined {
@@ -151,10 +148,7 @@ function fileError(
     // Such a folder is not read, and has an error of its own.
     if (!isInProject(folder)) return undefined;
     const available = files.map((candidate) => candidate.name).sort();
-    return isConfigured
-      ? `${key} ${missingScript(folder, name)} ${available.join(", ") || "none"}`
-      : `${key} is on by default, but there is no file ${builtInFolder}/${name}; ` +
-          `restore it or ${setAdvice(key, false)}`;
+    return `${key} ${missingScript(folder, name)} ${available.join(", ") || "none"}`;
   }
   const path = `${file.folder ?? builtInFolder}/${name}`;
   return file.isExecutable ? undefined : `${key} is not executable; run \`chmod +x ${path}\``;
@@ -224,11 +218,8 @@ export function findHandlers(
   // Other paths are rejected when the settings are parsed.
   if (!userFolder || !isInProject(userFolder)) return { files, errors: [] };
   const setting = `handlerFolder is ${quote(userFolder)}`;
-  if (sizeOf(userFolder) !== "folder")
-    return {
-      files,
-      errors: [`${setting}, but there is no such folder; create it, or name another`],
-    };
+  const missing = `${setting}, but there is no such folder; create it, or name another`;
+  if (sizeOf(userFolder) !== "folder") return { files, errors: [missing] };
   const { files: paths, links, errors } = listHandlerFolder(userFolder);
   const names = new Set([...paths, ...links.keys()].map((path) => path.split("/")[0]!));
   const clashes = files
@@ -258,12 +249,8 @@ export function readHandlerFiles(dir: string, names = readdirSync(dir)): Handler
 
 /** The middle of the error for a handler without a script; the names of the existing scripts follow. */
 function missingScript(folder: string, name: string): string {
-  const inFolder = `has no file ${folder}/${name}; there are`;
   // The folder of the built-in handlers is inside the installed package, where users add nothing.
-  return folder === "docker/handlers"
-    ? byUsage(
-        inFolder,
-        "has no script; name the folder that has it in `handlerFolder`, since built in are only",
-      )
-    : inFolder;
+  return folder === builtInFolder && isInOtherProgram()
+    ? "has no script; name the folder that has it in `handlerFolder`, since built in are only"
+    : `has no file ${folder}/${name}; there are`;
 }

@@ -1,5 +1,5 @@
 /** The setting `metrics`: where the seed's Prometheus endpoint is published. */
-import { isAddress } from "../docker/subnet.ts";
+import { isIPv4 } from "node:net";
 import { loopback } from "./advertise.ts";
 import { replacesSeed } from "./values/effects.ts";
 import { json, optionalText, text, wholeNumber } from "./values/kinds.ts";
@@ -25,7 +25,7 @@ export const metricsSettings = {
     description: "The host address on which the metrics are published, without authentication",
     default: loopback,
     allowed: "an IPv4 address of the host",
-    parse: (received) => (isAddress(received) ? received : undefined),
+    parse: (received) => (isIPv4(received) ? received : undefined),
     change: replacesSeed,
   }),
 };

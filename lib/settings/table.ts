@@ -1,6 +1,7 @@
 /** All settings. `npm run generate` writes their descriptions into Pulumi.yaml and the documentation. */
+import { isIPv4 } from "node:net";
 import { allowedEngineHosts } from "../docker/host.ts";
-import { allowedSubnets, isAddress, planSubnet } from "../docker/subnet.ts";
+import { allowedSubnets, planSubnet } from "../docker/subnet.ts";
 import { gossipPort as agentPort } from "../serf/config.ts";
 import { allowedGuests, isGuestName } from "../serf/guests.ts";
 import { profiles } from "../serf/start.ts";
@@ -93,7 +94,7 @@ export const table = {
     default: loopback,
     meaning: `${loopback}, or the address in advertise`,
     allowed: "an IPv4 address of the host",
-    parse: (received) => (isAddress(received) ? received : undefined),
+    parse: (received) => (isIPv4(received) ? received : undefined),
     change: `${replacesSeed}; with advertise, all members are`,
   }),
   ...advertiseSettings,

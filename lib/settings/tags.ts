@@ -1,4 +1,4 @@
-import { containerHead, packed, sum } from "../serf/eventLimits.ts";
+import { packed, packedList } from "../serf/eventLimits.ts";
 import { roleTag } from "../serf/tags.ts";
 import { matching, type SettingsReader } from "./values/reader.ts";
 import { exactString, isPlainKey, readStringMap } from "./values/strings.ts";
@@ -23,7 +23,7 @@ export function readTags(reader: SettingsReader, key: string): Record<string, st
 
 /** The bytes of a member's tags as Serf sends them; see `encodeTags` in its serf/serf.go. */
 export function tagBytes(tags: Readonly<Record<string, string>>): number {
-  const entries = Object.entries(tags);
+  const entries = Object.entries(tags).map(([key, value]) => packed(key) + packed(value));
   const magicByte = 1;
-  return magicByte + containerHead(entries.length) + sum(entries.flat().map(packed));
+  return magicByte + packedList(entries);
 }

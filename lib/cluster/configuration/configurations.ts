@@ -15,7 +15,7 @@ import {
   type GroupConfig,
 } from "../../serf/config.ts";
 import {
-  isSealed,
+  intactGeneration,
   keyringFile,
   noKey,
   parseKeyring,
@@ -134,7 +134,7 @@ export async function updateConfigurations(
     }
     // Without an intact seal, an interrupted run may have written files that no agent has reloaded.
     const isCurrent = (config: GroupConfig) =>
-      isSealed(existingFiles, part) &&
+      intactGeneration(existingFiles, part) !== undefined &&
       [configFile(config.group), templatesFile(config)[0], editionFile(config.group)].every(
         (file) => existingFiles.get(file) === files.get(file),
       );

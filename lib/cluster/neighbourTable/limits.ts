@@ -1,11 +1,12 @@
 /** Reads and sets the limits of this kernel's neighbour table, and the record of the claims. */
 import { existsSync } from "node:fs";
-import { access, constants, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { access, constants, readFile, rm, writeFile } from "node:fs/promises";
 import type { Engine } from "../../docker/engine.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { isEngineOnThisHost } from "../../docker/engineInfo.ts";
 import { listContainers } from "../../docker/inventory.ts";
 import { withLock } from "../../system/lock.mjs";
+import { replaceFile } from "../../system/writtenFiles.ts";
 import { printNote } from "../../output/printable.ts";
 import {
   type Demand,
@@ -110,10 +111,7 @@ async function setLimits(limits: Thresholds, current: Thresholds): Promise<void>
 
 async function writeLedger(ledger: Ledger | undefined): Promise<void> {
   if (ledger === undefined) await rm(ledgerFile, { force: true });
-  else {
-    await writeFile(`${ledgerFile}.new`, JSON.stringify(ledger));
-    await rename(`${ledgerFile}.new`, ledgerFile);
-  }
+  else await replaceFile(ledgerFile, JSON.stringify(ledger));
 }
 
 async function bootId(): Promise<string> {

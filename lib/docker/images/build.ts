@@ -2,19 +2,18 @@
  * Builds images with the docker client when components/cluster/images.ts selects it, and removes a stack's unused
  * images.
  */
-import type { ExecFileException } from "node:child_process";
-import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { maskOf } from "../../output/masking.ts";
 import { quoted } from "../../output/printable.ts";
 import { proxyVariables } from "../../system/proxies.mjs";
 import { clientEnvironment, CommandError, run } from "../../system/run.ts";
+import { withTemporaryFolder } from "../../system/writtenFiles.ts";
 import { type Labels, roleLabel } from "../../naming/labels.ts";
 import { isAppImage, namesFromLabels } from "../../naming/names.ts";
 import { query } from "../api.ts";
 import { buildEnvironmentFor, type Engine } from "../engine.ts";
-import { listContainers, listImages } from "../inventory.ts";
+import { labelFilter, listContainers, listImages } from "../inventory.ts";
 import { requestIfExists } from "../requests.ts";
 import { engineArchitecture, execFormatError } from "./architecture.ts";
 import type { ImageSource } from "./buildContext.ts";
@@ -53,21 +52,20 @@ export async function buildImage(engine: Engine, build: ImageBuild): Promise<voi
     BUILDX_NO_DEFAULT_ATTESTATIONS: "1",
     DOCKER_BUILDKIT: builder.usesBuildKit ? "1" : "0",
   };
-  const scratch = mkdtempSync(join(tmpdir(), "serf-image-"));
   try {
-    const paths = [...dockerfileOption(build, builder, scratch), mergedContext(build, scratch)];
-    await run(builder.client, [...buildCommand(build, builder), ...paths], {
-      timeout: buildTimeout,
-      env,
+    await withTemporaryFolder(async (scratch) => {
+      const paths = [...dockerfileOption(build, builder, scratch), mergedContext(build, scratch)];
+      const args = [...buildCommand(build, builder), ...paths];
+      await run(builder.client, args, { timeout: buildTimeout, env });
     });
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
-    const { killed, message } = error.cause as ExecFileException;
-    const reason = killed ? `, since that takes more than ${buildTimeout / 60_000} minutes` : "";
+    const minutes = buildTimeout / 60_000;
+    const reason = error.hasTimedOut ? `, since that takes more than ${minutes} minutes` : "";
     const secrets = (build.secrets ?? []).map(
       (_, index) => process.env[secretVariable(index)] ?? "",
     );
-    const output = outputTail(error, secrets) || message;
+    const output = outputTail(error, secrets) || (error.cause as Error).message;
     const hint = output.includes(execFormatError)
       ? ` The Docker engine runs on ${await engineArchitecture(engine)}, and a step's program or its FROM image may be for another architecture.`
       : "";
@@ -75,8 +73,6 @@ export async function buildImage(engine: Engine, build: ImageBuild): Promise<voi
       `${subject} cannot be built${reason}.${hint} The output ends:\n${quoted(output)}`,
       { cause: error },
     );
-  } finally {
-    rmSync(scratch, { recursive: true });
   }
 }
 
@@ -157,7 +153,7 @@ export async function removeImage(
   { image, labels }: ImageRemovalInput,
 ): Promise<void> {
   // Containers inherit the image's labels; the role label distinguishes members from other containers.
-  const label = [...Object.entries(labels).map(([key, value]) => `${key}=${value}`), roleLabel];
+  const label = [...labelFilter(labels), roleLabel];
   const path = `/containers/json?${query({ all: "1", filters: { ancestor: [image], label } })}`;
   const dependents = (await requestIfExists(engine, { method: "GET", path }, [400, 404])) as
     unknown[] | undefined;

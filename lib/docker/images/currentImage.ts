@@ -48,15 +48,10 @@ export async function currentImage(
     return { id: localImage.Id, isPulled: false, onEngine: localImage, failure: origin.failure };
   }
   const { digest, failure } = await (mayPull ? pullDigest : queryRegistry)(engine, image, login);
-  if (digest === undefined || localDigests.includes(digest)) {
-    const onEngine = mayPull ? await findImage(engine, image) : localImage;
-    return { id: digest ?? localDigests[0]!, isPulled: false, onEngine, failure };
-  }
-  return {
-    id: digest,
-    isPulled: true,
-    onEngine: mayPull ? await findImage(engine, image) : undefined,
-  };
+  const isPulled = digest !== undefined && !localDigests.includes(digest);
+  const withoutPull = isPulled ? undefined : localImage;
+  const onEngine = mayPull ? await findImage(engine, image) : withoutPull;
+  return { id: digest ?? localDigests[0]!, isPulled, onEngine, failure };
 }
 
 /** The digest under which the registry has had an image of the engine; none if the image is local, or may be. */

@@ -12,11 +12,8 @@ export const fallbackImages = {
 
 /** All names of the engine's images, with tags and with digests. */
 export async function imageNames(engine: Engine): Promise<string[]> {
-  const images = (await engine.client.request({
-    method: "GET",
-    path: "/images/json",
-    timeout: 6000,
-  })) as {
+  const request = { method: "GET", path: "/images/json", timeout: 6000 } as const;
+  const images = (await engine.client.request(request)) as {
     readonly RepoTags: readonly string[] | null;
     readonly RepoDigests: readonly string[] | null;
   }[];

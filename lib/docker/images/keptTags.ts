@@ -61,10 +61,8 @@ export async function removeKeptTags(
 
 export async function addTag(engine: Engine, id: string, name: string): Promise<void> {
   const [repo, tag] = name.split(":");
-  await engine.client.request({
-    method: "POST",
-    path: `/images/${id}/tag?${query({ repo, tag })}`,
-  });
+  const path = `/images/${id}/tag?${query({ repo, tag })}`;
+  await engine.client.request({ method: "POST", path });
 }
 
 /** @param reference a name, or the ID of an image without one. */

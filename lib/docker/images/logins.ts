@@ -1,10 +1,10 @@
 /** Registry logins, from the Pulumi program's provider or from the docker client. The two do not share logins. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { clientConfig } from "../context.ts";
 import { isMap, parseJson } from "../../system/json.ts";
 import { run } from "../../system/run.ts";
+import { withTemporaryFolder } from "../../system/writtenFiles.ts";
 
 export interface RegistryLogin {
   /** The registry's host with its port, also as a URL. */
@@ -49,17 +49,12 @@ export async function withLogin<T>(
   work: (options: readonly string[]) => Promise<T>,
 ): Promise<T> {
   if (login === undefined) return await work([]);
-  // Only this user can read the folder.
-  const folder = mkdtempSync(join(tmpdir(), "serf-login-"));
-  try {
-    const { address, username, password } = login;
-    const auth = Buffer.from(`${username}:${password}`).toString("base64");
-    const settings = JSON.stringify({ auths: { [registryKey(address)]: { auth } } });
+  const auth = Buffer.from(`${login.username}:${login.password}`).toString("base64");
+  const settings = JSON.stringify({ auths: { [registryKey(login.address)]: { auth } } });
+  return await withTemporaryFolder(async (folder) => {
     writeFileSync(join(folder, "config.json"), settings, { mode: 0o600 });
     return await work(["--config", folder]);
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  });
 }
 
 /**

@@ -23,14 +23,9 @@ export async function queryRegistry(
   login?: RegistryLogin,
 ): Promise<RegistryAnswer> {
   const headers = await authHeader(image, login);
-  const path = `/distribution/${image}/json`;
+  const request = { method: "GET", path: `/distribution/${image}/json`, headers } as const;
   try {
-    const response = await engine.client.request({
-      method: "GET",
-      path,
-      headers,
-      timeout: registryTimeout,
-    });
+    const response = await engine.client.request({ ...request, timeout: registryTimeout });
     const { Descriptor } = response as { readonly Descriptor: { readonly digest: string } };
     return { digest: Descriptor.digest };
   } catch (error) {

@@ -1,8 +1,7 @@
 /** The `balancer` setting. `lib/apps/balancer/config.ts` generates HAProxy's configuration from it. */
 import { X509Certificate } from "node:crypto";
-import { isIP } from "node:net";
+import { isIP, isIPv4 } from "node:net";
 import type { ContainerLimits } from "../../docker/limits.ts";
-import { isAddress } from "../../docker/subnet.ts";
 import { hostPort } from "../allocate.ts";
 import { reloadsBalancer } from "../values/effects.ts";
 import {
@@ -123,7 +122,7 @@ function ranges({ acceptsHost = false, ...texts }: RangesOptions) {
         if (acceptsHost && range === dockerHostProxy) return range;
         const [address = "", prefix = "32", ...others] = range.split("/");
         const isPrefix = /^\d\d?$/.test(prefix) && Number(prefix) <= 32 && others.length === 0;
-        return isAddress(address) && isPrefix ? range : undefined;
+        return isIPv4(address) && isPrefix ? range : undefined;
       }),
   });
 }

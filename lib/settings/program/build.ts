@@ -24,8 +24,8 @@ const sshEntry = {
 export const buildSettings = {
   context: {
     ...optionalText({ ...context, meaning: "none; it must be set" }),
-    read: (reader, key) => reader.readRequired(key, context),
-  } satisfies Setting<string | undefined>,
+    read: (reader, key) => reader.readRequired(key, context) ?? "",
+  } satisfies Setting<string>,
   dockerfile: optionalText({
     description: "The path of the Dockerfile, relative to the build context",
     meaning: "Dockerfile",
@@ -84,19 +84,12 @@ export const buildSetting: Setting<ImageSource | undefined> = {
     }
     const buildReader = reader.within(key);
     buildReader.refuseOthers(Object.keys(buildSettings));
-    const {
-      context: folder = "",
-      secrets,
-      ssh,
-      pull,
-      ...others
-    } = readAll(buildSettings, buildReader);
+    const { secrets, ssh, pull, ...others } = readAll(buildSettings, buildReader);
     for (const [index, entry] of ssh.entries()) {
       if (!sshEntry.pattern.test(entry))
         buildReader.refuse(`ssh[${index}]`, entry, sshEntry.allowed);
     }
     return {
-      context: folder,
       ...others,
       ...(pull && { pull }),
       ...(secrets.length > 0 && { secrets }),

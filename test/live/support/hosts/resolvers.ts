@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
-import { isAddress } from "../../../../lib/docker/subnet.ts";
+import { isIPv4 } from "node:net";
 
 /**
  * This machine's resolvers that another machine can reach as well, as lines of a resolv.conf.
@@ -12,7 +12,7 @@ export function resolverLines(): string {
     if (!existsSync(file)) continue;
     const servers = [...readFileSync(file, "utf8").matchAll(/^nameserver\s+(\S+)/gm)]
       .map(([, server]) => server!)
-      .filter((server) => isAddress(server) && !server.startsWith("127."));
+      .filter((server) => isIPv4(server) && !server.startsWith("127."));
     if (servers.length > 0) return servers.map((server) => `nameserver ${server}\n`).join("");
   }
   throw new Error(

@@ -7,7 +7,7 @@ import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { query } from "../../../../lib/docker/api.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { containerStream, execute } from "../../../../lib/docker/exec.ts";
-import { demultiplex } from "../../../../lib/docker/frames.ts";
+import { frameReader } from "../../../../lib/docker/frames.ts";
 import { openInContainer, openWithFiles } from "../../../../lib/serf/open.ts";
 import { FakeAgent } from "../../support/fakeAgent.ts";
 import { EngineServer } from "../../support/engineServer.ts";
@@ -91,10 +91,11 @@ test("query writes strings unchanged, and anything else as JSON", () => {
   );
 });
 
-test("demultiplex joins the chunks of each stream, even if they split a character", () => {
+test("the frames of each stream are joined, even if they split a character", () => {
   const [first, second] = [Buffer.from("ä").subarray(0, 1), Buffer.from("ä").subarray(1)];
   const output = [frame(1, first), frame(2, Buffer.from("no")), frame(1, second)];
-  expect(demultiplex(Buffer.concat(output))).toEqual({ stdout: "ä", stderr: "no" });
+  const { stdout, stderr } = frameReader()(Buffer.concat(output));
+  expect([stdout, stderr].map(String)).toEqual(["ä", "no"]);
 });
 
 test.each([

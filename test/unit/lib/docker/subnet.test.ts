@@ -3,7 +3,6 @@ import {
   addressOfIndex,
   dynamicCapacity,
   indexOfAddress,
-  isAddress,
   overlaps,
   planSubnet,
   prefixFor,
@@ -80,9 +79,4 @@ test.each([
 ])("%s and %s overlap: %s", (one, other, expected) => {
   expect(overlaps(one, other)).toBe(expected);
   expect(overlaps(other, one)).toBe(expected);
-});
-
-test("addresses are dotted decimals", () => {
-  expect(isAddress("127.0.0.1")).toBe(true);
-  expect(["1.2.3", "1.2.3.4.5", "1.2.3.256", "01.2.3.4", "::1", ""].some(isAddress)).toBe(false);
 });

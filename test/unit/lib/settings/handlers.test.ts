@@ -133,10 +133,9 @@ test.each<[Readonly<Record<string, unknown>>, string]>([
   expect(parse(value).errors[0]).toBe(error);
 });
 
-test("a default handler without its file is refused with what to do", () => {
+test("a default handler without its file is refused", () => {
   expect(parse({}, files.slice(0, 2)).errors).toEqual([
-    "handlers.load is on by default, but there is no file docker/handlers/load; " +
-      "restore it or run `pulumi config set --path handlers.load false`",
+    expect.stringContaining("handlers.load has no file docker/handlers/load"),
   ]);
   expect(parse({ deploy: "user" }, []).errors[0]).toBe(
     "handlers.deploy has no file docker/handlers/deploy; there are none",

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { updateConfigurations } from "../../../../../lib/cluster/configuration/configurations.ts";
 import { rotateTo } from "../../../../../lib/cluster/keys/rotation.ts";
 import { ownKeyringPath } from "../../../../../lib/serf/config.ts";
-import { isSealed, keyringFile, noKey } from "../../../../../lib/serf/keyring.ts";
+import { intactGeneration, keyringFile, noKey } from "../../../../../lib/serf/keyring.ts";
 import type { Member } from "../../../../../lib/serf/members.ts";
 import { labels } from "../../../support/cluster.ts";
 import type { Request } from "../../../support/fakeAgent.ts";
@@ -225,14 +225,14 @@ describe("an update of the configurations", () => {
     await update("new");
     expect(steps).toEqual(["install-key new", "use-key new", "remove-key old"]);
     expect(written().get("keyring")).toBe(keyringFile(["new"]));
-    expect(isSealed(written(), "members")).toBe(true);
+    expect(intactGeneration(written(), "members")).toBeDefined();
   });
 
   test("that fails to rotate leaves both keys, and no seal, so that the next `up` continues", async () => {
     responses["remove-key old"] = Array<object>(3).fill({ NumNodes: 3, NumResp: 2 });
     await expect(update("new")).rejects.toThrow("was not rotated completely");
     expect(written().get("keyring")).toBe(keyringFile(["new", "old"]));
-    expect(isSealed(written(), "members")).toBe(false);
+    expect(intactGeneration(written(), "members")).toBeUndefined();
   });
 
   test("writes the keys and the token so that only the agents' user and group can read them", () => {
