@@ -55,8 +55,7 @@ await main(async () => {
 });
 
 function refuseOldNode(): void {
-  const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-  if (major > 22 || (major === 22 && minor >= 18)) return;
+  if (process.versions.node.localeCompare("22.18", "en", { numeric: true }) >= 0) return;
   throw new UserError(
     `This is Node.js ${process.version}, and 22.18 or newer is needed: https://nodejs.org/en/download`,
   );

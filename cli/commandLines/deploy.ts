@@ -28,7 +28,7 @@ export const deployCommands = {
       "save-plan": { value: "FILE", help: "saves a plan for the option --plan of `start`" },
     },
     state: "usable",
-    offlineSwitch: "offline",
+    isOffline: ({ offline }) => offline === true,
     takesNewStack: true,
     skipsSecrets: (options) => options["save-plan"] === undefined,
   },

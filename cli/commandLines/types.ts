@@ -41,6 +41,6 @@ export interface CommandLine<Own extends Options = Options> {
   readonly bringsUp?: true;
   /** Whether `docker:context` and `docker:host` do not choose the command's engine. Default: they do. */
   readonly ignoresProviderEngine?: true;
-  /** The name of the switch with which the command contacts no engine. Default: it has none. */
-  readonly offlineSwitch?: string;
+  /** Whether the command must not contact a Docker engine. Default: it may. */
+  readonly isOffline?: Condition;
 }

@@ -102,7 +102,7 @@ export function command<const Own extends Options>(
         : await loadProjectStack(parsed, line);
       // A remote engine that hangs would be waited for twice. Setup and the program ask that one, before any change.
       const isSocket = target.engine.address.host.startsWith("unix:");
-      if (isSocket && !isOffline(line, parsed)) await refusePodman(target.engine);
+      if (isSocket && !holds(line.isOffline, parsed)) await refusePodman(target.engine);
       if (line.state === "usable") refuseUnusable(target);
       const invocation = { ...parsed, ...target };
       return await explainingFailure(line, parsed, target, () => work(invocation));
@@ -188,7 +188,7 @@ async function loadProjectStack(parsed: Arguments, line: CommandLine): Promise<C
     decrypts: !holds(line.skipsSecrets, parsed),
     ignoresProviderEngine: line.ignoresProviderEngine === true,
   });
-  const engines = await enginesOf(stack, configured.settings, isOffline(line, parsed));
+  const engines = await enginesOf(stack, configured.settings, holds(line.isOffline, parsed));
   const target = { ...configured, ...engines, env: pulumiEnvironment(env, engines) };
   const needs = imageNeeds(target.settings, line.bringsUp === true);
   return {
@@ -203,10 +203,6 @@ async function loadProjectStack(parsed: Arguments, line: CommandLine): Promise<C
 
 function holds(condition: Condition | undefined, { options }: Arguments): boolean {
   return condition === true || condition?.(options) === true;
-}
-
-function isOffline({ offlineSwitch }: CommandLine, { options }: Arguments): boolean {
-  return offlineSwitch !== undefined && options[offlineSwitch] === true;
 }
 
 export function parseCommandLine<const Own extends Options>(

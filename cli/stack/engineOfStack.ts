@@ -7,6 +7,7 @@ import { statesOf, describeOwner } from "../../lib/cluster/observe/leftovers.ts"
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { allowedEngineHosts } from "../../lib/docker/host.ts";
 import { listContainers, listVolumes } from "../../lib/docker/inventory.ts";
+import { listedEngine } from "../../lib/docker/storedEngines.ts";
 import { backendName, hasOrganizations, isSameBackend } from "../../lib/pulumi/backend.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { printNote } from "../../lib/output/printable.ts";
@@ -29,9 +30,7 @@ export async function enginesOf(
   settings: StackSettings,
   isOffline = false,
 ): Promise<StackEngines> {
-  const [first, ...others] = settings.engines.map((listed) =>
-    engineAt(listed, `The engine ${listed.name} of stack ${stack}`, listed.name),
-  );
+  const [first, ...others] = settings.engines.map(listedEngine);
   if (first === undefined) {
     const { dockerHost: host, dockerCertPath: certPath } = settings;
     const written = settings.textOf("dockerHost");

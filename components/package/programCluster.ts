@@ -186,15 +186,13 @@ async function validateOutput(
 }
 
 /** The minimum Node.js version for the component, which is compiled. The commands need a newer one. */
-const minNodeVersion = [22, 12] as const;
+const minNodeVersion = "22.12";
 
 /** @throws pulumi.RunError if a program runs with an older Node.js, which npm only warns about. */
 export function refuseOldNode(version = process.versions.node): void {
-  const [major = 0, minor = 0] = version.split(".").map(Number);
-  if (major > minNodeVersion[0] || (major === minNodeVersion[0] && minor >= minNodeVersion[1]))
-    return;
+  if (version.localeCompare(minNodeVersion, "en", { numeric: true }) >= 0) return;
   throw new pulumi.RunError(
-    `serf-cluster needs Node.js ${minNodeVersion.join(".")} or newer, but the program runs with ${version}. Install a newer one, ` +
+    `serf-cluster needs Node.js ${minNodeVersion} or newer, but the program runs with ${version}. Install a newer one, ` +
       "or put it first on the PATH.",
   );
 }

@@ -51,7 +51,9 @@ function serviceChange(
   settings: readonly SettingChange[],
 ): ServiceChange | undefined {
   const action = actionOf(step);
-  if (partsOf(step.urn).type !== serviceType || action === undefined) return undefined;
+  // A service's resource is named after its group.
+  const { type, name: group } = partsOf(step.urn);
+  if (type !== serviceType || action === undefined) return undefined;
   const after = step.newState && inputsOf(step);
   const before = action === "same" ? after : step.oldState?.inputs;
   if (labelsOf(step).get(roleLabel) === appRole) return undefined;
@@ -67,12 +69,7 @@ function serviceChange(
     update: causes.length > 0 ? "restarted" : "updated",
     same: "untouched",
   } as const;
-  // A service's resource is named after its group.
-  const reasons = reasonsOf(
-    lifecycleInputs(step) ?? inputsAt(paths),
-    partsOf(step.urn).name,
-    settings,
-  );
+  const reasons = reasonsOf(lifecycleInputs(step) ?? inputsAt(paths), group, settings);
   return {
     name: dockerNameOf(step),
     before: memberCountOf(before),
