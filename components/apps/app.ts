@@ -5,21 +5,22 @@ import { checkOf } from "../../lib/apps/instances.ts";
 import type { JobRemovalInput } from "../../lib/apps/jobs.ts";
 import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/plan/app.ts";
 import type { AppRelease, OtherApp } from "../../lib/apps/release/input.ts";
+import { checkedApp } from "../../lib/apps/startCheck.ts";
 import type { PlannedVolume } from "../../lib/cluster/data/volumes.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import { type Stored, storedEngine, storedVariables } from "../../lib/docker/storedEngines.ts";
 import { appType } from "../../lib/naming/resourceTypes.ts";
 import { declareDataVolume, volumeRecord } from "../cluster/dataVolumes.ts";
 import type { StackEngine, StackEngines } from "../cluster/engines.ts";
-import { encryptedOutputs } from "../cluster/userContainer.ts";
+import { checkStart, encryptedOutputs } from "../cluster/userContainer.ts";
 import { knownValue } from "../runtime/outputValues.ts";
 import { isUnitTest } from "../runtime/runMode.ts";
 import { runScript } from "../runtime/runScript.ts";
 import type { GroupContainer, GroupContainers } from "../planning/model/groupContainers.ts";
 import { declareAppImage, type DeclaredImage } from "./appImages.ts";
 import type { MountedVolume, SharedVolumes } from "./appVolumes.ts";
-import { checkedImage } from "./checkedImage.ts";
 import { type GroupProxies, networkOf } from "./groupProxies.ts";
+import { warnOfUnheededCheck } from "./healthCheckArgs.ts";
 import {
   type ContainerContext,
   prepareInstance,
@@ -227,6 +228,23 @@ export class App extends pulumi.ComponentResource {
       dependsOn: image.built ?? [],
     });
   }
+}
+
+/** The ID of an app's image on an engine, once the app's new containers are known to be able to start in it. */
+function checkedImage(
+  { group, app, image, instances, labels }: AppPlan,
+  engine: StackEngine,
+  imageId: pulumi.Output<string>,
+): pulumi.Output<string> {
+  const check = async (id: string | undefined) => {
+    await warnOfUnheededCheck(engine, id ?? image.ref, { group, app });
+    const isChanged = instances.some(
+      ({ engine: name, hasSameSettings, recorded }) =>
+        name === engine.name && !(hasSameSettings && recorded!.image === id),
+    );
+    if (isChanged) await checkStart(engine, { ref: image.ref, id }, checkedApp(group, app), labels);
+  };
+  return pulumi.all([imageId, knownValue(imageId).then(check)]).apply(([id]) => id);
 }
 
 interface OnEngine {

@@ -91,17 +91,11 @@ export class AppService extends pulumi.ComponentResource {
     const wrappedCommand = async () => {
       if (isUnitTest()) return [...app.entrypoint, ...task.arguments];
       const variables = assignments(app.environment);
+      // The manager also has the image, under its original name unless its tag has moved since a plan was saved.
+      const selected = planned.kind === "pulled" ? planned.tagOn(engine.name).selected : undefined;
+      const onManager = selected?.id ?? image.ref;
       try {
-        // The manager also has the image, under its original name unless its tag has moved since a plan was saved.
-        const selected =
-          planned.kind === "pulled" ? planned.tagOn(engine.name).selected : undefined;
-        return await programBehind(
-          engine,
-          selected?.id ?? image.ref,
-          task.arguments,
-          variables,
-          app.entrypoint,
-        );
+        return await programBehind(engine, onManager, app.command, variables, app.entrypoint);
       } catch (error) {
         const isOffline = pulumi.runtime.isDryRun() && error instanceof EngineError;
         const recorded = recordedApps.appArguments.get(resource);

@@ -45,7 +45,7 @@ export function commandArgs(
   };
   const wrappersFor = async (image: string) => [
     ...(others.length > 0 && (await canWait(image)) ? waitEntrypoint(others) : []),
-    ...(hasSecrets ? secretsEntrypoint(app.secretEnvironment) : []),
+    ...secretsEntrypoint(app.secretEnvironment),
   ];
   /** The whole command line behind the wrappers, since an entrypoint makes Docker ignore the image's. */
   const programIn = async (image: string, wrappers: readonly string[]) => {

@@ -62,8 +62,7 @@ function isCheckOff({ checkCommand }: App): boolean {
 }
 
 function withSecrets({ secretEnvironment }: App, command: readonly string[]): string[] {
-  const hasSecrets = Object.keys(secretEnvironment).length > 0;
-  return [...(hasSecrets ? secretsEntrypoint(secretEnvironment) : []), ...command];
+  return [...secretsEntrypoint(secretEnvironment), ...command];
 }
 
 function configuredCheck(app: App): DeclaredCheck | undefined {

@@ -92,11 +92,7 @@ export async function createAppsLayer(input: LayerInput): Promise<Layer<AppsPlan
   };
 }
 
-async function chooseHaproxyImage({
-  engines,
-  recorded,
-  isReachable,
-}: LayerInput): Promise<string | undefined> {
+async function chooseHaproxyImage({ engines, recorded, isReachable }: LayerInput) {
   const previous = recordedHaproxyFallback(recorded.resources);
   if (!isReachable) return previous?.haproxyImage;
   return await chooseBaseImage(engines[0], "haproxyImage", "SERF_HAPROXY_IMAGE", previous);

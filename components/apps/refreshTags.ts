@@ -1,8 +1,7 @@
 import type { ComposeContainer } from "../../lib/apps/compose/containers.ts";
 import type { AppContext, ImageContext } from "../../lib/apps/plan/context.ts";
-import { planApps } from "../../lib/apps/plan/groupApps.ts";
+import { enginesWith, planApps } from "../../lib/apps/plan/groupApps.ts";
 import { imageResource, imageToPull, runningWithData } from "../../lib/apps/plan/images.ts";
-import { engineNamed } from "../../lib/docker/engine.ts";
 import { findImage } from "../../lib/docker/images/pull.ts";
 import type { ResolvedTag } from "../../lib/docker/images/tags.ts";
 import type { Agents } from "../../lib/cluster/plan/agents.ts";
@@ -57,10 +56,6 @@ function imagesOnEngines(context: ImageContext, { joiners }: Agents) {
   return planApps(context.settings.groups, joiners).flatMap((groupApp) => {
     const wanted = imageToPull(context, groupApp);
     if (wanted === undefined) return [];
-    return [...new Set(groupApp.instances.map(({ engine }) => engine))].map((name) => ({
-      groupApp,
-      engine: engineNamed(context.engines, name),
-      wanted,
-    }));
+    return enginesWith([groupApp], context.engines).map((engine) => ({ groupApp, engine, wanted }));
   });
 }

@@ -51,7 +51,7 @@ export function waitEntrypoint(others: readonly Dependency[]): string[] {
 
 /**
  * The entrypoint that sets environment variables from secrets. Anyone who may inspect a container can see its
- * variables, so the container gets the values as files.
+ * variables, so the container gets the values as files. Empty without variables.
  */
 export function secretsEntrypoint(variables: Readonly<Record<string, string>>): string[] {
   const lines = Object.entries(variables).map(
@@ -59,7 +59,7 @@ export function secretsEntrypoint(variables: Readonly<Record<string, string>>): 
       // Without the dot, the shell would strip trailing newlines.
       `${name}=$(cat ${secretPath(secret)} && echo .) || exit; export ${name}="\${${name}%.}"`,
   );
-  return [shell, "-c", [...lines, 'exec "$@"'].join("\n"), readingName];
+  return lines.length > 0 ? [shell, "-c", [...lines, 'exec "$@"'].join("\n"), readingName] : [];
 }
 
 /** The part of an entry point that sets variables; empty if there is none. */

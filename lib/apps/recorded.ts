@@ -86,8 +86,15 @@ export function recordedApps(resources: readonly RecordedResource[]): RecordedAp
   );
   const oldestFirst = resources
     .filter(({ urn, type }) => type === commandType && releaseNames.test(nameFromUrn(urn)))
-    .map(({ outputs = {} }) => ({ input: outputs["stdin"], record: readRecord(outputs["stdout"]) }))
+    .map(({ outputs = {} }) => ({
+      input: releaseInputIn(outputs["stdin"]),
+      record: readRecord(outputs["stdout"]),
+    }))
     .sort((a, b) => (a.record.serial ?? 0) - (b.record.serial ?? 0));
+  const latest = oldestFirst.at(-1);
+  const released = oldestFirst
+    .flatMap(({ input }) => input.apps ?? [])
+    .flatMap(({ instances }) => instances);
   return {
     apps: byLabel(memberLabel, containers),
     migrations: byLabel(groupLabel, releaseContainers),
@@ -96,11 +103,9 @@ export function recordedApps(resources: readonly RecordedResource[]): RecordedAp
       return task.containerSpec?.args ?? [];
     }),
     appImages: readAppResources(imageType, recordedImage),
-    releaseRecord: oldestFirst.at(-1)?.record ?? readRecord(undefined),
-    releasedContainers: new Map(oldestFirst.flatMap(({ input }) => [...releasedContainers(input)])),
-    routedGroups: httpRoutes(releaseInputIn(oldestFirst.at(-1)?.input).balancing?.apps ?? []).map(
-      ({ app }) => app.group,
-    ),
+    releaseRecord: latest?.record ?? readRecord(undefined),
+    releasedContainers: new Map(released.map(({ member, container }) => [member, container])),
+    routedGroups: httpRoutes(latest?.input.balancing?.apps ?? []).map(({ app }) => app.group),
     appServices: (commandInputs(resources, serviceStart) as ServiceTraffic[]).flatMap(
       ({ services }) => services,
     ),
@@ -111,12 +116,6 @@ export function recordedApps(resources: readonly RecordedResource[]): RecordedAp
 /** @param input the release's input. It may be a secret, which commands that read the state cannot decrypt. */
 function releaseInputIn(input: unknown): Partial<ReleaseInput> {
   return (typeof input === "string" ? JSON.parse(input) : {}) as Partial<ReleaseInput>;
-}
-
-function releasedContainers(input: unknown): ReadonlyMap<string, string> {
-  const { apps = [] } = releaseInputIn(input);
-  const instances = apps.flatMap(({ instances }) => instances);
-  return new Map(instances.map(({ member, container }) => [member, container]));
 }
 
 export interface RecordedInstance {

@@ -79,19 +79,14 @@ export function lastWriters(
 
 /** The images for the jobs that have the same `image` or `build` as an app that is rolled back. */
 export function imagesOfJobs(groups: readonly AppGroup[], restored: Version): Version {
-  const entries = Object.entries(restored).flatMap(([group, image]) =>
-    jobsOf(groups, group).map((job) => [job, image] as const),
-  );
-  return Object.fromEntries(entries);
-}
-
-/** The jobs that have the same `image` or `build` as an app. */
-function jobsOf(groups: readonly AppGroup[], group: string): string[] {
   const sourceOf = (app: App | undefined) => [app?.image, app?.build];
-  const source = sourceOf(groups.find(({ name }) => name === group)?.app);
-  return groups
-    .filter(({ app }) => app?.schedule !== undefined && isDeepStrictEqual(sourceOf(app), source))
-    .map(({ name }) => name);
+  const entries = Object.entries(restored).flatMap(([group, image]) => {
+    const source = sourceOf(groups.find(({ name }) => name === group)?.app);
+    return groups
+      .filter(({ app }) => app?.schedule !== undefined && isDeepStrictEqual(sourceOf(app), source))
+      .map(({ name }) => [name, image] as const);
+  });
+  return Object.fromEntries(entries);
 }
 
 /** The images that jobs share with running apps, as after an earlier rollback. The jobs keep them, as the apps do. */

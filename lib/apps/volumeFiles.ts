@@ -10,17 +10,8 @@ import { basename, dirname, normalize } from "node:path/posix";
 import { type ArchivedFile, getFiles, putArchive, putFiles } from "../docker/archive.ts";
 import type { Engine } from "../docker/engine.ts";
 import type { FoundContainer } from "../docker/found.ts";
-import { inspect, listOwnContainers } from "../docker/inventory.ts";
-import {
-  appRole,
-  groupLabel,
-  type Labels,
-  labelsOf,
-  projectLabel,
-  roleLabel,
-  stackLabel,
-  stateLabel,
-} from "../naming/labels.ts";
+import { listOwnContainers } from "../docker/inventory.ts";
+import { appRole, groupLabel, type Labels, roleLabel } from "../naming/labels.ts";
 import { digestOf, type ListedFile, planFileChanges } from "../cluster/files/fileList.ts";
 import { readFile, readPath, removeFiles, volumePathOf } from "../cluster/files/volumePaths.ts";
 
@@ -40,9 +31,11 @@ export function stagedPath(path: string): string {
 }
 
 /** Makes the volumes of a container that has not run yet match its staged files. */
-export async function installStagedFiles(engine: Engine, id: string): Promise<void> {
-  const own = (await inspect(engine, id)).Config.Labels ?? {};
-  const labels = labelsOf(own[projectLabel]!, own[stackLabel]!, own[stateLabel]);
+export async function installStagedFiles(
+  engine: Engine,
+  id: string,
+  labels: Labels,
+): Promise<void> {
   const containers = await listOwnContainers(engine, labels);
   const container = containers.find((found) => found.id === id)!;
   const { volumes = {} } = container;
@@ -50,7 +43,7 @@ export async function installStagedFiles(engine: Engine, id: string): Promise<vo
   const { obsolete, lists } = await planFileChanges(engine, {
     container: id,
     volumes,
-    group: own[groupLabel]!,
+    group: container.labels[groupLabel]!,
     declared: listed(staged, container),
     containers,
     unlisted: () => stagedByPredecessors(engine, container, containers),

@@ -52,12 +52,7 @@ export function balancerPorts(
         count === undefined || (internal === statsPort && port === stats + index),
     )
     .flatMap(({ address, port, internal }) =>
-      addressesOf(address).map((hostAddress) => ({
-        protocol: "tcp",
-        internal,
-        address: hostAddress,
-        port,
-      })),
+      addressesOf(address).map((address) => ({ protocol: "tcp", internal, address, port })),
     );
 }
 

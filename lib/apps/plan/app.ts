@@ -75,19 +75,16 @@ export interface PlannedInstance extends PlannedContainer {
 
 export function planApp(context: AppContext, groupApp: GroupApp): AppPlan {
   const { labels, ownership, nameOf, recordedCommands } = context;
-  const { group, app, instances } = groupApp;
+  const { group, app } = groupApp;
   const image = planAppImage(context, groupApp);
+  const instances = groupApp.instances.map((instance) => planInstance(context, groupApp, instance));
   const preparationOn = (engine: string | undefined): PreparationMode => {
     const hasNewContainers =
       (image.kind === "pulled" && image.tagOn(engine).hasMoved) ||
-      instances.some(
-        (instance) =>
-          instance.engine === engine && !unchangedContainer(context, groupApp, instance),
-      );
+      instances.some((instance) => instance.engine === engine && !instance.isUnchanged);
     if (hasNewContainers) return "run";
-    return recordedCommands.has(preparationName(nameOf(imageResource(group, engine))))
-      ? "keep"
-      : "omit";
+    const command = preparationName(nameOf(imageResource(group, engine)));
+    return recordedCommands.has(command) ? "keep" : "omit";
   };
   return {
     group,
@@ -100,7 +97,7 @@ export function planApp(context: AppContext, groupApp: GroupApp): AppPlan {
       planVolume(context, mount, "app"),
     ),
     borrowedVolumes: borrowedMounts(context, groupApp),
-    instances: instances.map((instance) => planInstance(context, groupApp, instance)),
+    instances,
     releaseCommand: app.release.length > 0 ? planReleaseCommand(context, groupApp) : undefined,
     preparationOn,
   };
@@ -137,10 +134,8 @@ function planReleaseCommand(context: AppContext, groupApp: GroupApp): PlannedCon
   const { group, app, instances } = groupApp;
   const recorded = recordedApps.migrations.get(group);
   const id = `${group}-release`;
-  const observed = appState.releaseCommandGeneration(
-    group,
-    instances.map(({ name }) => name),
-  );
+  const members = instances.map(({ name }) => name);
+  const observed = appState.releaseCommandGeneration(group, members);
   return {
     resource: nameOf(id),
     hostname: id,

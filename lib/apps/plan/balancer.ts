@@ -81,13 +81,8 @@ export function planBalancer(input: BalancerPlanInput): BalancerPlan | undefined
   const service = settings.swarm === "services" && { service: planService(settings, balancer) };
   const generated = image.ref + balancerConfig(balancer, apps, settings.subnet);
   const revision = createHash("sha256").update(generated).digest("hex").slice(0, 12);
-  return {
-    settings: balancer,
-    apps,
-    image,
-    revision,
-    group: { image: image.ref, member, ...service },
-  };
+  const group = { image: image.ref, member, ...service };
+  return { settings: balancer, apps, image, revision, group };
 }
 
 function planImage(input: BalancerPlanInput, balancer: Balancer): DerivedImage {

@@ -121,11 +121,8 @@ export function planSupportImage(
 ): BuiltImagePlan {
   const { names, settings, fallbacks } = context;
   const choice = imageChoice(settings, fallbacks);
-  return planBuiltImage(
-    context,
-    programBuild(program, imageName(names.prefix, name), choice),
-    false,
-  );
+  const source = programBuild(program, imageName(names.prefix, name), choice);
+  return planBuiltImage(context, source, false);
 }
 
 function planBuiltImage(
@@ -135,13 +132,8 @@ function planBuiltImage(
 ): BuiltImagePlan {
   const { settings } = context;
   const registry = settings.registry === undefined ? undefined : registryOf(settings);
-  return {
-    kind: "built",
-    ref: source.image,
-    build: planBuild(context, source),
-    registry,
-    isVersioned,
-  };
+  const build = planBuild(context, source);
+  return { kind: "built", ref: source.image, build, registry, isVersioned };
 }
 
 export interface WantedImage extends Pick<TagLookup, "image" | "setting" | "login" | "followsTag"> {

@@ -29,10 +29,8 @@ export function sharedMounts(
   const { names, nameOf, data } = context;
   const own = sharedVolumesOf(app).filter(({ owner }) => owner === undefined);
   return own.map(({ key, path }) => {
-    const [sharedName, firstInstanceName] = [
-      `${joinerId(group, 0)}-${key}`,
-      `${instances[0]!.id}-${key}`,
-    ];
+    const sharedName = `${joinerId(group, 0)}-${key}`;
+    const firstInstanceName = `${instances[0]!.id}-${key}`;
     const exists = (volume: string) => data.exists(`${names.prefix}-${volume}`);
     return !exists(sharedName) && exists(firstInstanceName) && !Object.hasOwn(app.volumes, key)
       ? { key, path, name: `${names.prefix}-${firstInstanceName}`, resource: firstInstanceName }

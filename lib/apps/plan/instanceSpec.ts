@@ -127,13 +127,8 @@ export function instanceGeneration(
   { id, name }: PlacedMember,
 ): string {
   const recorded = context.recordedApps.apps.get(name);
-  return containerGeneration(
-    context,
-    app,
-    `${id}-app`,
-    recorded,
-    context.appState.instanceGeneration(name),
-  );
+  const observed = context.appState.instanceGeneration(name);
+  return containerGeneration(context, app, `${id}-app`, recorded, observed);
 }
 
 /** The state's container of an instance, if it has the settings and the engine that are declared now. */

@@ -46,14 +46,8 @@ export async function switchTraffic(
   const config = balancerConfig({ ...settings, count: settings.count ?? 1 }, directedApps, subnet);
   const instances = directedApps.flatMap(({ instances = [] }) => instances);
   const checked = Object.fromEntries(instances.map(({ host, address }) => [host, address]));
-  return await deliverConfig(engine, {
-    ...target,
-    containers,
-    config,
-    certificate,
-    checked,
-    labels,
-  });
+  const input = { ...target, containers, config, certificate, checked, labels };
+  return await deliverConfig(engine, input);
 }
 
 /**
@@ -67,11 +61,8 @@ export async function toBalancedInstance(
   { stopFirst, sharedVolumes }: Pick<AppRelease, "stopFirst" | "sharedVolumes">,
   check: string | undefined,
 ): Promise<BalancedInstance> {
-  const { address, volumes, stopTimeout, healthCommand } = await instanceState(
-    engine,
-    container,
-    sharedVolumes,
-  );
+  const state = await instanceState(engine, container, sharedVolumes);
+  const { address, volumes, stopTimeout, healthCommand } = state;
   const isExclusive = volumes.length > 0 || stopFirst;
   const host = isExclusive ? `${member}.internal` : dnsName(container);
   return { id, host, address, stopTimeout, hasAgent: heedsAgent(healthCommand, check) };

@@ -131,7 +131,8 @@ export class DockerSite implements Site {
     const hasVolumes = details.volumes.length > 0 || this.#apps.get(group)?.sharedVolumes;
     if (hasVolumes && !isReleased && !this.#passed.has(id)) {
       // One container at a time, since groups may share a volume.
-      await this.#serializeByKey(installStagedFiles, () => installStagedFiles(engine, id));
+      const { labels } = this.#args.input;
+      await this.#serializeByKey(installStagedFiles, () => installStagedFiles(engine, id, labels));
     }
     if (!isReleased && details.healthCommand?.hasAgent) {
       const proxy = this.#proxiesOf(group).find((found) => found.engine.name === engine.name)!;

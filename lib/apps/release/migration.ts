@@ -42,7 +42,7 @@ export async function runMigration(
   const since = Date.parse((await inspect(engine, container)).State.FinishedAt) + 1;
   const run = async () => {
     // The command needs the new `files` in shared volumes, but the old instances get theirs back until they are replaced.
-    if (sharedVolumes.length > 0) await installStagedFiles(engine, container);
+    if (sharedVolumes.length > 0) await installStagedFiles(engine, container, labels);
     await startAppContainer(engine, container, `groups.${group}.app`);
     return await waitForExit(engine, container, timeout, stopTimeout);
   };

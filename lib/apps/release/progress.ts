@@ -1,5 +1,6 @@
 /** How far a release has come, and what follows from that for each container. Changes nothing outside. */
 import { isAtOrBelow } from "../../settings/values/paths.ts";
+import { mapParallel } from "../../system/run.ts";
 import type { ExposedVersion } from "./outcome.ts";
 import type { AppContainer, ReleasedApp } from "./site.ts";
 
@@ -198,13 +199,8 @@ export class Progress {
 }
 
 /** Waits for all work to finish, even after a failure: work that is still running could not be undone. */
-export async function runAll<T>(
-  items: readonly T[],
-  work: (item: T) => Promise<void>,
-): Promise<void> {
-  const results = await Promise.allSettled(items.map(work));
-  const failed = results.find((result) => result.status === "rejected");
-  if (failed !== undefined) throw failed.reason;
+export async function runAll<T>(items: readonly T[], work: (item: T) => Promise<void>) {
+  await mapParallel(items, Infinity, work);
 }
 
 export function idsOf(containers: readonly Pick<AppContainer, "container">[]): string[] {

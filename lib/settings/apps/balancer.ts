@@ -242,22 +242,18 @@ export function parseBalancer(
       `balancer.stats is ${others.stats}, but balancer.count is ${count}, and the second balancer has the next port; choose a lower one`,
     );
   }
-  const tls = parseTls(reader.readMap("tls"), report);
+  const tls = parseTls(reader.within("tls"));
   // The key order matches the state of deployed stacks.
   return { count, port, address, tls, ...others, image };
 }
 
-function parseTls(
-  value: Readonly<Record<string, unknown>>,
-  report: (error: string) => void,
-): BalancerTls | undefined {
-  if (Object.keys(value).length === 0) return undefined;
-  const reader = new SettingsReader(value, "balancer.tls.", report);
+function parseTls(reader: SettingsReader): BalancerTls | undefined {
+  if (Object.keys(reader.values).length === 0) return undefined;
   reader.refuseOthers(Object.keys(tlsSettings));
   const configured = readAll(tlsSettings, reader);
   const { email, directory, directoryRoot: root, redirect, ...others } = configured;
   if ((others.certificate ?? reader.textOf("email")) === undefined) {
-    report(
+    reader.report(
       "balancer.tls has neither email nor certificate; set email to your address, and certificates are ordered for all hosts",
     );
   }

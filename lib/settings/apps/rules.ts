@@ -166,15 +166,16 @@ function nameConflictWarnings({ groups, guests }: Settings): string[] {
 }
 
 /** Valid settings that may not do what the user expects. */
-export function appNotes({ balancer, groups }: Settings): string[] {
-  const unrouted = balancer === undefined ? [] : internalApps(balancedApps(groups));
-  return [
-    ...unrouted.map(
-      ({ group }) =>
-        `groups.${group}.app has a port, but neither check, host nor path, so only other containers reach it.`,
-    ),
-    ...sameNameNotes(groups),
-  ];
+export function appNotes(settings: Settings): string[] {
+  const unrouted = unroutedGroups(settings).map(
+    (group) =>
+      `groups.${group}.app has a port, but neither check, host nor path, so only other containers reach it.`,
+  );
+  return [...unrouted, ...sameNameNotes(settings.groups)];
+}
+
+function unroutedGroups({ balancer, groups }: Settings): string[] {
+  return balancer === undefined ? [] : internalApps(balancedApps(groups)).map(({ group }) => group);
 }
 
 /**
@@ -182,15 +183,11 @@ export function appNotes({ balancer, groups }: Settings): string[] {
  *
  * @param routedGroups those that have had requests so far.
  */
-export function lostRouteErrors(
-  { balancer, groups }: Settings,
-  routedGroups: readonly string[],
-): string[] {
-  const unrouted = balancer === undefined ? [] : internalApps(balancedApps(groups));
-  return unrouted
-    .filter(({ group }) => routedGroups.includes(group))
+export function lostRouteErrors(settings: Settings, routedGroups: readonly string[]): string[] {
+  return unroutedGroups(settings)
+    .filter((group) => routedGroups.includes(group))
     .map(
-      ({ group }) =>
+      (group) =>
         `groups.${group}.app would no longer get requests from the balancer, since it has neither check, host nor path, and ` +
         `another app now has. To keep its requests, ${setAdvice(`groups.${group}.app.check`, "/")}, or give it a host. To end them, set internal.`,
     );

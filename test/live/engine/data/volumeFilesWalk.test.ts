@@ -70,7 +70,7 @@ async function release(group: Group, files: Files, isRolledBack = false): Promis
   await withContainer(clientEngine(), spec, async (container) => {
     await write(container, stagedPath(folder), files);
     await write(container, "", { outside: "1" });
-    await installStagedFiles(clientEngine(), container);
+    await installStagedFiles(clientEngine(), container, labels);
     if (isRolledBack) await restoreReplacedFiles(clientEngine(), container, labels);
     expect(await readFile(clientEngine(), container, "/outside")).toBeDefined();
   });
