@@ -4,7 +4,7 @@ import type {
   RemovedEnginesInput,
   RemovedEnginesResult,
 } from "../../lib/cluster/containers/guests.ts";
-import type { ProcessLimitsInput } from "../../lib/cluster/containers/lifecycle.ts";
+import type { ProcessLimitsInput } from "../../lib/cluster/containers/processLimit.ts";
 import { readyTimeouts } from "../../lib/cluster/containers/readiness.ts";
 import type { HandlingMember } from "../../lib/cluster/events/send.ts";
 import type { StoredConvergenceInput } from "../../lib/cluster/membership/convergence.ts";
@@ -134,7 +134,7 @@ function membersIn(
   );
 }
 
-/** Limits the number of processes in the containers on one engine, for which the provider has no input. */
+/** The rollout limits each new container at once. This command reports what has failed there, and repairs drift. */
 function declareProcessLimits(
   { generations, nameOf }: StackPlan,
   engine: StackEngine,

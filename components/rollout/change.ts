@@ -1,5 +1,7 @@
 /** Connects the declared resources to `lib/cluster/rollout`. Pulumi decides what changes, and the rollout decides when. */
 import * as pulumi from "@pulumi/pulumi";
+import { processLimit } from "../../lib/cluster/containers/description.ts";
+import { limitProcesses } from "../../lib/cluster/containers/processLimit.ts";
 import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
 import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
 import { drive } from "../../lib/cluster/rollout/driver.ts";
@@ -183,7 +185,10 @@ export class Change {
 
   /** A member that keeps its container gets its group's edited templates, under the same permit. */
   async #changeMember({ name, isSkipped }: GraphMember): Promise<Outcome> {
-    if (await this.slotOf(name).open()) return "replaced";
+    if (await this.slotOf(name).open()) {
+      await this.#limitProcesses(this.#members.get(name)!);
+      return "replaced";
+    }
     const { agents, engines } = this.#input;
     const { group, engine } = this.#members.get(name)!;
     const templates = agents.joinerGroups.find((config) => config.group === group)?.templates;
@@ -196,6 +201,14 @@ export class Change {
       this.#errors.add((error as Error).message);
       return "rejected";
     }
+  }
+
+  /** Now, so that an interrupted change leaves no member without it. The command `process-limits` reports a failure. */
+  async #limitProcesses({ name, group, engine, container }: PlannedMember): Promise<void> {
+    const { agents, engines } = this.#input;
+    if (container.workload || (group === "host" && agents.isHostProcess)) return;
+    const input = { containers: [name], limit: processLimit };
+    await limitProcesses(engineNamed(engines, engine), input).catch(() => undefined);
   }
 
   async #runTask(name: string): Promise<boolean> {

@@ -62,6 +62,25 @@ test("a stack without workloads has one convergence check and one release", asyn
   expect(told(declared, "release")).not.toHaveProperty("others");
 });
 
+test("each new member without a workload gets its process limit at once, and not from the command for all", async () => {
+  const engine = new FakeEngine();
+  const updates = () => engine.changes.filter((change) => change.endsWith("/update"));
+  let before: string[] = [];
+  const outputsOf = (resource: Declared) => {
+    const name = resource.inputs["name"] as string;
+    if (resource.type === types.container)
+      engine.addContainer(name, { labels: labelsIn(resource), run: () => "" });
+    if (resource.name === "convergence" && resource.type === types.command) before = updates();
+    return undefined;
+  };
+  const config = configOf({ db: workload() }, { joiners: "2" });
+  await deploy({ config, engines: [engine], outputsOf });
+  expect(before.toSorted()).toEqual(
+    ["joiner-1", "joiner-2", "seed"].map((name) => `POST /containers/serf-test-${name}/update`),
+  );
+  expect(updates()).toEqual(before);
+});
+
 test("a chain starts link by link, and the events follow the whole cluster", async () => {
   const config = configOf(chain, { events: '[{"name":"deployed"}]' });
   const { declared } = await deploy({ config, ...engineWith([]) });

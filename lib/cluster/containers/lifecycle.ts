@@ -1,6 +1,5 @@
-import { EngineError, ignoreEngineError } from "../../docker/api.ts";
+import { ignoreEngineError } from "../../docker/api.ts";
 import { type Engine, listOnEach, pingEngine } from "../../docker/engine.ts";
-import { lacksLimit } from "../../docker/engineInfo.ts";
 import { containerLog, endingOf, searchedLines } from "../../docker/logs.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { inspect, listOwnContainers } from "../../docker/inventory.ts";
@@ -182,32 +181,4 @@ export async function retryUnstarted(containers: readonly FoundContainer[]) {
     startContainer(container.engine, container.id).then(() => container, ignoreEngineError),
   );
   return (await Promise.all(starts)).filter((container) => container !== undefined);
-}
-
-export interface ProcessLimitsInput {
-  /** Container IDs. */
-  readonly containers: readonly string[];
-  readonly limit: number;
-  /** Not used: a change makes Pulumi set the limits again. */
-  readonly generation: string;
-}
-
-const maxParallelUpdates = 8;
-
-/** @throws Error with the tail of the container's log if the container has exited. */
-export async function limitProcesses(
-  engine: Engine,
-  { containers, limit }: ProcessLimitsInput,
-): Promise<void> {
-  await mapParallel(containers, maxParallelUpdates, async (container) => {
-    const path = `/containers/${container}/update`;
-    try {
-      await engine.client.request({ method: "POST", path, body: { PidsLimit: limit } });
-    } catch (error) {
-      if (!(error instanceof EngineError)) throw error;
-      // An engine ignores the other limits that it lacks, but fails to update this one.
-      if (await lacksLimit(engine, "PidsLimit").catch(ignoreEngineError)) return;
-      throw new Error(error.message + (await logsOfExited(engine, [container])), { cause: error });
-    }
-  });
 }
