@@ -27,7 +27,7 @@ import { chooseBaseImages } from "./images/baseImages.ts";
 import { Change } from "../rollout/change.ts";
 import type { Cluster } from "../runtime/cluster.ts";
 import { checkWorkloadData } from "./checks/dataChecks.ts";
-import { chooseEngine, type EngineChoice } from "./engine/engineLink.ts";
+import { chooseEngine } from "./engine/engineLink.ts";
 import { GroupContainers } from "./model/groupContainers.ts";
 import {
   backendToRecord,
@@ -50,7 +50,7 @@ import {
 import { reconcile, reserveAddresses, settleKilledRestore } from "./reconcile.ts";
 import { describeChange } from "./review.ts";
 import { isUnitTest, savedPlan } from "../runtime/runMode.ts";
-import type { StackPlan } from "./model/stackPlan.ts";
+import type { StackPlan, WantedStack } from "./model/stackPlan.ts";
 import type { Topology } from "./model/topology.ts";
 import type { UpLock } from "../rollout/upLock.ts";
 import { planWorkloadImages } from "./images/workloadImages.ts";
@@ -109,16 +109,17 @@ export async function planStack<Plan, Chosen extends Topology>(
     { extension: layer.extension, workloadImages: await planWorkloadImages(input) },
     volumes,
   );
-  const wanted = { ...members, services: await topology.planServices(members, layer) };
+  const services = await topology.planServices(members, layer);
+  const wanted: WantedStack = { ...members, ...choice, cluster, services };
   checkUpgrade(wanted);
 
   const observed = isReachable
-    ? await reconcileAndObserve(cluster, wanted, choice, layer, topology, lock)
+    ? await reconcileAndObserve(wanted, layer, topology, lock)
     : undefined;
-  await checkKeysAndPeers(cluster, wanted, observed);
+  await checkKeysAndPeers(wanted, observed);
   await lock.endPlanning();
 
-  const plan = completePlan(cluster, wanted, choice, observed, lock);
+  const plan = completePlan(wanted, observed, lock);
   await checkWorkloadData(plan, observed?.inventory.containers);
   describeChange(plan);
   return { plan: await layer.plan(plan, observed), topology };
@@ -132,7 +133,7 @@ function planMembers(
 ): Omit<DesiredStack, "services"> {
   const { cluster, settings, names, nameOf, fallbacks, owner, recorded } = input;
   const planInput = { settings, engines: input.engines, names, nameOf, fallbacks, ...additions };
-  const withData = enginesWithData(stackGroups(cluster, input), volumes);
+  const withData = enginesWithData(stackGroups(input), volumes);
   const engines = new Map([...withData, ...recorded.engines]);
   const agents = planAgents(planInput, { ...recorded, engines, savedPlan: savedPlan() });
   // The seed and the agent of the only engine's host always have the same addresses.
@@ -151,18 +152,16 @@ function planMembers(
 }
 
 async function reconcileAndObserve(
-  cluster: Cluster,
-  wanted: DesiredStack,
-  { builder }: EngineChoice,
+  wanted: WantedStack,
   layer: Layer<unknown>,
   topology: Topology,
   lock: UpLock,
 ): Promise<ObservedCluster> {
-  await checkEngines(cluster, wanted, builder, layer);
+  await checkEngines(wanted, layer);
   await settleKilledRestore(wanted, lock);
   const removed = removedEngines(wanted.recorded.engineHosts, wanted.engines);
   const found = await topology.readObjects([...wanted.engines, ...removed], wanted.owner);
-  const inventory = await reconcile(cluster, wanted, found, layer, topology);
+  const inventory = await reconcile(wanted, found, layer, topology);
   const { table } = await topology.preflight(wanted, inventory, layer);
   refuse(
     volumeConflicts(wanted.settings.groups, wanted.agents.joiners, wanted.names.prefix, inventory),
@@ -171,13 +170,11 @@ async function reconcileAndObserve(
 }
 
 function completePlan(
-  cluster: Cluster,
-  wanted: DesiredStack,
-  choice: EngineChoice,
+  wanted: WantedStack,
   observed: ObservedCluster | undefined,
   lock: UpLock,
 ): StackPlan {
-  const { settings, nameOf, owner, recorded } = wanted;
+  const { cluster, settings, nameOf, owner, recorded } = wanted;
   const generations = new Generations(
     recorded,
     observed,
@@ -185,11 +182,9 @@ function completePlan(
   );
   return {
     ...wanted,
-    ...choice,
-    cluster,
     labels: owner.labels,
     generations,
-    data: new StackData(stackGroups(cluster, wanted), recorded.resources, observed?.inventory),
+    data: new StackData(stackGroups(wanted), recorded.resources, observed?.inventory),
     ownership: {
       owner: settings.owner ?? recorded.owner ?? userToRecord(owner),
       backend: backendToRecord(owner, recorded),
@@ -203,9 +198,6 @@ function completePlan(
   };
 }
 
-function stackGroups(
-  { resourcePrefix }: Cluster,
-  { owner, settings }: Pick<DesiredStack, "owner" | "settings">,
-): StackGroups {
-  return { labels: owner.labels, groups: settings.groups, resourcePrefix };
+function stackGroups({ cluster, owner, settings }: LayerInput | WantedStack): StackGroups {
+  return { labels: owner.labels, groups: settings.groups, resourcePrefix: cluster.resourcePrefix };
 }

@@ -24,7 +24,7 @@ import { readRunningAgent } from "../../lib/serf/process.ts";
 import { agentIn, stopStackAgent } from "../../lib/serf/stackAgent.ts";
 import { mergeUsedAddresses } from "../../lib/settings/allocate.ts";
 import type { Settings } from "../../lib/settings/types.ts";
-import type { Cluster } from "../runtime/cluster.ts";
+import type { WantedStack } from "./model/stackPlan.ts";
 import type { Layer } from "./model/layer.ts";
 import type { SettingsSource } from "./loadSettings.ts";
 import { isReadOnlyRun } from "../runtime/runMode.ts";
@@ -33,8 +33,7 @@ import type { UpLock } from "../rollout/upLock.ts";
 
 /** Repairs what Pulumi cannot, and returns the inventory as it is afterwards; in a preview, as it would be. */
 export async function reconcile(
-  cluster: Cluster,
-  wanted: DesiredStack,
+  wanted: WantedStack,
   found: StackObjects,
   layer: Layer<unknown>,
   topology: Topology,
@@ -45,7 +44,7 @@ export async function reconcile(
     isDestroy: false,
   });
   const inventory = await withCrashLoopsDown(await topology.repair(cleaned, mayChange));
-  if (cluster.mayHaveProcess) await stopUnrecordedAgent(wanted, mayChange);
+  if (wanted.cluster.mayHaveProcess) await stopUnrecordedAgent(wanted, mayChange);
   for (const engine of mayChange ? wanted.engines : [])
     await pinNamedImages(engine, wanted.owner.labels, wanted.settings.groups, true);
   await layer.reconcile(wanted.agents, mayChange);
@@ -54,13 +53,8 @@ export async function reconcile(
 
 /** Comes before the engines are read: a new container must not start on the volumes of a restore that was killed. */
 export async function settleKilledRestore(wanted: DesiredStack, lock: UpLock): Promise<void> {
-  const {
-    engines,
-    names: { prefix },
-    owner,
-    settings,
-    fallbacks,
-  } = wanted;
+  const { engines, names, owner, settings, fallbacks } = wanted;
+  const { prefix } = names;
   const journal = await readJournal(engines, prefix);
   if (journal === undefined) return;
   if (isReadOnlyRun()) return void pulumi.log.warn(unsettledNote(journal));

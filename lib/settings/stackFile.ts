@@ -41,16 +41,11 @@ function topLevelKeys(text: string): string[] {
   }
 }
 
-interface Respelling {
-  readonly setting: string;
-  readonly message: string;
-}
-
 /**
  * The unquoted values that Pulumi would alter, such as 007 to 7. Only the file has the original spelling. The
  * settings table decides where that matters: wherever it accepts the quoted value too, and reads something else from it.
  */
-export function respellingsIn(text: string): Respelling[] {
+export function respellingsIn(text: string): { setting: string; message: string }[] {
   if (topLevelKeys(text).length === 0) return [];
   const document = parseDocument(text, { merge: true });
   const respelled: { scalar: { value: unknown }; source: string; keys: string[] }[] = [];

@@ -19,11 +19,11 @@ import { withoutProject } from "../../../lib/pulumi/organization.ts";
 import { printable } from "../../../lib/output/printable.ts";
 import { matchesUrn } from "../../../lib/pulumi/pulumiCommand.ts";
 import { dockerProviderType } from "../../../lib/naming/resourceTypes.ts";
-import type { ImageBuilder } from "../../../lib/serf/image.ts";
 import { newKey } from "../../../lib/serf/keyring.ts";
 import type { Cluster } from "../../runtime/cluster.ts";
 import { readResources } from "../../runtime/identity.ts";
 import type { Layer } from "../model/layer.ts";
+import type { WantedStack } from "../model/stackPlan.ts";
 import { knownValue } from "../../runtime/outputValues.ts";
 import { pulumiCommand } from "../../runtime/pulumiInternals.ts";
 import { isRefreshOrDestroy, isUnitTest, qualifiedStackName } from "../../runtime/runMode.ts";
@@ -62,13 +62,8 @@ export function checkUpgrade({ settings, recorded, agents }: DesiredStack): void
 }
 
 /** Refuses what the docker client or the engines cannot do at all. It runs before `reconcile`, which needs both. */
-export async function checkEngines(
-  cluster: Cluster,
-  wanted: DesiredStack,
-  builder: ImageBuilder,
-  layer: Layer<unknown>,
-): Promise<void> {
-  const { settings, engines, agents, recorded } = wanted;
+export async function checkEngines(wanted: WantedStack, layer: Layer<unknown>): Promise<void> {
+  const { cluster, builder, settings, engines, agents, recorded } = wanted;
   if (!isRefreshOrDestroy()) {
     const usesClient =
       builder === "client" ||
@@ -95,12 +90,11 @@ export async function checkEngines(
  * @param observed undefined in an offline preview.
  */
 export async function checkKeysAndPeers(
-  cluster: Cluster,
-  wanted: DesiredStack,
+  wanted: WantedStack,
   observed: ObservedCluster | undefined,
 ): Promise<void> {
   if (isRefreshOrDestroy()) return;
-  const { settings, recorded } = wanted;
+  const { cluster, settings, recorded } = wanted;
   const generator = recorded.resources.find(({ name }) => name === "secrets-gossip-key");
   const { triggers = [], stdout } = (generator?.outputs ?? {}) as {
     triggers?: unknown[];

@@ -8,9 +8,13 @@ import type { Cluster } from "../../runtime/cluster.ts";
 import type { EngineChoice } from "../engine/engineLink.ts";
 import type { GroupContainers } from "./groupContainers.ts";
 
-/** Everything from which the program declares a cluster. */
-export interface StackPlan extends DesiredStack, EngineChoice, BuildContext {
+/** What is planned before the engines are observed. */
+export interface WantedStack extends DesiredStack, EngineChoice {
   readonly cluster: Cluster;
+}
+
+/** Everything from which the program declares a cluster. */
+export interface StackPlan extends WantedStack, BuildContext {
   readonly ownership: OwnershipRecord;
   readonly data: StackData;
   /** The names in the Pulumi stack of the command resources that the state has. */

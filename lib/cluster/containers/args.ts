@@ -20,7 +20,7 @@ import {
 import { memberProgram } from "../../naming/names.ts";
 import { agentUser } from "../../serf/config.ts";
 import { type ContainerDescription, hashOf, hostNetwork } from "./description.ts";
-import { type PortArgs, portArgs } from "./ports.ts";
+import { portArgs } from "./ports.ts";
 import { type CommonDescription, isResetEntrypoint } from "./userContainer.ts";
 
 interface ContainerLabelValues {
@@ -58,40 +58,7 @@ export function containerLabels(
 }
 
 /** The inputs of a container resource. A running container is compared with the inputs recorded in the state. */
-export interface ContainerInputs<Network extends pulumi.Input<string> = string> {
-  readonly name: string;
-  readonly image: string;
-  /** See {@link programArgs}. */
-  readonly entrypoints?: string[];
-  readonly command?: string[];
-  readonly envs?: string[];
-  readonly volumes: { volumeName: string; containerPath: string; readOnly?: boolean }[];
-  readonly labels: { label: string; value: string }[];
-  readonly readOnly: boolean;
-  readonly tmpfs: Record<string, string>;
-  readonly capabilities?: { drops: string[] };
-  readonly securityOpts: string[];
-  readonly memory?: number;
-  readonly memorySwap?: number;
-  readonly cpuPeriod?: number;
-  readonly cpuQuota?: number;
-  /** Only a member with a workload has these. */
-  readonly hostname?: string;
-  readonly user?: string;
-  readonly groupAdds?: string[];
-  readonly logDriver: string;
-  readonly logOpts: Record<string, string>;
-  readonly restart: string;
-  readonly stopTimeout: number;
-  readonly destroyGraceSeconds: number;
-  readonly networkMode: string;
-  readonly networksAdvanced?: {
-    name: Network | string;
-    ipv4Address?: string;
-    aliases?: string[];
-  }[];
-  readonly ports?: PortArgs[];
-}
+export type ContainerInputs = ReturnType<typeof containerArgs<string>>;
 
 /**
  * The inputs of an agent's container. Known values are plain values instead of outputs, because every input of every
@@ -105,10 +72,10 @@ export function containerArgs<Network extends pulumi.Input<string> = string>(
   description: ContainerDescription,
   labels: Readonly<Record<string, string>>,
   network: Network | string = description.network.name,
-): ContainerInputs<Network> {
+) {
   const { command, droppedCapabilities, ports, workload } = description;
   const { address } = description.network;
-  const networks: NonNullable<ContainerInputs<Network>["networksAdvanced"]> = [
+  const networks: { name: Network | string; ipv4Address?: string; aliases?: string[] }[] = [
     {
       name: network,
       ...(address !== undefined && { ipv4Address: address }),
@@ -139,10 +106,7 @@ export function containerArgs<Network extends pulumi.Input<string> = string>(
   } satisfies docker.ContainerArgs;
 }
 
-export function withMounts(
-  volumes: ContainerInputs["volumes"],
-  mounts: readonly Mount[],
-): ContainerInputs["volumes"] {
+export function withMounts(volumes: ContainerInputs["volumes"], mounts: readonly Mount[]) {
   return [
     ...volumes,
     ...mounts.map(({ name, path }) => ({ volumeName: name, containerPath: path })),
@@ -177,7 +141,7 @@ export function commonArgs(description: CommonDescription, user: string | undefi
 export function programArgs(
   entrypoint: readonly string[],
   command: readonly string[],
-): Pick<ContainerInputs, "entrypoints" | "command"> {
+): { entrypoints?: string[]; command?: string[] } {
   if (isResetEntrypoint(entrypoint) && command.length > 0) return { entrypoints: [...command] };
   const moved = command.lastIndexOf("") + 1;
   const entrypoints = [...entrypoint, ...command.slice(0, moved)];

@@ -53,8 +53,7 @@ test.each([
     };
 
     const after = await reconcile(
-      { mayHaveProcess: true } as never,
-      wanted as never,
+      { ...wanted, cluster: { mayHaveProcess: true } } as never,
       found,
       layer as never,
       { repair: restartAfterPowerLoss } as never,
