@@ -1,5 +1,5 @@
 import { mkdirSync, writeFileSync } from "node:fs";
-import { beforeAll, expect, test, vi } from "vitest";
+import { beforeAll, describe, expect, test, vi } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { containersOf, remainsOf } from "../../support/inspect.ts";
 import {
@@ -7,12 +7,13 @@ import {
   installReleasedTools,
   installTimeout,
   releasedWithMetrics,
+  releasedWithResults,
   updateWithImage,
 } from "../../support/released.ts";
 import { projectWith } from "../../support/stack.ts";
 import { expectRollingUpgrade, inApp, keptOf, web } from "./upgrade.ts";
 
-// A cluster of 0.5.0, whose image has the handlers, with all that a user adds. The tests run in order.
+// A released cluster with all that a user adds. In 0.5.0 the image has the handlers. The tests run in order.
 
 const stack = "e2e-released-handlers";
 const workload = {
@@ -29,9 +30,6 @@ const config = {
   groups: { web, own: { count: 2, workload } },
 };
 
-const project = projectWith({ [stack]: config }, { isUp: false, timeout: 850_000 });
-const command = (name: string, ...args: string[]) =>
-  project.succeed(name, "--stack", stack, ...args);
 const inWorkload = (script: string) =>
   docker(["exec", "--user", "0", `serf-${stack}-own-1`, "sh", "-c", script]);
 // A member with a workload loses that folder in this upgrade.
@@ -45,72 +43,82 @@ function edited(program: string): string {
   return `import { local } from "@pulumi/command";\n${program.replace(/return \{ base.*/, () => own)}`;
 }
 
-function writeHandler(version: string): void {
-  mkdirSync(project.path("handlers"), { recursive: true });
-  const script = `#!/bin/sh\necho "${version} $(cat)" >> "$SERF_DATA/notes"\n`;
-  writeFileSync(project.path("handlers/note"), script, { mode: 0o755 });
+describe("a cluster of 0.5.0", () => testUpgrade(releasedWithMetrics));
+
+describe("a cluster of 0.6.0", () => testUpgrade(releasedWithResults));
+
+function testUpgrade(commit: string): void {
+  const project = projectWith({ [stack]: config }, { isUp: false, timeout: 850_000 });
+  const command = (name: string, ...args: string[]) =>
+    project.succeed(name, "--stack", stack, ...args);
+
+  function writeHandler(version: string): void {
+    mkdirSync(project.path("handlers"), { recursive: true });
+    const script = `#!/bin/sh\necho "${version} $(cat)" >> "$SERF_DATA/notes"\n`;
+    writeFileSync(project.path("handlers/note"), script, { mode: 0o755 });
+  }
+
+  function writeUserFiles(program: string): void {
+    project.write("index.ts", program);
+    project.write("own.tmpl", '{{ (members "own").Endpoints | join " " }}');
+    writeHandler("first");
+  }
+
+  const ownOutput = () => project.succeed("pulumi", "stack", "output", "note", "--stack", stack);
+  let outputBefore = "";
+
+  beforeAll(() => installReleasedTools(commit), installTimeout);
+
+  beforeAll(async () => {
+    await checkOutReleased(project, commit);
+    const program = edited(project.read("index.ts"));
+    writeUserFiles(program);
+    await command("start");
+    await inApp(stack, "echo rows > /data/table");
+    await inWorkload("echo entries > /data/log");
+    await command("event", "note", "released");
+    await vi.waitFor(notes, 30_000);
+    // The update keeps only this folder.
+    for (const group of ["web", "own"]) await command("backup", group, `.serf/${group}.tar.gz`);
+    outputBefore = await ownOutput();
+    updateWithImage(project);
+    writeUserFiles(program);
+  }, 900_000);
+
+  test("the upgrade replaces one member at a time, and keeps the app, data, key, addresses and the user's resource", async () => {
+    expect(await command("status")).toContain("is healthy");
+    const kept = await keptOf(stack);
+    expectRollingUpgrade(await command("start"), 5);
+    expect(await keptOf(stack)).toEqual(kept);
+    expect(await inWorkload("cat /data/log")).toBe("entries\n");
+    const own = kept.members.filter(({ name }) => name.includes("-own-"));
+    await expect
+      .poll(() => inWorkload("cat /var/lib/serf/own"), { timeout: 10_000 })
+      .toBe(own.map(({ address }) => `${address}:8000`).join(" "));
+    expect(outputBefore).toMatch(/^\d+$/m);
+    expect(await ownOutput()).toBe(outputBefore);
+    await project.expectNoChange(stack);
+  });
+
+  test("the handler runs each event once, and its next edit replaces no member", async () => {
+    await command("event", "note", "upgraded", "--wait");
+    const containers = await containersOf(stack);
+    writeHandler("second");
+    await command("start");
+    expect(await containersOf(stack)).toEqual(containers);
+    await command("event", "note", "edited", "--wait");
+    expect(await notes()).toBe("first released\nfirst upgraded\nsecond edited\n");
+  });
+
+  test("the release's backups restore in place", async () => {
+    await inApp(stack, "echo damaged > /data/table");
+    await inWorkload("echo damaged > /data/log");
+    for (const group of ["web", "own"])
+      await command("restore", group, `.serf/${group}.tar.gz`, "--in-place", "--yes");
+    expect(await inApp(stack, "cat /data/table")).toBe("rows\n");
+    expect(await inWorkload("cat /data/log")).toBe("entries\n");
+    await project.expectNoChange(stack);
+    await command("stop", "--yes", "--volumes");
+    expect(await remainsOf(stack)).toEqual([]);
+  });
 }
-
-function writeUserFiles(program: string): void {
-  project.write("index.ts", program);
-  project.write("own.tmpl", '{{ (members "own").Endpoints | join " " }}');
-  writeHandler("first");
-}
-
-const ownOutput = () => project.succeed("pulumi", "stack", "output", "note", "--stack", stack);
-let outputBefore = "";
-
-beforeAll(() => installReleasedTools(releasedWithMetrics), installTimeout);
-
-beforeAll(async () => {
-  await checkOutReleased(project, releasedWithMetrics);
-  const program = edited(project.read("index.ts"));
-  writeUserFiles(program);
-  await command("start");
-  await inApp(stack, "echo rows > /data/table");
-  await inWorkload("echo entries > /data/log");
-  await command("event", "note", "released");
-  await vi.waitFor(notes, 30_000);
-  // The update keeps only this folder.
-  for (const group of ["web", "own"]) await command("backup", group, `.serf/${group}.tar.gz`);
-  outputBefore = await ownOutput();
-  updateWithImage(project);
-  writeUserFiles(program);
-}, 900_000);
-
-test("the upgrade replaces one member at a time, and keeps the app, data, key, addresses and the user's resource", async () => {
-  expect(await command("status")).toContain("is healthy");
-  const kept = await keptOf(stack);
-  expectRollingUpgrade(await command("start"), 5);
-  expect(await keptOf(stack)).toEqual(kept);
-  expect(await inWorkload("cat /data/log")).toBe("entries\n");
-  const own = kept.members.filter(({ name }) => name.includes("-own-"));
-  await expect
-    .poll(() => inWorkload("cat /var/lib/serf/own"), { timeout: 10_000 })
-    .toBe(own.map(({ address }) => `${address}:8000`).join(" "));
-  expect(outputBefore).toMatch(/^\d+$/m);
-  expect(await ownOutput()).toBe(outputBefore);
-  await project.expectNoChange(stack);
-});
-
-test("the handler runs each event once, and its next edit replaces no member", async () => {
-  await command("event", "note", "upgraded", "--wait");
-  const containers = await containersOf(stack);
-  writeHandler("second");
-  await command("start");
-  expect(await containersOf(stack)).toEqual(containers);
-  await command("event", "note", "edited", "--wait");
-  expect(await notes()).toBe("first released\nfirst upgraded\nsecond edited\n");
-});
-
-test("the release's backups restore in place", async () => {
-  await inApp(stack, "echo damaged > /data/table");
-  await inWorkload("echo damaged > /data/log");
-  for (const group of ["web", "own"])
-    await command("restore", group, `.serf/${group}.tar.gz`, "--in-place", "--yes");
-  expect(await inApp(stack, "cat /data/table")).toBe("rows\n");
-  expect(await inWorkload("cat /data/log")).toBe("entries\n");
-  await project.expectNoChange(stack);
-  await command("stop", "--yes", "--volumes");
-  expect(await remainsOf(stack)).toEqual([]);
-});

@@ -8,6 +8,7 @@ import {
   installReleasedTools,
   installTimeout,
   releasedWithMetrics,
+  releasedWithResults,
   releasedWithTemplates,
   releasedWithWorkloads,
   updateWithImage,
@@ -20,6 +21,7 @@ const releases = {
   "0.3.0": releasedWithWorkloads,
   "0.4.0": releasedWithTemplates,
   "0.5.0": releasedWithMetrics,
+  "0.6.0": releasedWithResults,
 };
 
 for (const [version, commit] of Object.entries(releases)) {
