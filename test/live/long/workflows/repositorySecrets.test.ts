@@ -1,18 +1,14 @@
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { containersWith } from "../../support/inspect.ts";
-import { backend, byHand, expectDone, host, machine, passphrase, runFile, runs } from "./runs.ts";
-import { crash, expectPage, siteOn, Team } from "./team.ts";
+import { byHand, expectDone, host, machine, runFile, runs } from "./runs.ts";
+import { crash, expectPage, siteOn, Team, withoutEnvironments } from "./team.ts";
 
 // The set-up that works on every plan: no environments, and a Docker host behind SSH. The tests run in order.
 
 const stack = "e2e-secrets";
 const port = 18_624;
-const settings = {
-  variables: { PULUMI_BACKEND_URL: `file://${backend}`, ENGINE_KNOWN_HOSTS: host.knownHosts },
-  secrets: { PULUMI_CONFIG_PASSPHRASE: passphrase, ENGINE_SSH_KEY: host.key },
-  environments: {},
-};
+const settings = withoutEnvironments(stack);
 const team = new Team(stack, settings);
 const deployed = ["reviewed", `others (${stack}) / apply`];
 

@@ -20,20 +20,15 @@ import {
   operateIn,
   origin,
   outcome,
-  passphrase,
   runFile,
 } from "./runs.ts";
-import { expectPage, Team } from "./team.ts";
+import { expectPage, Team, withoutEnvironments } from "./team.ts";
 
 // A team follows docs/teams/pull-requests.md in a repository with infra/, pnpm and master. The tests run in order.
 
 const stack = "e2e-subfolder";
 const port = 18_626;
-const settings = {
-  variables: { PULUMI_BACKEND_URL: `file://${backend}`, ENGINE_KNOWN_HOSTS: host.knownHosts },
-  secrets: { PULUMI_CONFIG_PASSPHRASE: passphrase, ENGINE_SSH_KEY: host.key },
-  environments: {},
-};
+const settings = withoutEnvironments(stack);
 const team = new Team(stack, settings);
 const apply = `others (${stack}) / apply`;
 const infra = join(origin.folder, "infra");
@@ -164,6 +159,10 @@ test("the next deployment releases that lock", async () => {
   expect(results[apply]!.log).toContain("Releasing the lock");
   expect(await limits()).toEqual([120, 120, 120, 120]);
   await expectPage(port, "next");
+}, 1_200_000);
+
+test("the nightly runs find no drift, and take down a review stack that was left", async () => {
+  await team.leaveReviewStackOvernight(9104, "web/index.html");
 }, 1_200_000);
 
 test("a job releases neither the lock of anybody else, nor that of a process that has outlived its job", async () => {

@@ -1,20 +1,24 @@
 /** A small team follows docs/teams/pull-requests.md, in a private repository that has only a Dockerfile. */
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect } from "vitest";
+import { afterAll, expect, onTestFinished } from "vitest";
 import { parseDocument } from "yaml";
 import { docker } from "../../../support/docker.ts";
 import type { Host, RunResult } from "../../../workflows/runner.ts";
-import { containersWith } from "../../support/inspect.ts";
+import { containersWith, remainsOf } from "../../support/inspect.ts";
 import { repositoryIn } from "../../support/installedProgram.ts";
 import { removeRemains } from "../../support/project.ts";
 import { temporaryFolder } from "../../support/stack.ts";
 import type { Proposal } from "./origin.ts";
 import {
+  backend,
+  byHand,
   expectDone,
   github,
+  host,
   operateIn,
   origin,
+  passphrase,
   pullRequest,
   push,
   runFile,
@@ -36,6 +40,18 @@ export interface Change extends Proposal {
   readonly comment: string;
   readonly previewRun: number;
 }
+
+/** The set-up that works on every plan, with a Docker host behind SSH, and review stacks that copy this stack. */
+export const withoutEnvironments = (stack: string): Settings => ({
+  variables: {
+    PULUMI_BACKEND_URL: `file://${backend}`,
+    ENGINE_KNOWN_HOSTS: host.knownHosts,
+    DOCKER_HOST: host.address,
+    REVIEW_FROM: stack,
+  },
+  secrets: { PULUMI_CONFIG_PASSPHRASE: passphrase, ENGINE_SSH_KEY: host.key },
+  environments: {},
+});
 
 export class Team {
   readonly #stack: string;
@@ -87,6 +103,30 @@ export class Team {
     await startMerged(change, change.previewRun);
     const trigger = { ...push(change.base, change.merge), actor: "berta" };
     return await runFile("deploy.yml", trigger, this.#settings, host);
+  }
+
+  /** Labels a pull request that edits the page, and closes it unnoticed, as with conflicts. Then the nightly workflows run. */
+  async leaveReviewStackOvernight(number: number, page: string): Promise<void> {
+    const review = `pr-${number}`;
+    await removeRemains(review);
+    onTestFinished(() => removeRemains(review));
+    const proposal = await origin.propose({ [page]: "proposed" });
+    await startApi(number, proposal.head);
+    const opened = pullRequest(number, proposal);
+    const labels = [{ name: "review-stack" }];
+    const pull = { ...(opened.event["pull_request"] as object), state: "open", labels };
+    const labeled = { ...opened, event: { action: "labeled", pull_request: pull } };
+    expectDone(await runFile("review-stacks.yml", labeled, this.#settings), "up");
+    const [, port] = /^The site is at \S+:(\d+)/m.exec(github.commentsOf(number)[0]!.body)!;
+    await expectPage(Number(port), "proposed");
+
+    const nightly = { ...(await byHand({})), name: "schedule" };
+    const compared = await runFile("drift.yml", nightly, this.#settings);
+    expectDone(compared, "stacks", `drift (${this.#stack})`);
+    expect(github.issues).toEqual([]);
+    const pruned = await runFile("prune.yml", nightly, this.#settings);
+    expectDone(pruned, "ended", `down (${number}) / down`, "outlived");
+    expect(await remainsOf(review)).toEqual([]);
   }
 }
 
