@@ -25,7 +25,7 @@ export function describeCommonOptions(file: ts.SourceFile): string[] {
     .map(({ name }) => `option * --${name.getText()}`);
 }
 
-/** What declares a command's line: its entry in cli/commandLines or, up to version 0.4.0, the command's own file. */
+/** What declares a command's line: its entry in cli/commandLines, or the command's own file. */
 function declarationOf({ checker }: Source, file: ts.SourceFile): ts.Node {
   const [line] = callsIn(file, "command")[0]?.arguments ?? [];
   if (line === undefined || !ts.isPropertyAccessExpression(line)) return file;

@@ -12,7 +12,7 @@ interface Manifest {
   readonly bin?: object;
 }
 
-/** @param root a checkout of any release or of the current code, with `node_modules`. */
+/** @param root a checkout of the last release or of the current code, with `node_modules`. */
 export async function extractInterface(root: string): Promise<string[]> {
   const find = (pattern: string) => globSync(pattern, { cwd: root });
   const read = (file: string) => readFileSync(join(root, file), "utf8");
@@ -26,13 +26,13 @@ export async function extractInterface(root: string): Promise<string[]> {
     ),
     ...find("github/*.ts").map((file) => [file, file] as const),
   ];
-  const packageEntry = find("{.,components}/package/serfCluster.ts");
+  const packageEntry = find("components/package/serfCluster.ts");
   const files = ["index.ts", ...commands.map(([, file]) => file), ...packageEntry];
   const source = new Source(root, files);
 
   const lines = [
     ...commands.flatMap(([name, file]) => describeCommand(source, name, file)),
-    ...describeCommonOptions(source.file("cli/stack/arguments.ts")),
+    ...describeCommonOptions(source.file(find("cli/**/stack/arguments.ts")[0]!)),
     ...quoted("cli/commandLines/*.ts", /name: "([\w-]+)"/g).map(
       (name) => `command serf-cluster ${name}`,
     ),
