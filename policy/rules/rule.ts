@@ -41,7 +41,7 @@ export interface StackResource extends Declared {
 export const unknownValue = Symbol("not known before the change");
 
 /** A rule violation; without `urn`, by the stack as a whole. Messages never contain secrets. */
-export interface Violation {
+interface Violation {
   readonly message: string;
   readonly urn?: string;
 }

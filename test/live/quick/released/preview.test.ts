@@ -300,7 +300,9 @@ const again = [
 /** These commands get their input in another form than up to 0.5.0, and run once more. */
 const reformatted = [
   /^update ((agents-)?convergence|formation|events|process-limits(-[ab])?) \(stdin\)$/,
-  /^update (storage|joiners|hosts?-config)(-[ab])? \(environment.SERF_CONFIGURATIONS, environment.SERF_GROUPS(, environment.SERF_ROSTER)?\)$/,
+  /^update (storage|joiners|hosts?-config)(-[ab])? \(environment.SERF_CONFIGURATIONS, environment.SERF_GROUPS\)$/,
+  // Up to format 8 there is no roster.
+  /^update storage(-[ab])? \(environment.SERF_CONFIGURATIONS, (environment.SERF_GROUPS, )?environment.SERF_ROSTER\)$/,
 ];
 
 test.concurrent.for(recordedStacks)("%s changes only as listed", async (stack, { expect }) => {
