@@ -57,12 +57,9 @@ export function findUnexpectedMembers(
 
 /**
  * One agent's member list, in which a failed member counts as left if another agent saw it leave. Gossip misses an
- * agent in about one of 200 graceful leaves; that agent considers the member failed until its next state sync.
+ * agent in about one of 200 leaves; that agent considers the member failed until its next state sync.
  */
-export function withGracefulLeaves(
-  members: readonly Member[],
-  others: readonly Member[],
-): Member[] {
+export function withLeavesSeenBy(members: readonly Member[], others: readonly Member[]): Member[] {
   const left = byName(others.filter(({ status }) => status === "left" || status === "leaving"));
   return members.map((member) =>
     member.status === "failed" ? (left.get(member.name) ?? member) : member,

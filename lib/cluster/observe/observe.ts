@@ -16,7 +16,7 @@ import {
 } from "../../docker/found.ts";
 import { firstAnswer, mapParallel } from "../../system/run.ts";
 import { type AgentView, canTalk, leadingView, readAgentView } from "../membership/agentView.ts";
-import { byName, findUnexpectedMembers, withGracefulLeaves } from "../membership/compare.ts";
+import { byName, findUnexpectedMembers, withLeavesSeenBy } from "../membership/compare.ts";
 import {
   hostProcessIn,
   type NamedAgent,
@@ -167,7 +167,7 @@ async function confirmedMembers(
   if (!unexpected.some(({ status }) => status === "failed")) return members;
   const others = agents.filter((agent) => agent.name !== name);
   const secondView = await firstResponse(others, readViewQuickly);
-  return withGracefulLeaves(members, secondView?.members ?? []);
+  return withLeavesSeenBy(members, secondView?.members ?? []);
 }
 
 /** The containers in which another agent runs besides the container's own, found by their addresses. */

@@ -5,7 +5,7 @@ import { sealedGeneration, sealFile, createSeal } from "../../../../../lib/serf/
 import type { Member } from "../../../../../lib/serf/members.ts";
 import {
   findUnexpectedMembers,
-  withGracefulLeaves,
+  withLeavesSeenBy,
 } from "../../../../../lib/cluster/membership/compare.ts";
 import { Generations } from "../../../../../lib/cluster/observe/generations.ts";
 import {
@@ -81,7 +81,7 @@ test("unexpected members are alive or failed; members that leave or have left do
 test("a member that another agent has seen leave has not failed", () => {
   const seen = ["a", "b", "c"].map((name) => member(name, { status: "failed" }));
   const others = [member("a", { status: "left" }), member("b", { status: "failed" })];
-  const all = withGracefulLeaves(
+  const all = withLeavesSeenBy(
     [member("seed"), ...seen],
     [member("seed", { status: "left" }), ...others],
   );
