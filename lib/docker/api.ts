@@ -144,7 +144,7 @@ class HttpClient {
 
   async #withSlot<T>(work: (connection: EngineConnection) => Promise<T>): Promise<T> {
     const connection = (this.#connection ??= connectTo(this.#address));
-    while (this.#activeRequests >= connection.atOnce) {
+    while (this.#activeRequests >= connection.agent.maxSockets) {
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }
     this.#activeRequests++;

@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
-import type { ClientRequest, IncomingMessage, RequestOptions } from "node:http";
+import type { Agent as HttpAgent, IncomingMessage, RequestOptions } from "node:http";
 import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import { UserError } from "../system/errors.ts";
@@ -10,13 +10,12 @@ import { connectBySsh } from "./ssh.ts";
 // longer to load than a request to the engine takes.
 const { Agent, request } = process.getBuiltinModule("node:http");
 
-export interface EngineConnection {
-  readonly begin: (
-    options: RequestOptions,
-    onResponse: (response: IncomingMessage) => void,
-  ) => ClientRequest;
-  /** How many requests may be in progress at once. */
-  readonly atOnce: number;
+/** What all requests to an engine have in common. */
+export interface EngineConnection extends RequestOptions {
+  /** Its `maxSockets` is how many requests may be in progress at once. */
+  readonly agent: HttpAgent;
+  /** Precedes the path of each request. Default: empty. */
+  readonly path?: string;
 }
 
 /** An SSH server with default settings starts refusing connections when ten are being established. */
@@ -27,31 +26,18 @@ const agent = new Agent({ keepAlive: true });
 /** @throws UserError if a file for TLS is missing. */
 export function connectTo({ host, certPath }: EngineHost): EngineConnection {
   const address = parseEngineHost(host)!;
-  if (address.kind === "unix") return createConnection({ agent, socketPath: address.path });
+  if (address.kind === "unix") return { agent, socketPath: address.path };
   if (address.kind === "ssh") {
     const sshAgent = new Agent({ keepAlive: true, maxSockets: maxSshConnections });
     sshAgent.createConnection = () => connectBySsh(address);
-    return { ...createConnection({ agent: sshAgent, host: "docker" }), atOnce: maxSshConnections };
+    return { agent: sshAgent, host: "docker" };
   }
-  const endpoint = { host: address.hostname, port: address.port };
-  if (certPath === undefined) return createConnection({ agent, ...endpoint }, address.base);
-  return createTlsConnection(endpoint, address.base, certPath);
+  const endpoint = { host: address.hostname, port: address.port, path: address.base };
+  if (certPath === undefined) return { ...endpoint, agent };
+  return { ...endpoint, agent: tlsAgent(certPath), protocol: "https:" };
 }
 
-/** @param base precedes the path of each request. Default: empty. */
-function createConnection(endpoint: RequestOptions, base = "", send = request): EngineConnection {
-  return {
-    begin: ({ path, ...options }, onResponse) =>
-      send({ ...endpoint, ...options, path: `${base}${path ?? ""}` }, onResponse),
-    atOnce: Infinity,
-  };
-}
-
-function createTlsConnection(
-  endpoint: RequestOptions,
-  base: string,
-  certPath: string,
-): EngineConnection {
+function tlsAgent(certPath: string): HttpAgent {
   // Unlike the docker client, Pulumi's provider cannot do without a certificate of its own.
   const files = ["ca.pem", "cert.pem", "key.pem"];
   const missing = files.filter((name) => !existsSync(join(certPath, name)));
@@ -65,12 +51,8 @@ function createTlsConnection(
     );
   }
   const [ca, cert, key] = files.map((name) => readFileSync(join(certPath, name)));
-  const { Agent, request } = process.getBuiltinModule("node:https");
-  return createConnection(
-    { agent: new Agent({ keepAlive: true, ca, cert, key }), ...endpoint },
-    base,
-    request,
-  );
+  const https = process.getBuiltinModule("node:https");
+  return new https.Agent({ keepAlive: true, ca, cert, key });
 }
 
 /** A connection that has become the input and output of a program in a container. */
@@ -90,13 +72,14 @@ export interface Answer {
  * @param onData receives the body of a successful response, instead of `data`.
  */
 export function exchange(
-  { begin }: EngineConnection,
+  connection: EngineConnection,
   options: RequestOptions,
   content?: Buffer,
   onData?: (chunk: Buffer) => void,
 ): Promise<Answer> {
+  const path = `${connection.path ?? ""}${options.path ?? ""}`;
   return new Promise((resolve, reject) => {
-    const outgoing = begin(options, (response) => {
+    const outgoing = request({ ...connection, ...options, path }, (response) => {
       const { statusCode: status = 0, headers } = response;
       const chunks: Buffer[] = [];
       const collect = (chunk: Buffer) => void chunks.push(chunk);

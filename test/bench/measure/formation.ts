@@ -1,4 +1,4 @@
-import type { ClientRequest } from "node:http";
+import { type ClientRequest, request } from "node:http";
 import { createInterface } from "node:readline";
 import { query, negotiateVersion } from "../../../lib/docker/api.ts";
 import { closeViews, containerView } from "../../../lib/cluster/membership/views.ts";
@@ -81,9 +81,9 @@ async function listenForStarts(label: string, starts: Starts): Promise<ClientReq
   const filters = { type: ["container"], event: ["start"], label: [label] };
   const connection = connectTo(clientEngine().address);
   const version = await negotiateVersion(connection, AbortSignal.timeout(30_000));
-  const path = `/v${version}/events?${query({ filters })}`;
+  const path = `${connection.path ?? ""}/v${version}/events?${query({ filters })}`;
   return await new Promise<ClientRequest>((resolve, reject) => {
-    const asked = connection.begin({ method: "GET", path }, (response) => {
+    const asked = request({ ...connection, path }, (response) => {
       const lines = createInterface(response);
       lines.on("line", (line) => {
         const { Actor, timeNano } = JSON.parse(line) as { Actor: { ID: string }; timeNano: number };
