@@ -1,7 +1,7 @@
 import { hostname, release } from "node:os";
 import { UserError } from "../system/errors.ts";
 import { realPath } from "../system/localFiles.ts";
-import { tryReadFile } from "../system/optionalFiles.ts";
+import { netTable } from "../system/procNet.ts";
 import { type EngineClient, EngineError, query } from "./api.ts";
 import type { Engine } from "./engine.ts";
 import { parseEngineHost } from "./host.ts";
@@ -150,20 +150,16 @@ export async function isEngineOnThisHost(engine: Engine): Promise<boolean> {
 }
 
 function readInterfaces(): string[] {
-  return [...readProc("net/dev").matchAll(/^\s*([^\s:]+):/gm)].map(([, name]) => name!);
+  return [...netTable("dev").matchAll(/^\s*([^\s:]+):/gm)].map(([, name]) => name!);
 }
 
 /** Whether a process in this network namespace listens on a socket; undefined if unknown. */
 function hasListener(socket: string): boolean | undefined {
   // The flag 00010000 marks a listening socket.
-  const lines = readProc("net/unix").matchAll(/^\S+: \S+ \S+ 00010000 \S+ \S+ +\d+ (\/.*)$/gm);
+  const lines = netTable("unix").matchAll(/^\S+: \S+ \S+ 00010000 \S+ \S+ +\d+ (\/.*)$/gm);
   const paths = [...lines].map(([, path]) => path!);
   if (paths.length === 0) return undefined;
   // A file may have been removed, or be in another mount namespace.
   const resolved = (path: string) => realPath(path) ?? path;
   return paths.map(resolved).includes(resolved(socket));
-}
-
-function readProc(name: string): string {
-  return tryReadFile(`/proc/self/${name}`) ?? "";
 }

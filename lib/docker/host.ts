@@ -1,3 +1,5 @@
+import { tryOrUndefined } from "../system/errors.ts";
+
 export interface EngineHost {
   /** In the form of {@link formatEngineHost}. */
   readonly host: string;
@@ -68,18 +70,9 @@ export function parseEngineHost(text: string): EngineAddress | undefined {
   }
   if (scheme !== "ssh" || hostname === undefined || /[^\w./@+,-]/.test(path)) return undefined;
   const socket = /[^/]/.test(path) ? path : undefined;
-  try {
-    return {
-      kind: "ssh",
-      user: user && decodeURIComponent(user),
-      hostname,
-      port: portNumber,
-      socket,
-    };
-  } catch {
-    // An invalid percent encoding.
-    return undefined;
-  }
+  const decodedUser = user && tryOrUndefined(() => decodeURIComponent(user));
+  if (user !== undefined && decodedUser === undefined) return undefined;
+  return { kind: "ssh", user: decodedUser, hostname, port: portNumber, socket };
 }
 
 /** Matches the part after `tcp://` or `ssh://`. */

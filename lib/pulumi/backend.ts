@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import { statSync } from "node:fs";
 import { homedir, hostname, userInfo } from "node:os";
 import { join } from "node:path";
+import { tryOrUndefined } from "../system/errors.ts";
 import { isMap, parseJson } from "../system/json.ts";
 import { isMissing, tryReadFile } from "../system/optionalFiles.ts";
 import { ownFolder } from "./ownFolder.ts";
@@ -105,7 +106,8 @@ export interface Login {
 /** The local user or, in a GitHub Actions workflow, the user who triggered the run. */
 export function currentUser(
   env: NodeJS.ProcessEnv = process.env,
-  account = nameOfUser() || env["USER"] || "unknown",
+  // A user may have no entry in /etc/passwd, as in a container.
+  account = tryOrUndefined(() => userInfo().username) || env["USER"] || "unknown",
 ): string {
   const { GITHUB_ACTOR: actor, SUDO_USER: caller } = env;
   if (actor) return actor;
@@ -115,13 +117,4 @@ export function currentUser(
   const { stdout } = spawnSync("git", ["config", "user.name"], { env, encoding: "utf8" });
   // Without git there is no output at all.
   return (stdout as string | null)?.trim() || `root@${hostname()}`;
-}
-
-function nameOfUser(): string | undefined {
-  try {
-    return userInfo().username;
-  } catch {
-    // A user without an entry in /etc/passwd, as in a container.
-    return undefined;
-  }
 }

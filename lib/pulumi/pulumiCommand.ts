@@ -24,12 +24,7 @@ export const targetVariables = ["TARGET", "TARGET_REPLACE", "EXCLUDE"].map(
   (option) => `PULUMI_OPTION_${option}`,
 );
 
-const operations: ReadonlyMap<string, PulumiCommand["operation"]> = new Map([
-  ["refresh", "refresh"],
-  ["destroy", "destroy"],
-  ["down", "destroy"],
-  ["dn", "destroy"],
-]);
+const destroyCommands = ["destroy", "down", "dn"];
 
 /**
  * An option's value can look like a command, as in `pulumi -s destroy up`. Ambiguous arguments count as `up`, which has
@@ -37,7 +32,8 @@ const operations: ReadonlyMap<string, PulumiCommand["operation"]> = new Map([
  */
 export function parsePulumiArguments(args: readonly string[]): PulumiCommand {
   const mayBeUp = args.some((word) => ["up", "update", "watch", "preview"].includes(word));
-  const operation = mayBeUp ? undefined : args.map((word) => operations.get(word)).find(Boolean);
+  const commands = args.map((word) => (destroyCommands.includes(word) ? "destroy" : word));
+  const operation = commands.find((word) => word === "refresh" || word === "destroy");
   const valuesOf = (option: string) =>
     args.flatMap((word, index) => {
       if (word === option) return args.slice(index + 1, index + 2);
@@ -48,7 +44,7 @@ export function parsePulumiArguments(args: readonly string[]): PulumiCommand {
   const isTargeted = targets.length + valuesOf("--exclude").length > 0;
   const hasDependents = args.some((word) => word.startsWith("--target-dependents"));
   return {
-    operation,
+    operation: mayBeUp ? undefined : operation,
     planFile: valuesOf("--plan").at(-1),
     replaced,
     ...(isTargeted && { isTargeted }),

@@ -1,6 +1,7 @@
 /** Recognises the files on this machine that hold a deployment's secrets, by whatever path they are reached. */
 import { statSync } from "node:fs";
 import { join, relative, resolve, sep } from "node:path";
+import { tryOrUndefined } from "../system/errors.ts";
 import { pulumiHome } from "./backend.ts";
 import { isWithin, realPath } from "../system/localFiles.ts";
 import { ownFolder } from "./ownFolder.ts";
@@ -72,10 +73,6 @@ export function secretPlaceWithin(
 
 /** The same for all hard links of a file. */
 function identityOf(path: string): string | undefined {
-  try {
-    const { dev, ino } = statSync(path, { bigint: true });
-    return `${dev}:${ino}`;
-  } catch {
-    return undefined;
-  }
+  const stats = tryOrUndefined(() => statSync(path, { bigint: true }));
+  return stats && `${stats.dev}:${stats.ino}`;
 }

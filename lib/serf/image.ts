@@ -86,10 +86,7 @@ export function buildArgsOf({ serfVersion, builderImage, runtimeImage }: ImageCh
 }
 
 /** Images to use instead of those pinned in the Dockerfiles; see setup. Default: the pinned ones. */
-export interface FallbackImages {
-  readonly builderImage?: string | undefined;
-  readonly runtimeImage?: string | undefined;
-}
+export type FallbackImages = Partial<Pick<ImageChoice, "builderImage" | "runtimeImage">>;
 
 /**
  * Recorded with the image, so that an upgrade from an earlier image is recognized. Raise it with the first change of

@@ -4,6 +4,7 @@ import { readlinkSync, realpathSync } from "node:fs";
 import { mkdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { tryOrUndefined } from "../system/errors.ts";
 import { parseJson } from "../system/json.ts";
 import { tryReadFile } from "../system/optionalFiles.ts";
 import { poll } from "../system/poll.ts";
@@ -78,11 +79,7 @@ export function runningHostAgent(dir: string) {
 
 /** A symlink's target; undefined if the link is missing, or unreadable for this user. */
 export function linkOf(path: string): string | undefined {
-  try {
-    return readlinkSync(path);
-  } catch {
-    return undefined;
-  }
+  return tryOrUndefined(() => readlinkSync(path));
 }
 
 /** Whether the running agent has its files in another folder, because this clone is a copy of the agent's clone. */

@@ -6,8 +6,9 @@ import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { rm, rmdir } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import type { Engine } from "../docker/engine.ts";
+import { tryOrUndefined } from "../system/errors.ts";
 import { tryReadFile } from "../system/optionalFiles.ts";
-import { portsIn, tcpListen } from "../system/procNet.ts";
+import { netTable, portsIn, tcpListen } from "../system/procNet.ts";
 import { labelsOf } from "../naming/labels.ts";
 import { type Names, namesOf, project, withoutSuffix } from "../naming/names.ts";
 import { runningAgentContainers, type FoundContainer } from "../docker/found.ts";
@@ -174,7 +175,7 @@ function cwdOf(pid: number): string {
 export function rpcPortOf(pid: number): number | undefined {
   const files = openFilesOf(pid);
   const inodes = new Set(files.flatMap((file) => /^socket:\[(\d+)\]$/.exec(file)?.[1] ?? []));
-  const loopback = (tryReadFile("/proc/net/tcp") ?? "")
+  const loopback = netTable("tcp")
     .split("\n")
     .filter((line) => line.includes(" 0100007F:"));
   return portsIn(loopback.join("\n"), tcpListen, inodes)[0];
@@ -182,9 +183,6 @@ export function rpcPortOf(pid: number): number | undefined {
 
 /** Empty if the process has exited, or belongs to another user. */
 function openFilesOf(pid: number): string[] {
-  try {
-    return readdirSync(`/proc/${pid}/fd`).flatMap((fd) => linkOf(`/proc/${pid}/fd/${fd}`) ?? []);
-  } catch {
-    return [];
-  }
+  const descriptors = tryOrUndefined(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
+  return descriptors.flatMap((fd) => linkOf(`/proc/${pid}/fd/${fd}`) ?? []);
 }

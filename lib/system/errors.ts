@@ -2,3 +2,12 @@
 export class UserError extends Error {
   override readonly name = "UserError";
 }
+
+/** The result of a function; undefined if it throws. */
+export function tryOrUndefined<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
+}

@@ -1,10 +1,8 @@
+import { tryOrUndefined } from "./errors.ts";
+
 /** Parses JSON; undefined if the string is not valid JSON. */
 export function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
+  return tryOrUndefined(() => JSON.parse(text) as unknown);
 }
 
 /** Whether a value is a JSON object. */

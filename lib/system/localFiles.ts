@@ -3,7 +3,7 @@ import { constants } from "node:buffer";
 import { readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import { isAbsolute, join, relative, sep } from "node:path";
-import { UserError } from "./errors.ts";
+import { tryOrUndefined, UserError } from "./errors.ts";
 
 /** The state stores the path with `~`, so that the path is valid for every user. */
 export function expandHome(path: string): string {
@@ -12,13 +12,9 @@ export function expandHome(path: string): string {
 
 /** A file's size in bytes; `folder` for a folder; undefined if there is neither. Follows symbolic links. */
 export function sizeOf(path: string): number | "folder" | undefined {
-  try {
-    const stats = statSync(expandHome(path));
-    if (stats.isDirectory()) return "folder";
-    return stats.isFile() ? stats.size : undefined;
-  } catch {
-    return undefined;
-  }
+  const stats = tryOrUndefined(() => statSync(expandHome(path)));
+  if (stats?.isDirectory()) return "folder";
+  return stats?.isFile() ? stats.size : undefined;
 }
 
 /** A file's text; undefined if there is no such file, it is in an unknown encoding, or it is too long for a string. */
@@ -33,12 +29,9 @@ export function decodedText(file: string): string | undefined {
   const bytes = readFileSync(file);
   const mark = bytes.toString("hex", 0, 2);
   const encoding = { fffe: "utf-16le", feff: "utf-16be" }[mark] ?? "utf-8";
-  try {
-    // Keeps the byte-order mark, so that a file can be restored as it was.
-    return new TextDecoder(encoding, { fatal: true, ignoreBOM: true }).decode(bytes);
-  } catch {
-    return undefined;
-  }
+  // Keeps the byte-order mark, so that a file can be restored as it was.
+  const decoder = new TextDecoder(encoding, { fatal: true, ignoreBOM: true });
+  return tryOrUndefined(() => decoder.decode(bytes));
 }
 
 /**
@@ -70,11 +63,7 @@ export function filesBelow(folder: string, skips?: (subfolder: string) => boolea
  * `link/..` as a read does.
  */
 export function realPath(path: string): string | undefined {
-  try {
-    return realpathSync.native(path);
-  } catch {
-    return undefined;
-  }
+  return tryOrUndefined(() => realpathSync.native(path));
 }
 
 /** Whether a path is a folder or lies below it. Both are absolute and have no links. */

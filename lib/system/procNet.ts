@@ -1,21 +1,19 @@
-import { readFile } from "node:fs/promises";
+import { tryReadFile } from "./optionalFiles.ts";
+
+/** A table of this network namespace, such as `tcp`; empty if it cannot be read. */
+export function netTable(name: string): string {
+  return tryReadFile(`/proc/self/net/${name}`) ?? "";
+}
 
 /**
  * The subnets and ports in use in this network namespace, according to the Linux kernel.
  *
  * Sources: https://www.kernel.org/doc/html/latest/networking/proc_net_tcp.html, proc_net_route(5)
  */
-export async function readProcNet(): Promise<{
-  readonly subnets: readonly string[];
-  readonly ports: ReadonlySet<number>;
-}> {
-  const read = (name: string) => readFile(`/proc/self/net/${name}`, "utf8").catch(() => "");
-  const [route, tcp, tcp6, udp, udp6] = await Promise.all(
-    ["route", "tcp", "tcp6", "udp", "udp6"].map(read),
-  );
-  const listening = [tcp, tcp6].flatMap((text = "") => portsIn(text, tcpListen));
-  const bound = [udp, udp6].flatMap((text = "") => portsIn(text));
-  return { subnets: routesIn(route ?? ""), ports: new Set([...listening, ...bound]) };
+export function readProcNet(): { subnets: readonly string[]; ports: ReadonlySet<number> } {
+  const listening = ["tcp", "tcp6"].flatMap((name) => portsIn(netTable(name), tcpListen));
+  const bound = ["udp", "udp6"].flatMap((name) => portsIn(netTable(name)));
+  return { subnets: routesIn(netTable("route")), ports: new Set([...listening, ...bound]) };
 }
 
 /** The state LISTEN. */

@@ -1,4 +1,5 @@
 import type { Engine } from "../engine.ts";
+import type { EngineImage } from "./pull.ts";
 
 /**
  * The base images that setup builds on a machine that reaches no image registry. Raise the number in a tag when
@@ -13,9 +14,6 @@ export const fallbackImages = {
 /** All names of the engine's images, with tags and with digests. */
 export async function imageNames(engine: Engine): Promise<string[]> {
   const request = { method: "GET", path: "/images/json", timeout: 6000 } as const;
-  const images = (await engine.client.request(request)) as {
-    readonly RepoTags: readonly string[] | null;
-    readonly RepoDigests: readonly string[] | null;
-  }[];
+  const images = (await engine.client.request(request)) as EngineImage[];
   return images.flatMap(({ RepoTags, RepoDigests }) => [RepoTags ?? [], RepoDigests ?? []].flat());
 }
