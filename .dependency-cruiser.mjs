@@ -12,7 +12,7 @@ const layer = "^(components|lib|lib/settings)/apps/";
 
 /** Where the cluster and the layer are wired together, beside `index.ts`, the commands and the helper scripts. */
 const wiring =
-  "^(components/package/|lib/review/|lib/settings/(table|types|settings|rules|topologyRules|readGroups|arguments|localSources)\\.ts$)";
+  "^(components/package/|lib/review/|lib/settings/(table|types|settings|rules|orderRules|topologyRules|readGroups|arguments|localSources)\\.ts$)";
 
 /**
  * A rule that files in one folder may import only files in the allowed folders.

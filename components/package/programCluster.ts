@@ -7,7 +7,7 @@ import { clusterLabel, ownResources } from "../../lib/cluster/state/ownResources
 import { deployedEngine } from "../../lib/cluster/state/recorded.ts";
 import { configurationOf, secretArguments, inputAt } from "../../lib/settings/arguments.ts";
 import type { App } from "../../lib/settings/apps/app.ts";
-import { configuredEngines, selectEngines } from "../../lib/settings/settings.ts";
+import { readConfigured, selectEngines } from "../../lib/settings/settings.ts";
 import type { Workload } from "../../lib/settings/program/workload.ts";
 import { claim, type Cluster } from "../runtime/cluster.ts";
 import { readResources } from "../runtime/identity.ts";
@@ -63,7 +63,8 @@ export async function programCluster(
   };
   const configured = configurationOf(clusterArgs, (error) => fileErrors.push(error));
   // These arguments take precedence over Pulumi's options, which a cluster may have inherited.
-  const isNamed = Boolean(configured["dockerHost"]) || configuredEngines(configured).length > 0;
+  const isNamed =
+    Boolean(configured["dockerHost"]) || readConfigured(configured).engines.length > 0;
   const deployed = deployedEngine(ownResources(resources, name, part));
   const values = { ...(isNamed ? {} : await programEngine(inherited, deployed)), ...configured };
   const provider = isNamed ? undefined : inherited;

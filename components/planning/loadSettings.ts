@@ -16,8 +16,8 @@ import {
   localFileWarnings,
   secretMountWarnings,
 } from "../../lib/settings/localSources.ts";
-import { hostAgentWarnings } from "../../lib/settings/hostAgentWarnings.ts";
 import { memberListWarnings } from "../../lib/settings/memberLists.ts";
+import { hostAgentWarnings } from "../../lib/settings/rules.ts";
 import { parseSettings, readConfigured, SettingsError } from "../../lib/settings/settings.ts";
 import type { DeploymentFacts, Settings } from "../../lib/settings/types.ts";
 import type { Cluster } from "../runtime/cluster.ts";

@@ -1,6 +1,6 @@
 /** The settings as arguments of the `SerfCluster` component. */
 import type { Setting } from "./values/kinds.ts";
-import type { Report } from "./values/reader.ts";
+import { asText, type Report } from "./values/reader.ts";
 import { appSettings } from "./apps/app.ts";
 import { table } from "./table.ts";
 
@@ -53,9 +53,6 @@ export function configurationOf(
     const reason = notArguments[key as keyof typeof table];
     if (reason !== undefined) report(`${key} is not an argument: ${reason}`);
   }
-  const texts = given.map(([key, value]) => [
-    key,
-    typeof value === "string" ? value : JSON.stringify(value),
-  ]);
+  const texts = given.map(([key, value]) => [key, asText(value)]);
   return { ...defaultsFor(args), ...Object.fromEntries(texts) } as Record<string, string>;
 }

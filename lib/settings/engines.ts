@@ -69,10 +69,9 @@ export const engineKeys = "name, host, certPath and labels";
 export function readEngines(reader: SettingsReader, key: string): EngineSetting[] {
   const engines = reader.withinEach(key, engineKeys).flatMap((engineReader): EngineSetting[] => {
     const [name, host] = (["name", "host"] as const).map((field) => {
-      const isText =
-        readString(engineReader, field, engineReader.values[field] ?? "", exactString) !==
-        undefined;
-      return isText ? engineReader.readRequired(field, engineSettings[field]) : undefined;
+      const text = readString(engineReader, field, engineReader.values[field] ?? "", exactString);
+      if (text === undefined) return undefined;
+      return engineReader.readRequired(field, engineSettings[field]);
     });
     const { allowed, parse } = engineSettings.certPath;
     const certPath = engineReader.read<string | undefined>("certPath", undefined, {

@@ -147,8 +147,12 @@ function fileError(
   if (file === undefined) {
     // Such a folder is not read, and has an error of its own.
     if (!isInProject(folder)) return undefined;
-    const available = files.map((candidate) => candidate.name).sort();
-    return `${key} ${missingScript(folder, name)} ${available.join(", ") || "none"}`;
+    const names = files.map((candidate) => candidate.name).sort();
+    const available = names.join(", ") || "none";
+    // The folder of the built-in handlers is inside the installed package, where users add nothing.
+    return folder === builtInFolder && isInOtherProgram()
+      ? `${key} has no script; name the folder that has it in \`handlerFolder\`, since built in are only ${available}`
+      : `${key} has no file ${folder}/${name}; there are ${available}`;
   }
   const path = `${file.folder ?? builtInFolder}/${name}`;
   return file.isExecutable ? undefined : `${key} is not executable; run \`chmod +x ${path}\``;
@@ -245,12 +249,4 @@ export function readHandlerFiles(dir: string, names = readdirSync(dir)): Handler
     const stats = statSync(join(dir, name));
     return stats.isFile() ? { name, isExecutable: (stats.mode & 0o100) !== 0 } : [];
   });
-}
-
-/** The middle of the error for a handler without a script; the names of the existing scripts follow. */
-function missingScript(folder: string, name: string): string {
-  // The folder of the built-in handlers is inside the installed package, where users add nothing.
-  return folder === builtInFolder && isInOtherProgram()
-    ? "has no script; name the folder that has it in `handlerFolder`, since built in are only"
-    : `has no file ${folder}/${name}; there are`;
 }

@@ -1,5 +1,5 @@
 import { allContainers } from "./values/effects.ts";
-import { integer, json, type Setting, text } from "./values/kinds.ts";
+import { type Described, integer, json, type Setting, text } from "./values/kinds.ts";
 import type { SettingsReader } from "./values/reader.ts";
 
 /** A container's resource limits, with the defaults for agents. */
@@ -25,7 +25,7 @@ export const limitSettings = {
 /** @param read decides whether unset limits get their default or are omitted. */
 export function limits<T>(
   read: (settings: typeof limitSettings, reader: SettingsReader) => T,
-  described: Pick<Setting<T>, "description" | "meaning" | "change">,
+  described: Described,
 ): Setting<T> {
   const { memory, cpus } = limitSettings;
   return json("object", {

@@ -110,9 +110,8 @@ export function secretMountWarnings(
   engines: readonly Engine[],
   secretFileIn?: SecretFinder,
 ): string[] {
-  return engines.some(seesLocalFiles)
-    ? describeSecretSources(mountSources(settings), secretFileIn)
-    : [];
+  const mounts = engines.some(seesLocalFiles) ? mountSources(settings) : [];
+  return describeSecretSources(mounts, secretFileIn);
 }
 
 /** An engine in a virtual machine, as with Docker Desktop, may also see this machine's files under their own paths. */

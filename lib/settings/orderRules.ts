@@ -1,23 +1,12 @@
 /** The rules for `after`, which orders the groups with an app or a workload. */
-import { quote } from "../values/reader.ts";
+import type { AppGroup } from "./apps/groups.ts";
+import { quote } from "./values/reader.ts";
 
-interface OrderedGroup {
-  readonly name: string;
-  readonly count: number;
-  readonly app?: {
-    readonly after: readonly string[];
-    readonly container: string | undefined;
-    readonly schedule: unknown;
-  };
-  readonly workload?: { readonly after: readonly string[] };
-}
+const afterOf = ({ app, workload }: AppGroup) => (app ?? workload)?.after ?? [];
 
-const afterOf = ({ app, workload }: OrderedGroup) => (app ?? workload)?.after ?? [];
+const settingOf = ({ name, app }: AppGroup) => `groups.${name}.${app ? "app" : "workload"}.after`;
 
-const settingOf = ({ name, app }: OrderedGroup) =>
-  `groups.${name}.${app ? "app" : "workload"}.after`;
-
-export function afterErrors(groups: readonly OrderedGroup[]): string[] {
+export function afterErrors(groups: readonly AppGroup[]): string[] {
   const errors = groups.flatMap((group) =>
     afterOf(group).flatMap((name) => {
       const reason = whyNotAfter(group, name, groups);
@@ -28,9 +17,9 @@ export function afterErrors(groups: readonly OrderedGroup[]): string[] {
 }
 
 function whyNotAfter(
-  group: OrderedGroup,
+  group: AppGroup,
   name: string,
-  groups: readonly OrderedGroup[],
+  groups: readonly AppGroup[],
 ): string | undefined {
   const candidates = groups.filter(({ app, workload }) => app ?? workload);
   const other = candidates.find((candidate) => candidate.name === name);
@@ -44,7 +33,7 @@ function whyNotAfter(
   return other.count === 0 ? `but groups.${name}.count is 0; remove one of them` : undefined;
 }
 
-function cycleErrors(groups: readonly OrderedGroup[]): string[] {
+function cycleErrors(groups: readonly AppGroup[]): string[] {
   // A group without dependencies or without dependents is not in a cycle. Removing such groups repeatedly leaves the
   // cycles.
   const cycle = groups.reduce(

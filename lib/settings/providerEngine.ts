@@ -10,7 +10,7 @@ import {
 import { configCommand, destroyCommand, upCommand } from "../output/advice.ts";
 import { UserError } from "../system/errors.ts";
 import { project } from "../naming/names.ts";
-import { configuredEngines } from "./settings.ts";
+import { readConfigured } from "./settings.ts";
 import { quote } from "./values/reader.ts";
 
 interface ProviderEngine {
@@ -39,10 +39,8 @@ export async function providerEngine(
   if (key === undefined) return { values: {} };
   const dockerHost = configured(`${namespace}:dockerHost`);
   if (dockerHost === configured(key)) return { values: {} };
-  if (
-    dockerHost ||
-    configuredEngines({ engines: configured(`${namespace}:engines`) ?? "" }).length > 0
-  ) {
+  const listed = readConfigured({ engines: configured(`${namespace}:engines`) });
+  if (dockerHost || listed.engines.length > 0) {
     const setting = dockerHost ? "dockerHost" : "engines";
     return { values: {}, warning: `The cluster ignores ${key}, because ${setting} is set.` };
   }

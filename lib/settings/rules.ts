@@ -22,7 +22,10 @@ import { appErrors } from "./apps/rules.ts";
 import { maxJoiners, defaultGroup } from "./groups.ts";
 import { secretSourceErrors } from "./localSources.ts";
 import { metricsPorts } from "./metrics.ts";
-import { afterErrors } from "./program/order.ts";
+import { afterErrors } from "./orderRules.ts";
+import { filesErrors } from "./program/fileRules.ts";
+import { reservedPathErrors } from "./program/memberPaths.ts";
+import { programErrors } from "./program/program.ts";
 import { publishedPorts } from "./program/publishedPorts.ts";
 import { tagErrors } from "./readGroups.ts";
 import { isMultiHost } from "./topologyRules.ts";
@@ -114,6 +117,30 @@ export function groupContradictions(settings: Settings, facts: DeploymentFacts):
   ];
 }
 
+/** Errors for workloads that conflict with the rest of the configuration. */
+export function workloadErrors(
+  { groups, swarm, secrets }: Settings,
+  facts: DeploymentFacts,
+): string[] {
+  return groups.flatMap(({ name, count, workload }) => {
+    if (workload === undefined) return [];
+    const setting = `groups.${name}.workload`;
+    return [
+      swarm === "services" &&
+        `${setting} is set, but swarm is services, and Swarm would neither wait for a workload to start nor let its ` +
+          "member leave first; list the nodes in engines instead, or use `app`",
+      count > 1 &&
+        workload.ports.length > 0 &&
+        `${setting}.ports is set, but groups.${name}.count is ${count}, and only one container can publish a port of the ` +
+          "host; set count to 1, or use `app`, whose ports lead to all instances",
+      ...programErrors(setting, workload, { ...facts, secrets }),
+      ...filesErrors(workload.files, facts, reservedPathErrors).map(
+        (error) => `${setting}.${error}`,
+      ),
+    ].filter((error) => error !== false);
+  });
+}
+
 /** The host ports of the balancer, the metrics, the apps and the workloads. */
 export function servicePorts(settings: Pick<Settings, "balancer" | "groups" | "metrics">) {
   const { balancer, groups } = settings;
@@ -136,6 +163,16 @@ function portErrors(settings: Settings): string[] {
     wanted: `${protocol.toUpperCase()} port ${port}`,
   }));
   return claimErrors(claims, "choose another port for one of them");
+}
+
+/** A protected stack is meant to last, and nothing restarts a process. */
+export function hostAgentWarnings(settings: Settings): string[] {
+  const { protect, hostAgent, hostAgentIn } = settings;
+  if (!protect || !hostAgent || hostAgentIn !== "process" || isMultiHost(settings)) return [];
+  return [
+    "The host agent is a process, so after a reboot it stays down until the next `up`. To have Docker restart it, " +
+      `${setAdvice("hostAgentIn", "container")}.`,
+  ];
 }
 
 /** Why the host agent cannot be a process, as a part of a sentence. */

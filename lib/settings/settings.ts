@@ -14,17 +14,15 @@ import { withAutoPorts } from "./autoPorts.ts";
 import { unknownGroupErrors } from "./memberLists.ts";
 import { withEnvFiles } from "./program/envFiles.ts";
 import { balancerGroup, maxInstances } from "./apps/groups.ts";
-import type { EngineSetting } from "./engines.ts";
 import { defaultGroup } from "./groups.ts";
 import { groupHandlerErrors, parseHandlers } from "./handlers.ts";
-import { contradictions, groupContradictions, servicePorts } from "./rules.ts";
+import { contradictions, groupContradictions, servicePorts, workloadErrors } from "./rules.ts";
 import { table } from "./table.ts";
 import { withTemplateTexts } from "./program/templates.ts";
 import { topologyErrors } from "./topologyRules.ts";
 import type { Configured, DeploymentFacts, HostAgentKind, Settings } from "./types.ts";
 import { readAll } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";
-import { workloadErrors } from "./program/workload.ts";
 
 /** The configuration is invalid. The message lists every error. */
 export class SettingsError extends Error {
@@ -73,7 +71,7 @@ export function parseSettings(
     ...(isRejected("groups", "balancer", "secrets") ? [] : groupContradictions(settings, facts)),
     ...(isRejected("advertise") ? [] : advertiseErrors(settings, facts.hasUnknownKey)),
     ...(isRejected("groups", "advertise", "guests") ? [] : unknownGroupErrors(settings)),
-    ...workloadErrors(settings, { ...facts, secrets: settings.secrets }),
+    ...workloadErrors(settings, facts),
     ...topologyErrors(settings, values, facts.isSecret),
   ];
   if (errors.length > 0) throw new SettingsError(errors);
@@ -170,13 +168,6 @@ function withConfiguredPorts(
 /** The settings before they are validated. An invalid one has its default. */
 export function readConfigured(values: Readonly<Record<string, unknown>>): Configured {
   return readAll(table, new SettingsReader(values));
-}
-
-/** The valid entries of the `engines` setting. */
-export function configuredEngines(
-  values: Readonly<Record<string, string>>,
-): readonly EngineSetting[] {
-  return readConfigured(values).engines;
 }
 
 /**

@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { type Document, isPair, parse, parseDocument, visit } from "yaml";
 import { readYaml } from "../pulumi/projectFiles.ts";
+import { tryOrUndefined } from "../system/errors.ts";
 import { isMap } from "../system/json.ts";
 import { table } from "./table.ts";
 import { readAll } from "./values/kinds.ts";
@@ -32,13 +33,9 @@ export function errorsIn(file: string, text: string, overwritten?: string): stri
 }
 
 function topLevelKeys(text: string): string[] {
-  try {
-    const content: unknown = parse(text, { merge: true });
-    return isMap(content) ? Object.keys(content) : [];
-  } catch {
-    // Pulumi reports invalid YAML.
-    return [];
-  }
+  // Pulumi reports invalid YAML.
+  const content = tryOrUndefined(() => parse(text, { merge: true }) as unknown);
+  return isMap(content) ? Object.keys(content) : [];
 }
 
 /**

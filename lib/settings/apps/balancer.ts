@@ -2,10 +2,12 @@
 import { X509Certificate } from "node:crypto";
 import { isIP, isIPv4 } from "node:net";
 import type { ContainerLimits } from "../../docker/limits.ts";
+import { tryOrUndefined } from "../../system/errors.ts";
 import { hostPort } from "../allocate.ts";
 import { reloadsBalancer } from "../values/effects.ts";
 import {
   baseImage,
+  type Described,
   flag,
   integer,
   json,
@@ -103,14 +105,8 @@ export const balancerSettings = {
   haproxy: haproxyLines("requests to all apps"),
 };
 
-interface RangesOptions {
-  readonly description: string;
-  readonly meaning: string;
-  /** Whether {@link dockerHostProxy} is allowed too. Default: no. */
-  readonly acceptsHost?: boolean;
-}
-
-function ranges({ acceptsHost = false, ...texts }: RangesOptions) {
+/** With `acceptsHost`, {@link dockerHostProxy} is allowed too. */
+function ranges({ acceptsHost = false, ...texts }: Described & { acceptsHost?: boolean }) {
   const example = `for example 10.0.0.0/8${acceptsHost ? `, or ${dockerHostProxy} for the Docker host` : ""}`;
   return json<readonly string[]>("array", {
     ...texts,
@@ -162,7 +158,7 @@ export const tlsSettings = {
     description: "The certificate authority that signed the ACME server's own certificate",
     meaning: "the publicly trusted authorities",
     allowed: "a certificate in PEM",
-    parse: (received) => (isCertificate(received) ? received : undefined),
+    parse: (pem) => (tryOrUndefined(() => new X509Certificate(pem))?.ca ? pem : undefined),
     change: reloadsBalancer,
   }),
   redirect: flag(true, {
@@ -170,14 +166,6 @@ export const tlsSettings = {
     change: reloadsBalancer,
   }),
 };
-
-function isCertificate(pem: string): boolean {
-  try {
-    return new X509Certificate(pem).ca;
-  } catch {
-    return false;
-  }
-}
 
 /**
  * Makes a setting undefined when it has its default. Deployed stacks store the balancer's settings in their state, so a

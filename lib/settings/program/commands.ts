@@ -1,13 +1,10 @@
 /** Settings that are commands: a list of arguments, or one string. */
 import { parseJson } from "../../system/json.ts";
 import { texts } from "../values/strings.ts";
-import type { Setting } from "../values/kinds.ts";
+import type { Described, Setting } from "../values/kinds.ts";
 import type { Form } from "../values/reader.ts";
 
 type Command = readonly string[];
-
-type Described = Pick<Setting<Command>, "description"> &
-  Partial<Pick<Setting<Command>, "argument" | "meaning">>;
 
 /** A command whose string form is split into arguments, as in Docker Compose. */
 export function argumentList(described: Described): Setting<Command> {

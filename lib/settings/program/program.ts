@@ -198,18 +198,16 @@ export function programErrors(
           : notAName(`${key}[${names.indexOf(secret)}]`),
       );
   return [
-    ...(dockerfile !== undefined && typeof sizeOf(dockerfile) !== "number"
-      ? [
-          `${setting}.build is ${build!.context}, but there is no file ${dockerfile}; name the folder that has one`,
-        ]
-      : []),
+    dockerfile !== undefined &&
+      typeof sizeOf(dockerfile) !== "number" &&
+      `${setting}.build is ${build!.context}, but there is no file ${dockerfile}; name the folder that has one`,
     ...unknownSecrets("secrets", program.secrets),
     ...unknownSecrets("build.secrets", build?.secrets),
     ...Object.entries(program.secretEnvironment)
       .filter(([, secret]) => isUnknown(secret))
       .map(([variable]) => notAName(`secretEnvironment.${variable}`)),
     ...execErrors(setting, program, secrets),
-  ];
+  ].filter((error) => error !== false);
 }
 
 const commandKeys = ["entrypoint", "command", "release", "checkCommand"] as const;

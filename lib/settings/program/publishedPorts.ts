@@ -1,7 +1,7 @@
 /** The setting `ports` of an app or a workload: host ports that lead to it without the balancer. */
 import { isIPv4 } from "node:net";
 import { hostPort } from "../allocate.ts";
-import { json } from "../values/kinds.ts";
+import { json, wholeNumber } from "../values/kinds.ts";
 
 export interface PublishedPort {
   readonly protocol: "tcp" | "udp";
@@ -29,17 +29,12 @@ export const portsSetting = json<readonly PublishedPort[]>("array", {
 });
 
 export function parsePort(text: string): PublishedPort | undefined {
-  const [, address = "127.0.0.1", written = "", internal, protocol = "tcp"] =
+  const [, address = "127.0.0.1", written = "", appPort = "", protocol = "tcp"] =
     /^(?:([\d.]+):)?(\w+):(\d+)(?:\/(tcp|udp))?$/.exec(text) ?? [];
   const port = hostPort.parse(written);
-  const isInRange = Number(internal) >= 1 && Number(internal) <= 65_535;
-  if (!isIPv4(address) || port === undefined || !isInRange) return undefined;
-  return {
-    protocol: protocol as PublishedPort["protocol"],
-    address,
-    port,
-    internal: Number(internal),
-  };
+  const internal = wholeNumber(1, 65_535).parse(appPort);
+  if (!isIPv4(address) || port === undefined || internal === undefined) return undefined;
+  return { protocol: protocol as PublishedPort["protocol"], address, port, internal };
 }
 
 type Kind = "app" | "workload";

@@ -42,21 +42,16 @@ export const volumeSettings = {
   ),
 };
 
-const memberVolumes = volumeMap(
+export const workloadVolumes = volumeMap(
   "Each member's own volumes, which persist when its container is removed",
   "the group's members are replaced",
   volumeName,
-  { allowed: "an absolute path below /, without a colon", parse: matching(/^\/[^:]+$/) },
+  {
+    allowed: "an absolute path below /, without a colon",
+    // A member's mounts are compared with those that the engine reports, which has normalized their paths.
+    parse: (folder) => (/^\/[^:]+$/.test(folder) ? resolve(folder) : undefined),
+  },
 );
-
-/** A member's mounts are compared with those that the engine reports, which has normalized their paths. */
-export const workloadVolumes: typeof memberVolumes = {
-  ...memberVolumes,
-  read: (...args) =>
-    Object.fromEntries(
-      Object.entries(memberVolumes.read(...args)).map(([key, folder]) => [key, resolve(folder)]),
-    ),
-};
 
 type Folders = Readonly<Record<string, string>>;
 

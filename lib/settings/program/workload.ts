@@ -2,17 +2,11 @@
 import { isDeepStrictEqual } from "node:util";
 import { gossipPort, rpcPort } from "../../serf/config.ts";
 import { imageCheck, noCheck, shellCommand } from "./commands.ts";
-import { filesErrors } from "./fileRules.ts";
-import { reservedFolderErrors, reservedPathErrors } from "./memberPaths.ts";
-import {
-  type ProgramContext,
-  programConflicts,
-  programErrors,
-  programSettings,
-  type FromEnvFiles,
-} from "./program.ts";
+import { reservedFolderErrors } from "./memberPaths.ts";
+import { programConflicts, programSettings, type FromEnvFiles } from "./program.ts";
 import { templatesSetting } from "./templates.ts";
 import {
+  type Described,
   flag,
   optionalText,
   readAll,
@@ -23,11 +17,9 @@ import {
 import type { SettingsReader } from "../values/reader.ts";
 import { duplicateFolderError, workloadVolumes } from "./volumes.ts";
 
-type Wording = Partial<Pick<Setting<unknown>, "description" | "meaning" | "change">>;
-
 const replacesMembers = "the group's members are replaced";
 
-function reworded<T>(setting: Setting<T>, wording: Wording = {}): Setting<T> {
+function reworded<T>(setting: Setting<T>, wording: Partial<Described> = {}): Setting<T> {
   return { ...setting, change: replacesMembers, ...wording };
 }
 
@@ -178,34 +170,4 @@ function combinationErrors(workload: Workload): string[] {
         isOfAgent(internal) && `.ports[${index}] leads to port ${internal}, ${taken}`,
     ),
   ].filter((error) => typeof error === "string");
-}
-
-interface WorkloadGroup {
-  readonly name: string;
-  readonly count: number;
-  readonly workload?: Workload;
-}
-
-/** Errors for workloads that conflict with the rest of the configuration. */
-export function workloadErrors(
-  { groups, swarm }: { readonly groups: readonly WorkloadGroup[]; readonly swarm: string },
-  context: ProgramContext,
-): string[] {
-  return groups.flatMap(({ name, count, workload }) => {
-    if (workload === undefined) return [];
-    const setting = `groups.${name}.workload`;
-    return [
-      swarm === "services" &&
-        `${setting} is set, but swarm is services, and Swarm would neither wait for a workload to start nor let its ` +
-          "member leave first; list the nodes in engines instead, or use `app`",
-      count > 1 &&
-        workload.ports.length > 0 &&
-        `${setting}.ports is set, but groups.${name}.count is ${count}, and only one container can publish a port of the ` +
-          "host; set count to 1, or use `app`, whose ports lead to all instances",
-      ...programErrors(setting, workload, context),
-      ...filesErrors(workload.files, context, reservedPathErrors).map(
-        (error) => `${setting}.${error}`,
-      ),
-    ].filter((error) => error !== false);
-  });
 }

@@ -29,12 +29,10 @@ export interface Setting<T> {
 export const inputMap = "pulumi.Input<Readonly<Record<string, pulumi.Input<string>>>>";
 
 /** The documentation of a setting of any kind. By default a change has no effect on a running cluster. */
-type Described = Pick<Setting<unknown>, "description" | "meaning"> &
-  Partial<Pick<Setting<unknown>, "change">>;
+export type Described = Pick<Setting<unknown>, "description" | "meaning"> &
+  Partial<Pick<Setting<unknown>, "argument" | "change">>;
 
-type Text<T> = Described & Form<T> & Partial<Pick<Setting<T>, "argument">>;
-
-export function text<T>(setting: Text<T> & { default: string }): Setting<T> {
+export function text<T>(setting: Described & Form<T> & { default: string }): Setting<T> {
   return {
     argument: "string",
     change: noEffect,
@@ -44,7 +42,7 @@ export function text<T>(setting: Text<T> & { default: string }): Setting<T> {
   };
 }
 
-export function optionalText<T>(setting: Text<T>): Setting<T | undefined> {
+export function optionalText<T>(setting: Described & Form<T>): Setting<T | undefined> {
   return {
     ...text({ ...setting, default: "" }),
     read: (reader, key) => reader.read<T | undefined>(key, undefined, setting),

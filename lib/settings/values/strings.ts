@@ -1,14 +1,13 @@
 /** Strings as YAML and Pulumi deliver them, and settings that are lists or maps of strings. */
 import { byUsage, configCommand } from "../../output/advice.ts";
 import { newInstances } from "./effects.ts";
-import { json, type Setting } from "./kinds.ts";
+import { type Described, json } from "./kinds.ts";
 import { type Form, quote, type SettingsReader } from "./reader.ts";
 
-type Described = Pick<Setting<unknown>, "description" | "allowed"> &
-  Partial<Pick<Setting<unknown>, "argument" | "change">>;
+type StringsSetting = Described & { readonly allowed: string };
 
 /** A list of strings. YAML numbers and booleans are converted to strings. */
-export function texts(described: Described) {
+export function texts(described: StringsSetting) {
   return json<readonly string[]>("array", {
     argument: "readonly string[]",
     change: newInstances,
@@ -21,7 +20,7 @@ export function texts(described: Described) {
 }
 
 /** A map from names to strings, as for {@link texts}. */
-export function stringMap(described: Described, names: Form<string>, values?: Form<string>) {
+export function stringMap(described: StringsSetting, names: Form<string>, values?: Form<string>) {
   return json<Readonly<Record<string, string>>>("object", {
     argument: "Readonly<Record<string, string>>",
     change: newInstances,
@@ -47,9 +46,9 @@ export function readStringMap(
     }
     const text = readString(reader, setting, value, toText);
     if (text === undefined) return [];
-    const isAllowed = values.parse(text) !== undefined;
-    if (!isAllowed) reader.refuse(setting, text, values.allowed);
-    return isAllowed ? [[name, text] as const] : [];
+    const parsed = values.parse(text);
+    if (parsed === undefined) reader.refuse(setting, text, values.allowed);
+    return parsed === undefined ? [] : [[name, parsed] as const];
   });
   return Object.fromEntries(entries);
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { settingsErrorsOf } from "../../../support/settings.ts";
+import { settingsErrorsOf } from "../../support/settings.ts";
 
 const image = "web:1";
 const app = (...after: string[]) => ({ count: 1, app: { image, after } });
