@@ -35,8 +35,6 @@ type Agent struct {
 	config group.Config
 	// The addresses of the members that the agent knew before it was restarted.
 	known []string
-	// Whether Serf joins the cluster by itself, as soon as it starts.
-	joinsAtStart bool
 	// Whether the agent has been in its cluster before, and knows which events it has had; see prepareEventClock.
 	resumesEvents bool
 	// The one with which it has started.
@@ -58,7 +56,7 @@ type Agent struct {
 }
 
 func New(file string, arguments []string) *Agent {
-	return &Agent{File: file, arguments: arguments, joinsAtStart: !container.HasWorkload(), Joined: make(chan struct{})}
+	return &Agent{File: file, arguments: arguments, Joined: make(chan struct{})}
 }
 
 // StartBesideWorkload starts an agent that stays out of the cluster until Join.
@@ -86,9 +84,7 @@ func (a *Agent) Start(output *os.File, variables ...string) (err error) {
 	if a.config, err = group.ReadConfig(a.File); err != nil {
 		return err
 	}
-	tags := mergeTags(a.ownTags, nil, a.config.Tags)
-	a.setEndpointTag(tags)
-	if err := writeAgentConfig(a.config, tags, a.joinsAtStart); err != nil {
+	if err := a.writeConfig(a.config, mergeTags(a.ownTags, nil, a.config.Tags)); err != nil {
 		return err
 	}
 	followsEvents := !a.config.ReplayOnJoin
@@ -98,13 +94,13 @@ func (a *Agent) Start(output *os.File, variables ...string) (err error) {
 	} else if isAddedAgain {
 		a.forgetEvents()
 	}
-	a.known = prepareSnapshot(a.snapshotPath(), a.joinsAtStart)
+	a.known = prepareSnapshot(a.snapshotPath(), !container.HasWorkload())
 	if followsEvents {
 		if err := a.prepareEventClock(position); err != nil {
 			return err
 		}
 	}
-	if !a.joinsAtStart && keyring.IsEncrypted() {
+	if container.HasWorkload() && keyring.IsEncrypted() {
 		if a.isolationKey, err = keyring.Isolate(); err != nil {
 			return err
 		}
@@ -200,7 +196,7 @@ func (a *Agent) StayInCluster() {
 
 // isSeed is false for a guest, which may use the seed's configuration, but has no fixed address.
 func (a *Agent) isSeed(config group.Config) bool {
-	return config.IsOfSeed() && a.argument("bind") != ""
+	return config.Tags[group.RoleTag] == "seed" && a.argument("bind") != ""
 }
 
 func (a *Agent) Name() string { return a.argument("node") }
@@ -227,9 +223,7 @@ func (a *Agent) reload() error {
 	if !isRunning {
 		return nil
 	}
-	tags = mergeTags(tags, a.config.Tags, config.Tags)
-	a.setEndpointTag(tags)
-	if err := writeAgentConfig(config, tags, a.joinsAtStart); err != nil {
+	if err := a.writeConfig(config, mergeTags(tags, a.config.Tags, config.Tags)); err != nil {
 		return err
 	}
 	a.config = config
@@ -247,9 +241,7 @@ func (a *Agent) reload() error {
 func (a *Agent) ReloadOn(requests <-chan os.Signal) {
 	for range requests {
 		wait.Notify(a.Reloaded)
-		if err := a.reload(); err != nil {
-			logs.Printf("ERR", "the configuration was not reloaded: %v", err)
-		}
+		logs.ErrorOf(a.reload(), "the configuration was not reloaded")
 	}
 }
 

@@ -32,15 +32,16 @@ func (a *Agent) DeclaredConfig() group.Config { return untilRead(group.ReadConfi
 // agentConfigPath returns the file that the agent reads: its group's configuration, with the member's own tags.
 func agentConfigPath() string { return filepath.Join(container.RunFolder(), "agent.json") }
 
-// writeAgentConfig leaves out the addresses to join unless the agent may join as soon as it starts.
-func writeAgentConfig(config group.Config, tags map[string]string, mayJoin bool) error {
+// writeConfig leaves out the addresses to join beside a workload, where the agent must not join as soon as it starts.
+func (a *Agent) writeConfig(config group.Config, tags map[string]string) error {
+	a.setEndpointTag(tags)
 	own := maps.Clone(config.All)
 	own["tags"] = tags
 	delete(own, "peers")
 	if !keyring.IsEncrypted() {
 		delete(own, "keyring_file")
 	}
-	if !mayJoin {
+	if container.HasWorkload() {
 		delete(own, "retry_join")
 	}
 	return disk.WriteJSON(agentConfigPath(), own, 0o600)
@@ -50,10 +51,9 @@ func writeAgentConfig(config group.Config, tags map[string]string, mayJoin bool)
 // the stack owns only the keys that it declares or has declared until now. The member has set the others itself.
 func mergeTags(current, previouslyDeclared, declared map[string]string) map[string]string {
 	merged := map[string]string{}
-	for key, value := range current {
-		if _, wasDeclared := previouslyDeclared[key]; !wasDeclared {
-			merged[key] = value
-		}
+	maps.Copy(merged, current)
+	for key := range previouslyDeclared {
+		delete(merged, key)
 	}
 	maps.Copy(merged, declared)
 	return merged

@@ -12,12 +12,10 @@ package agent
 
 import (
 	"maps"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"sync"
-	"syscall"
 	"time"
 
 	"serf-member/internal/container"
@@ -25,7 +23,6 @@ import (
 	"serf-member/internal/events"
 	"serf-member/internal/gossip"
 	"serf-member/internal/keyring"
-	"serf-member/internal/logs"
 	"serf-member/internal/serfrpc"
 	"serf-member/internal/wait"
 )
@@ -61,9 +58,7 @@ func (a *Agent) firstEventClock() int {
 // Their agents then drop the other side's past events themselves, which also keeps those from the clients of the RPC.
 func prepareContact(peer string) {
 	// The seed and a deployment may both be joining the peer, and neither must cut the other's wait short.
-	lock, err := disk.Lock(filepath.Join(container.RunFolder(), "contact"), os.O_CREATE, syscall.LOCK_EX)
-	logs.WarnOf(err, "two first contacts may overlap")
-	defer lock.Close()
+	defer lock("contact", "two first contacts may overlap")()
 	theirs, peerErr := syncWith(peer, gossip.SerfState{})
 	own, err := serfrpc.Local().Stats()
 	switch {
@@ -120,17 +115,13 @@ func syncWith(address string, fields gossip.SerfState) (gossip.AgentState, error
 // syncWithAll returns the states of the agents that answer, by address.
 func syncWithAll(addresses []string, fields gossip.SerfState) map[string]gossip.AgentState {
 	states := map[string]gossip.AgentState{}
-	var syncs sync.WaitGroup
 	var mutex sync.Mutex
-	for _, address := range addresses {
-		wait.Go(&syncs, func() {
-			if state, err := syncWith(address, fields); err == nil {
-				mutex.Lock()
-				defer mutex.Unlock()
-				states[address] = state
-			}
-		})
-	}
-	syncs.Wait()
+	wait.Each(addresses, func(_ int, address string) {
+		if state, err := syncWith(address, fields); err == nil {
+			mutex.Lock()
+			defer mutex.Unlock()
+			states[address] = state
+		}
+	})
 	return states
 }

@@ -5,10 +5,11 @@ import (
 	"strconv"
 
 	"serf-member/internal/group"
+	"serf-member/internal/msgpack"
 )
 
-// See MetaMaxSize in memberlist's net.go.
-const maxTagBytes = 512
+// MetaMaxSize in memberlist's net.go, without Serf's magic byte and two spare ones: the tag ready grows when it turns false.
+const maxTagBytes = 512 - 3
 
 // setEndpointTag adds that tag to the member's, or removes it. Only a stack with templates has it, so that other stacks keep
 // the whole room for tags, and it yields to any other tag. It tells templates which port a member has while a rolling change
@@ -24,21 +25,8 @@ func (a *Agent) setEndpointTag(tags map[string]string) {
 	}
 	config, _ := group.ReadTemplates(a.File)
 	_, isTaken := tags[group.EndpointTag]
-	hasRoom := tagBytes(mergeTags(tags, nil, map[string]string{group.EndpointTag: endpoint})) <= maxTagBytes
+	hasRoom := len(msgpack.Append(nil, mergeTags(tags, nil, map[string]string{group.EndpointTag: endpoint}))) <= maxTagBytes
 	if a.hasEndpointTag = len(config.WorkloadPorts) > 0 && !isTaken && hasRoom; a.hasEndpointTag {
 		tags[group.EndpointTag] = endpoint
 	}
-}
-
-// tagBytes returns at least the size of Serf's encoding: a magic byte, and a map in MessagePack.
-func tagBytes(tags map[string]string) int {
-	size := 1 + 3
-	for key, value := range tags {
-		for _, text := range []string{key, value} {
-			if size += 1 + len(text); len(text) >= 32 {
-				size += 2
-			}
-		}
-	}
-	return size
 }

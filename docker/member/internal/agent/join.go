@@ -3,14 +3,13 @@ package agent
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
@@ -54,15 +53,11 @@ func joinCluster(file string, known []string, ownAddress string, resumesEvents b
 // host, the first member that answers may know as little as this one.
 func joinMissing(known []string, replays bool) {
 	missing := sample(without(known, aliveAddresses()...), 8)
-	var checks sync.WaitGroup
-	for _, address := range missing {
-		wait.Go(&checks, func() {
-			if gossip.CheckAgent(address) == nil {
-				joinAny([]string{address}, replays)
-			}
-		})
-	}
-	checks.Wait()
+	wait.Each(missing, func(_ int, address string) {
+		if gossip.CheckAgent(address) == nil {
+			joinAny([]string{address}, replays)
+		}
+	})
 }
 
 func aliveAddresses() []string {
@@ -115,13 +110,10 @@ func announceReturn(known []string) {
 // isHostBusy reports whether many more tasks are runnable than the host has CPUs.
 func isHostBusy() bool {
 	content, _ := os.ReadFile("/proc/loadavg")
-	fields := strings.Fields(string(content))
-	if len(fields) < 4 {
-		return false
-	}
-	runnable, _, _ := strings.Cut(fields[3], "/")
-	count, _ := strconv.Atoi(runnable)
-	return count > 8*runtime.NumCPU()
+	var average float64
+	var runnable int
+	fmt.Sscanf(string(content), "%f %f %f %d/", &average, &average, &average, &runnable)
+	return runnable > 8*runtime.NumCPU()
 }
 
 // sample returns up to count of the items, chosen at random.
@@ -141,8 +133,10 @@ func joinAny(addresses []string, replays bool) error {
 }
 
 // lockJoins keeps all other processes and goroutines of this program from joining. The agent runs one join at a time anyway.
-func lockJoins() (unlock func() error) {
-	lock, err := disk.Lock(filepath.Join(container.RunFolder(), "join"), os.O_CREATE, syscall.LOCK_EX)
-	logs.WarnOf(err, "a join may overlap with a leave")
-	return lock.Close
+func lockJoins() (unlock func() error) { return lock("join", "a join may overlap with a leave") }
+
+func lock(name, consequence string) (unlock func() error) {
+	file, err := disk.Lock(filepath.Join(container.RunFolder(), name), os.O_CREATE, syscall.LOCK_EX)
+	logs.WarnOf(err, consequence)
+	return file.Close
 }

@@ -95,9 +95,8 @@ type lossWatch struct{ events net.Conn }
 // haveHappened reports whether a member may have failed or left since the last call.
 func (w *lossWatch) haveHappened() bool {
 	if w.events == nil {
-		if events, err := serfrpc.Stream("member-failed,member-leave"); err == nil {
-			w.events = events
-		}
+		// It stays nil after an error, so the next call tries again.
+		w.events, _ = serfrpc.Stream("member-failed,member-leave")
 		return true
 	}
 	w.events.SetReadDeadline(time.Now().Add(100 * time.Millisecond))
@@ -124,21 +123,18 @@ func ReportPeers(peers []string) int {
 			report[name] = err.Error()
 		}
 	}
-	var attempts sync.WaitGroup
-	for _, peer := range peers {
-		wait.Go(&attempts, func() {
-			addresses, err := resolve(peer)
-			if err != nil {
-				note(peer, err)
-			}
-			for _, address := range addresses {
-				// Stays if the join takes too long.
-				note(nameOf(peer, address), gossip.ErrNoAgent)
-				wait.Go(&attempts, func() { note(nameOf(peer, address), joinPeer(address)) })
-			}
+	attempt := func(_ int, peer string) {
+		addresses, err := resolve(peer)
+		if err != nil {
+			note(peer, err)
+		}
+		wait.Each(addresses, func(_ int, address string) {
+			// Stays if the join takes too long.
+			note(nameOf(peer, address), gossip.ErrNoAgent)
+			note(nameOf(peer, address), joinPeer(address))
 		})
 	}
-	wait.ClosesWithin(wait.Start(attempts.Wait), peerTimeout)
+	wait.ClosesWithin(wait.Start(func() { wait.Each(peers, attempt) }), peerTimeout)
 	mutex.Lock()
 	defer mutex.Unlock()
 	return exit.Of(json.NewEncoder(os.Stdout).Encode(report))
@@ -176,20 +172,12 @@ func resolve(peer string) (addresses []string, err error) {
 	return addresses, nil
 }
 
-// ownSuffix returns the end of the names of this stack's members; see memberSuffix in lib/naming/names.ts.
-func ownSuffix() string {
+// aliveOfOtherStacks returns addresses. The members of one stack share a suffix; see memberSuffix in lib/naming/names.ts.
+func aliveOfOtherStacks() []string {
+	members, _ := serfrpc.Local().Members()
 	stats, _ := serfrpc.Local().Stats()
-	return stats.Name[max(strings.LastIndexByte(stats.Name, '.'), 0):]
-}
-
-// othersAmong returns the addresses of the live members of other stacks.
-func othersAmong(members []serfrpc.Member, suffix string) (addresses []string) {
-	for _, member := range members {
-		if member.Status == "alive" && !strings.HasSuffix(member.Name, suffix) {
-			addresses = append(addresses, member.Addr)
-		}
-	}
-	return addresses
+	ownSuffix := stats.Name[max(strings.LastIndexByte(stats.Name, '.'), 0):]
+	return aliveAmong(slices.DeleteFunc(members, func(m serfrpc.Member) bool { return strings.HasSuffix(m.Name, ownSuffix) }))
 }
 
 // greetOthers makes a new agent exchange its state with a member of another stack. If this stack's members were all replaced at
@@ -197,8 +185,7 @@ func othersAmong(members []serfrpc.Member, suffix string) (addresses []string) {
 func greetOthers() {
 	for _, seconds := range []time.Duration{1, 2, 4, 8} {
 		time.Sleep(seconds * time.Second)
-		members, _ := serfrpc.Local().Members()
-		for _, address := range sample(othersAmong(members, ownSuffix()), 2) {
+		for _, address := range sample(aliveOfOtherStacks(), 2) {
 			if gossip.CheckAgent(address) == nil && joinAny([]string{address}, true) == nil {
 				return
 			}

@@ -2,6 +2,7 @@
 package container
 
 import (
+	"cmp"
 	"errors"
 	"net"
 	"os"
@@ -28,19 +29,12 @@ const (
 const LinkFolder = "/usr/local/bin"
 
 // DataFolder returns the folder for the member's snapshot and its handlers' files. It outlives the container.
-func DataFolder() string { return VariableOr("SERF_DATA", SharedFolder) }
+func DataFolder() string { return cmp.Or(os.Getenv("SERF_DATA"), SharedFolder) }
 
 // RunFolder returns the folder for the files that last as long as the agent runs.
-func RunFolder() string { return VariableOr("SERF_RUN", "/run/serf") }
+func RunFolder() string { return cmp.Or(os.Getenv("SERF_RUN"), "/run/serf") }
 
-func RPCAddress() string { return VariableOr("SERF_RPC_ADDR", "127.0.0.1:7373") }
-
-func VariableOr(name, fallback string) string {
-	if value := os.Getenv(name); value != "" {
-		return value
-	}
-	return fallback
-}
+func RPCAddress() string { return cmp.Or(os.Getenv("SERF_RPC_ADDR"), "127.0.0.1:7373") }
 
 // OwnAddress returns the container's first IPv4 address that is wanted.
 func OwnAddress(isWanted func(net.IP) bool) (string, error) {

@@ -4,7 +4,6 @@ package disk
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -12,9 +11,14 @@ import (
 	"syscall"
 )
 
+// Sibling returns a hidden name beside a path, which patterns such as *.conf do not match.
+func Sibling(path, suffix string) string {
+	return filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+"."+suffix)
+}
+
 // ReplaceFile writes a file so that its readers never see a part of it, not even after a power loss.
 func ReplaceFile(path string, content []byte, mode os.FileMode) error {
-	temporary := filepath.Join(filepath.Dir(path), fmt.Sprintf(".%s.%d", filepath.Base(path), os.Getpid()))
+	temporary := Sibling(path, strconv.Itoa(os.Getpid()))
 	defer os.Remove(temporary)
 	// Follows no link, which another member may have put into a shared folder.
 	os.Remove(temporary)

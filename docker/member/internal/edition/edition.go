@@ -113,8 +113,4 @@ func Before(command func([]string) int) func([]string) int {
 
 func lock(folder string, how int) (*os.File, error) { return disk.Lock(folder, os.O_RDONLY, how) }
 
-func report(err error) {
-	if err != nil {
-		logs.Printf("ERR", "%s was not updated: %v", container.HandlerFolder, err)
-	}
-}
+func report(err error) { logs.ErrorOf(err, container.HandlerFolder+" was not updated") }

@@ -1,9 +1,11 @@
 package edition
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,6 +13,7 @@ import (
 	"syscall"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 )
 
 // Has the image's own handlers once more, for when an edition no longer overrides one, or a tmpfs hides them all.
@@ -49,7 +52,7 @@ func link(edition string) error {
 	}
 	// See lib/cluster/containers/workload.ts.
 	var settings struct{ HandlerFiles []string }
-	if err := json.Unmarshal([]byte(container.VariableOr(container.SettingsVariable, "{}")), &settings); err != nil {
+	if err := json.Unmarshal([]byte(cmp.Or(os.Getenv(container.SettingsVariable), "{}")), &settings); err != nil {
 		return err
 	}
 	return linkFolder("", settings.HandlerFiles)
@@ -92,14 +95,12 @@ func list(root, folder string) entries {
 	return byName
 }
 
-func namesIn(folders ...entries) (names []string) {
+func namesIn(folders ...entries) []string {
+	all := entries{}
 	for _, folder := range folders {
-		for name := range folder {
-			names = append(names, name)
-		}
+		maps.Copy(all, folder)
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return slices.Sorted(maps.Keys(all))
 }
 
 func isFolder(entry fs.DirEntry) bool { return entry != nil && entry.IsDir() }
@@ -115,7 +116,7 @@ func makeWritable(path string, present fs.DirEntry) error {
 		return nil
 	}
 	// Docker has created the folder for `files`, so only root can write to it.
-	original := hidden(path, "uploaded")
+	original := disk.Sibling(path, "uploaded")
 	if err := os.Rename(path, original); err != nil {
 		return err
 	}
@@ -127,7 +128,7 @@ func replaceWithLink(path, target string) error {
 	if present, _ := os.Readlink(path); present == target {
 		return nil
 	}
-	temporary := hidden(path, "new")
+	temporary := disk.Sibling(path, "new")
 	os.Remove(temporary)
 	if err := os.Symlink(target, temporary); err != nil {
 		return err
@@ -137,8 +138,4 @@ func replaceWithLink(path, target string) error {
 		os.RemoveAll(path)
 	}
 	return os.Rename(temporary, path)
-}
-
-func hidden(path, suffix string) string {
-	return filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+"."+suffix)
 }

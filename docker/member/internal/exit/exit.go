@@ -4,7 +4,6 @@ package exit
 import (
 	"fmt"
 	"os"
-	"syscall"
 )
 
 // The exit codes of timeout(1), and of a shell for a program that it cannot run.
@@ -12,9 +11,6 @@ const (
 	TimedOut = 124
 	NotRun   = 127
 )
-
-// The exit code of a process that got SIGKILL.
-const Killed = 128 + int(syscall.SIGKILL)
 
 func Usage(synopsis string) int {
 	fmt.Fprintln(os.Stderr, "Usage:", synopsis)

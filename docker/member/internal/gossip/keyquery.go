@@ -34,28 +34,21 @@ type KeyQuery struct {
 	Key  string
 }
 
-// A serfQuery has some fields of Serf's messageQuery.
-type serfQuery struct {
-	Name               string
-	Payload, Addr      []byte
-	Flags, LTime, Port int
-	Timeout            time.Duration
-}
-
 func (q KeyQuery) Packet(lamportTime int, respondTo *net.UDPAddr, agentKey string) ([]byte, error) {
 	key, keyErr := base64.StdEncoding.DecodeString(q.Key)
 	gcm, cipherErr := cipherFor(agentKey)
 	if err := errors.Join(keyErr, cipherErr); err != nil {
 		return nil, err
 	}
-	message := msgpack.Append([]byte{userMessage, queryMessage}, serfQuery{
-		Name:    "_serf_" + q.Name,
-		Payload: msgpack.Append([]byte{keyRequestMessage}, struct{ Key []byte }{key}),
-		Flags:   noBroadcastFlag,
-		LTime:   lamportTime,
-		Addr:    respondTo.IP,
-		Port:    respondTo.Port,
-		Timeout: KeyQueryTimeout,
+	// Some fields of Serf's messageQuery.
+	message := msgpack.Append([]byte{userMessage, queryMessage}, map[string]any{
+		"Name":    "_serf_" + q.Name,
+		"Payload": msgpack.Append([]byte{keyRequestMessage}, struct{ Key []byte }{key}),
+		"Flags":   noBroadcastFlag,
+		"LTime":   lamportTime,
+		"Addr":    []byte(respondTo.IP),
+		"Port":    respondTo.Port,
+		"Timeout": KeyQueryTimeout,
 	})
 	return gcm.Seal([]byte{encryptionVersion}, nil, message, nil), nil
 }

@@ -41,8 +41,6 @@ func ReadConfig(file string) (Config, error) {
 	return config, nil
 }
 
-func (c Config) IsOfSeed() bool { return c.Tags["role"] == "seed" }
-
 func (c Config) HasHandler(name string) bool {
 	return slices.ContainsFunc(c.EventHandlers, func(entry string) bool { return strings.Contains(entry, "/handle "+name+" ") })
 }

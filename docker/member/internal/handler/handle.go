@@ -2,6 +2,7 @@
 package handler
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -89,8 +90,8 @@ func fail(result *results.Run, handler string, code int, timedOut string, lines 
 }
 
 func eventName() string {
-	name := container.VariableOr("SERF_EVENT", "no event")
-	if detail := container.VariableOr("SERF_QUERY_NAME", os.Getenv("SERF_USER_EVENT")); detail != "" {
+	name := cmp.Or(os.Getenv("SERF_EVENT"), "no event")
+	if detail := cmp.Or(os.Getenv("SERF_QUERY_NAME"), os.Getenv("SERF_USER_EVENT")); detail != "" {
 		return name + ":" + detail
 	}
 	return name

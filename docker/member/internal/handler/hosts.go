@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -56,19 +57,16 @@ func hostsText(self string, members []serfrpc.Member) string {
 	return text.String()
 }
 
+var hostLabel = regexp.MustCompile(`^[[:alnum:]]+(-+[[:alnum:]]+)*$`)
+
 // isHostName also rejects names that look like an address or like localhost.
 func isHostName(name string) bool {
-	const digits = "0123456789"
-	const characters = "abcdefghijklmnopqrstuvwxyz-" + digits
 	labels := strings.Split(name, ".")
 	last := labels[len(labels)-1]
-	if len(name) > 253 || strings.Trim(last, digits) == "" || strings.EqualFold(last, "localhost") {
+	if len(name) > 253 || strings.Trim(last, "0123456789") == "" || strings.EqualFold(last, "localhost") {
 		return false
 	}
-	return !slices.ContainsFunc(labels, func(label string) bool {
-		hasOthers := strings.Trim(label, characters+strings.ToUpper(characters)) != ""
-		return label == "" || len(label) > 63 || hasOthers || strings.Trim(label, "-") != label
-	})
+	return !slices.ContainsFunc(labels, func(label string) bool { return len(label) > 63 || !hostLabel.MatchString(label) })
 }
 
 // PrintMemberAddress prints the address of a live member, from the file that the handler "hosts" writes.

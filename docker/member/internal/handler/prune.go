@@ -2,6 +2,7 @@ package handler
 
 import (
 	"path"
+	"slices"
 	"strings"
 
 	"serf-member/internal/exit"
@@ -25,15 +26,10 @@ func PruneMembers([]string) int {
 // a member's name without its last part, the task's ID.
 func replacedMembers(members []serfrpc.Member) []string {
 	slotOf := func(m serfrpc.Member) string { return strings.TrimSuffix(m.Name, path.Ext(m.Name)) }
-	isTaken := map[string]bool{}
-	for _, member := range members {
-		if member.Status == "alive" {
-			isTaken[slotOf(member)] = true
-		}
-	}
 	var names []string
 	for _, member := range members {
-		if (member.Status == "failed" || member.Status == "left") && isTaken[slotOf(member)] {
+		hasItsSlot := func(m serfrpc.Member) bool { return m.Status == "alive" && slotOf(m) == slotOf(member) }
+		if (member.Status == "failed" || member.Status == "left") && slices.ContainsFunc(members, hasItsSlot) {
 			names = append(names, member.Name)
 		}
 	}

@@ -61,6 +61,13 @@ func WarnOf(err error, consequence string) {
 	}
 }
 
+// ErrorOf is WarnOf at the level of errors.
+func ErrorOf(err error, consequence string) {
+	if err != nil {
+		Printf("ERR", "%s: %v", consequence, err)
+	}
+}
+
 // A Shared is the log of a container with a workload. Only the first process writes to it, so that no other line
 // lands inside one of the workload's. The others get pipes.
 type Shared struct {

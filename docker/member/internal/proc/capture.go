@@ -1,6 +1,7 @@
 package proc
 
 import (
+	"io"
 	"os"
 	"os/exec"
 	"strings"
@@ -17,7 +18,8 @@ import (
 type Capture struct {
 	reader, Writer *os.File
 	// Closed when the reading has ended.
-	Closed chan struct{}
+	Closed <-chan struct{}
+	limit  int
 	mutex  sync.Mutex
 	kept   []byte
 }
@@ -27,21 +29,17 @@ func NewCapture(limit int) (*Capture, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Capture{reader: reader, Writer: writer, Closed: make(chan struct{})}
-	go func() {
-		defer close(c.Closed)
-		for buffer := make([]byte, 32<<10); ; {
-			count, err := reader.Read(buffer)
-			c.mutex.Lock()
-			c.kept = append(c.kept, buffer[:count]...)
-			c.kept = c.kept[max(0, len(c.kept)-limit):]
-			c.mutex.Unlock()
-			if err != nil {
-				return
-			}
-		}
-	}()
+	c := &Capture{reader: reader, Writer: writer, limit: limit}
+	c.Closed = wait.Start(func() { io.Copy(c, reader) })
 	return c, nil
+}
+
+func (c *Capture) Write(more []byte) (int, error) {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	c.kept = append(c.kept, more...)
+	c.kept = c.kept[max(0, len(c.kept)-c.limit):]
+	return len(more), nil
 }
 
 func (c *Capture) Content() []byte {
@@ -61,9 +59,8 @@ func (c *Capture) Detach() {
 	command := exec.Command(container.OwnPath, "relay")
 	command.Stdin = c.reader
 	command.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	if _, err := Start(command); err != nil {
-		logs.Printf("ERR", "the output of a handler's daemon cannot be read: %v", err)
-	}
+	_, err := Start(command)
+	logs.ErrorOf(err, "the output of a handler's daemon cannot be read")
 }
 
 // The number of bytes of a program's output that are logged.

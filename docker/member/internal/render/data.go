@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -45,10 +44,6 @@ type placeholders struct {
 }
 
 const indexDigits = 7
-
-func newPlaceholders() *placeholders {
-	return &placeholders{prefix: fmt.Sprintf("unusable%016x", rand.Uint64())}
-}
 
 func (p *placeholders) hide(hidden hiddenValue) string {
 	p.hidden = append(p.hidden, hidden)

@@ -1,6 +1,7 @@
 package render
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,10 +14,7 @@ func (r *rendering) inspect(tree *parse.Tree, node parse.Node) error {
 	var fields []string
 	var children []parse.Node
 	branches := func(branch parse.BranchNode) []parse.Node {
-		if branch.ElseList == nil {
-			return []parse.Node{branch.Pipe, branch.List}
-		}
-		return []parse.Node{branch.Pipe, branch.List, branch.ElseList}
+		return []parse.Node{branch.Pipe, branch.List, cmp.Or(branch.ElseList, &parse.ListNode{})}
 	}
 	switch node := node.(type) {
 	case *parse.ListNode:

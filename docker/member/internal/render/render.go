@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"reflect"
 	"slices"
 	"strings"
@@ -57,7 +58,7 @@ type rendering struct {
 
 // Execute has no limit on time or memory; see renderWithLimits.
 func Execute(request Request) Result {
-	r := &rendering{Request: request, placeholders: newPlaceholders()}
+	r := &rendering{Request: request, placeholders: &placeholders{prefix: fmt.Sprintf("unusable%016x", rand.Uint64())}}
 	r.LeftOut, r.loops.owners = map[string]string{}, map[any]string{}
 	for _, source := range r.Members {
 		m := r.describe(source, r.hostnameOf(source.Name), r.Ports[source.Tags[group.RoleTag]])

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"sync"
 	"time"
 
 	"serf-member/internal/container"
@@ -56,16 +55,12 @@ func Ask([]string) int {
 		}
 		asked := question{request.Event, Digest(request.Payload), request.From, request.To}
 		replies := make([]Reply, len(request.Members))
-		var all sync.WaitGroup
-		for index, member := range request.Members {
+		wait.Each(request.Members, func(index int, member Member) {
 			slots <- struct{}{}
-			wait.Go(&all, func() {
-				answer, err := askMember(key, member, asked)
-				replies[index] = Reply{answer, logs.CauseOf(err)}
-				<-slots
-			})
-		}
-		all.Wait()
+			answer, err := askMember(key, member, asked)
+			replies[index] = Reply{answer, logs.CauseOf(err)}
+			<-slots
+		})
 		if err := json.NewEncoder(os.Stdout).Encode(replies); err != nil {
 			return exit.Of(err)
 		}

@@ -62,28 +62,20 @@ func (c *Client) Stats() (Stats, error) {
 }
 
 func (c *Client) Join(addresses []string, replays bool) error {
-	type request struct {
-		Existing []string
-		Replay   bool
-	}
-	return c.Call("join", request{addresses, replays}, &struct{ Num int }{})
+	return c.Call("join", map[string]any{"Existing": addresses, "Replay": replays}, &struct{ Num int }{})
 }
 
+// SetTag deletes the tag if the value is empty.
 func (c *Client) SetTag(key, value string) error {
-	return c.Call("tags", struct{ Tags map[string]string }{map[string]string{key: value}}, nil)
-}
-
-func (c *Client) DeleteTag(key string) error {
-	return c.Call("tags", struct{ DeleteTags []string }{[]string{key}}, nil)
+	if value == "" {
+		return c.Call("tags", map[string]any{"DeleteTags": []string{key}}, nil)
+	}
+	return c.Call("tags", map[string]any{"Tags": map[string]string{key: value}}, nil)
 }
 
 // Prune removes a member that has failed or left from the lists of all agents.
 func (c *Client) Prune(name string) error {
-	type request struct {
-		Node  string
-		Prune bool
-	}
-	return c.Call("force-leave", request{name, true}, nil)
+	return c.Call("force-leave", map[string]any{"Node": name, "Prune": true}, nil)
 }
 
 // Stream returns a connection on which this container's agent sends the events of these types.

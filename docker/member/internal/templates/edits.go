@@ -69,9 +69,7 @@ func listen() (<-chan net.Conn, error) {
 // reconfigure takes a connection of apply, or nil.
 func (t *templates) reconfigure(request net.Conn) {
 	previous := t.config.Revision
-	if err := t.configure(request == nil && t.mayStart); err != nil {
-		logs.Printf("ERR", "the templates were not reloaded: %v", err)
-	}
+	logs.ErrorOf(t.configure(request == nil && t.mayStart), "the templates were not reloaded")
 	if request != nil {
 		json.NewEncoder(request).Encode(applyResult{t.config.Revision, t.config.Revision != previous})
 		request.Close()

@@ -8,13 +8,9 @@ import (
 	"slices"
 	"syscall"
 
+	"serf-member/internal/disk"
 	"serf-member/internal/proc"
 )
-
-// siblingOf returns a hidden name that patterns such as *.conf do not match.
-func siblingOf(target, suffix string) string {
-	return filepath.Join(filepath.Dir(target), "."+filepath.Base(target)+"."+suffix)
-}
 
 // linkedFile returns the file that a symbolic link leads to, which need not exist. It returns the target itself if that leads
 // to no regular file, or through a link of another user, with which a less privileged process could have any file overwritten.
@@ -78,7 +74,7 @@ func createBeside(target, suffix string, mode os.FileMode) (*os.File, error) {
 	if err := os.MkdirAll(filepath.Dir(target), 0o755); err != nil {
 		return nil, err
 	}
-	path := siblingOf(target, suffix)
+	path := disk.Sibling(target, suffix)
 	os.Remove(path)
 	return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 }
@@ -91,6 +87,6 @@ func writeBeside(target, suffix, text string) {
 }
 
 func readBeside(target, suffix string) (string, error) {
-	content, err := os.ReadFile(siblingOf(linkedFile(target), suffix))
+	content, err := os.ReadFile(disk.Sibling(linkedFile(target), suffix))
 	return string(content), err
 }

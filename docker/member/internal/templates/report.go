@@ -45,16 +45,15 @@ func (f *renderedFile) problems() (problems []templateProblem) {
 		problems = append(problems, *f.overwritten)
 	}
 	var named []string
-	for index, name := range slices.Sorted(maps.Keys(f.leftOut)) {
-		if index == maxNamed {
-			named = append(named, fmt.Sprintf("and %d more", len(f.leftOut)-maxNamed))
-			break
-		}
+	for _, name := range slices.Sorted(maps.Keys(f.leftOut)) {
 		shown := name
 		if !render.IsPlain(name) {
 			shown = fmt.Sprintf("%.60q", name)
 		}
 		named = append(named, fmt.Sprintf("%s (%s)", shown, f.leftOut[name]))
+	}
+	if len(named) > maxNamed {
+		named = append(named[:maxNamed], fmt.Sprintf("and %d more", len(named)-maxNamed))
 	}
 	if named != nil {
 		problems = append(problems, templateProblem{f.wanted.Target, kindIncomplete, strings.Join(named, ", ")})
@@ -101,9 +100,6 @@ func Command(arguments []string) int {
 	if errors.Is(err, fs.ErrNotExist) {
 		content, err = json.Marshal(templateReport{Problems: []templateProblem{}})
 	}
-	if err != nil {
-		return exit.Of(err)
-	}
 	os.Stdout.Write(content)
-	return 0
+	return exit.Of(err)
 }

@@ -22,11 +22,7 @@ func (t *templates) keepFailuresTag() {
 		if err != nil || stats.Tags[group.FailingTemplatesTag] == value {
 			continue
 		}
-		if value == "" {
-			err = serfrpc.Local().DeleteTag(group.FailingTemplatesTag)
-		} else {
-			err = serfrpc.Local().SetTag(group.FailingTemplatesTag, value)
-		}
+		err = serfrpc.Local().SetTag(group.FailingTemplatesTag, value)
 		if err != nil && logs.CauseOf(err) != lastCause {
 			logs.Printf("WARN", "the tag %s may be out of date: %v", group.FailingTemplatesTag, err)
 		}

@@ -81,15 +81,13 @@ func Start(serfAgent *agent.Agent, program *workload.Workload, signals chan<- os
 // does nothing until it gets some.
 func (t *templates) follow(requests <-chan net.Conn) {
 	for firstReady := t.program.WasReady; ; {
-		var running sync.WaitGroup
 		stop := make(chan struct{})
-		for _, files := range t.batches() {
-			wait.Go(&running, func() {
-				for t.update(files); !wait.ClosesWithin(stop, memberPollInterval); {
-					t.update(files)
-				}
-			})
+		keepUpdated := func(_ int, files []*renderedFile) {
+			for t.update(files); !wait.ClosesWithin(stop, memberPollInterval); {
+				t.update(files)
+			}
 		}
+		stopped := wait.Start(func() { wait.Each(t.batches(), keepUpdated) })
 		var request net.Conn
 		for isDue := false; !isDue; {
 			select {
@@ -104,7 +102,7 @@ func (t *templates) follow(requests <-chan net.Conn) {
 			}
 		}
 		close(stop)
-		running.Wait()
+		<-stopped
 		t.reconfigure(request)
 	}
 }

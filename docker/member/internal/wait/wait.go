@@ -24,13 +24,17 @@ func ClosesWithin(channel <-chan struct{}, timeout time.Duration) bool {
 	}
 }
 
-// Go is WaitGroup.Go, which Go 1.24 lacks.
-func Go(group *sync.WaitGroup, work func()) {
-	group.Add(1)
-	go func() {
-		defer group.Done()
-		work()
-	}()
+// Each runs the work for all items at once, and waits for it.
+func Each[T any](items []T, work func(index int, item T)) {
+	var group sync.WaitGroup
+	for index, item := range items {
+		group.Add(1)
+		go func() {
+			defer group.Done()
+			work(index, item)
+		}()
+	}
+	group.Wait()
 }
 
 // Start runs the work in a goroutine, and returns a channel that is closed afterwards.

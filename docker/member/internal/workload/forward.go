@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"serf-member/internal/container"
-	"serf-member/internal/exit"
 	"serf-member/internal/logs"
 	"serf-member/internal/proc"
 	"serf-member/internal/wait"
@@ -128,7 +127,7 @@ func (w *Workload) Terminate() int {
 		if !time.Now().Before(deadline) {
 			logs.Printf("WARN", "the workload is killed, because it has not exited %d s after its stop signal (setting stopTimeout)", w.StopTimeout)
 			w.Stop(syscall.SIGKILL)
-			return exit.Killed
+			return 128 + int(syscall.SIGKILL)
 		}
 		time.Sleep(50 * time.Millisecond)
 	}

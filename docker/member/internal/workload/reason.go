@@ -42,9 +42,7 @@ func readinessPath() string { return filepath.Join(container.RunFolder(), "readi
 
 // RecordReadiness sets what `ready` prints.
 func RecordReadiness(reason Reason) {
-	if err := disk.WriteJSON(readinessPath(), reason, 0o644); err != nil {
-		logs.Printf("ERR", "%v", err)
-	}
+	logs.ErrorOf(disk.WriteJSON(readinessPath(), reason, 0o644), "the workload's readiness is not recorded")
 }
 
 func recordedReadiness() (reason Reason) {

@@ -155,9 +155,7 @@ func (w *Workload) AwaitStart() bool {
 			return false
 		}
 	}
-	if err := os.WriteFile(container.StartedPath(), nil, 0o644); err != nil {
-		logs.Printf("ERR", "%v", err)
-	}
+	logs.ErrorOf(os.WriteFile(container.StartedPath(), nil, 0o644), "the workload's start is not recorded")
 	return true
 }
 
