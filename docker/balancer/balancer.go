@@ -200,15 +200,12 @@ type errorLog struct {
 }
 
 func (l *errorLog) note(err error) {
-	message := ""
-	if err != nil {
-		message = err.Error()
-	}
+	message := fmt.Sprint(err)
 	if message != l.last {
 		l.last, l.count = message, 0
 	}
 	l.count++
-	if message != "" && l.count == failuresToLog {
+	if err != nil && l.count == failuresToLog {
 		log.Print(message)
 	}
 }

@@ -152,11 +152,8 @@ func (a app) discovers() bool {
 // allowsGuest reports whether a member may add servers.
 func (a app) allowsGuest(member string) bool {
 	return slices.ContainsFunc(a.Guests, func(pattern string) bool {
-		parts := strings.Split(pattern, "*")
-		for index := range parts {
-			parts[index] = regexp.QuoteMeta(parts[index])
-		}
-		return regexp.MustCompile(`^(?s:` + strings.Join(parts, ".*") + `)$`).MatchString(member)
+		expression := strings.ReplaceAll(regexp.QuoteMeta(pattern), `\*`, ".*")
+		return regexp.MustCompile(`^(?s:` + expression + `)$`).MatchString(member)
 	})
 }
 

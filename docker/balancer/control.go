@@ -30,13 +30,9 @@ type request struct {
 	Timeout   float64      `json:"timeout"`
 }
 
-func (r request) deadline() time.Time {
-	return time.Now().Add(time.Duration(r.Timeout * float64(time.Second)))
-}
-
-type response struct {
-	Result json.RawMessage `json:"result"`
-	Error  string          `json:"error"`
+type response[Result any] struct {
+	Result Result `json:"result"`
+	Error  string `json:"error"`
 }
 
 // handle runs a request. Only the commands that change the balancer wait for their turn.
@@ -88,20 +84,16 @@ func serveRequests(listener net.Listener, handle func(request) (any, error)) {
 	}
 }
 
-func answer(decoder *json.Decoder, handle func(request) (any, error)) response {
+func answer(decoder *json.Decoder, handle func(request) (any, error)) response[any] {
 	var r request
 	if err := decoder.Decode(&r); err != nil {
-		return response{Error: "the request is invalid: " + err.Error()}
+		return response[any]{Error: "the request is invalid: " + err.Error()}
 	}
 	result, err := handle(r)
 	if err != nil {
-		return response{Error: err.Error()}
+		return response[any]{Error: err.Error()}
 	}
-	encoded, err := json.Marshal(result)
-	if err != nil {
-		return response{Error: err.Error()}
-	}
-	return response{Result: encoded}
+	return response[any]{Result: result}
 }
 
 // sendRequest is the client. A request that has been sent is completed even if the client is killed.
@@ -121,7 +113,7 @@ func sendRequest(text string) (json.RawMessage, error) {
 	if _, err := fmt.Fprintln(connection, text); err != nil {
 		return nil, err
 	}
-	var answered response
+	var answered response[json.RawMessage]
 	if err := json.NewDecoder(connection).Decode(&answered); err != nil {
 		return nil, fmt.Errorf("the balancer did not respond: %w", err)
 	}

@@ -40,7 +40,15 @@ func startHAProxy(cfg config, servers map[server]target) (*haproxy, error) {
 	if err := writeFiles(cfg, servers, noState); err != nil {
 		return nil, err
 	}
-	started, err := runHAProxy("-W", "-S", masterSocket, "-f", haproxyFile)
+	messages, output, err := os.Pipe()
+	if err != nil {
+		return nil, err
+	}
+	defer output.Close()
+	go logUnlessRoutine(messages)
+	command := exec.Command("haproxy", "-W", "-S", masterSocket, "-f", haproxyFile)
+	command.Stdout, command.Stderr = output, output
+	started, err := proc.Start(command)
 	return &haproxy{started}, err
 }
 
@@ -156,22 +164,11 @@ func writeFiles(cfg config, servers map[server]target, state string) error {
 var routineMessages = regexp.MustCompile(
 	`leaving forced|forced drain mode|changed from CLI|enters drain state|enters maintenance|for maintenance`)
 
-// runHAProxy starts HAProxy and copies its output to the container's log, except for the routine messages.
-func runHAProxy(arguments ...string) (*proc.Process, error) {
-	messages, output, err := os.Pipe()
-	if err != nil {
-		return nil, err
-	}
-	defer output.Close()
-	command := exec.Command("haproxy", arguments...)
-	command.Stdout, command.Stderr = output, output
-	go func() {
-		defer messages.Close()
-		for lines := bufio.NewScanner(messages); lines.Scan(); {
-			if !routineMessages.MatchString(lines.Text()) {
-				fmt.Fprintln(os.Stderr, lines.Text())
-			}
+func logUnlessRoutine(messages *os.File) {
+	defer messages.Close()
+	for lines := bufio.NewScanner(messages); lines.Scan(); {
+		if !routineMessages.MatchString(lines.Text()) {
+			fmt.Fprintln(os.Stderr, lines.Text())
 		}
-	}()
-	return proc.Start(command)
+	}
 }

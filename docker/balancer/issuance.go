@@ -18,6 +18,8 @@ import (
 	"github.com/caddyserver/certmagic"
 	"github.com/mholt/acmez/v3/acme"
 	"go.uber.org/zap"
+
+	"serf-member/internal/wait"
 )
 
 const (
@@ -122,10 +124,7 @@ func (i *issuance) order(ctx context.Context, config *certmagic.Config, host str
 		if errors.As(err, new(certmagic.ErrNoRetry)) {
 			delay = refusedOrderDelay
 		}
-		select {
-		case <-time.After(delay):
-		case <-ctx.Done():
-		}
+		wait.ClosesWithin(ctx.Done(), delay)
 	}
 	// ManageAsync returns immediately and never fails.
 	_ = config.ManageAsync(ctx, []string{host})
@@ -176,8 +175,7 @@ func (i *issuance) recordResult(host string, err error) {
 		return
 	}
 	failure := err.Error()
-	var problem acme.Problem
-	if errors.As(err, &problem) && problem.Detail != "" {
+	if problem, _ := errors.AsType[acme.Problem](err); problem.Detail != "" {
 		failure = problem.Detail
 	}
 	i.failures.Store(host, failure)

@@ -39,11 +39,10 @@ func markReady() error {
 	if isStopping.Load() {
 		return nil
 	}
-	err := os.Symlink(socketFolder, dataPath(markerName))
-	if errors.Is(err, fs.ErrExist) {
-		return nil
+	if err := os.Symlink(socketFolder, dataPath(markerName)); !errors.Is(err, fs.ErrExist) {
+		return err
 	}
-	return err
+	return nil
 }
 
 // markStopping removes the marker permanently.

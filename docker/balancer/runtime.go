@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/csv"
 	"fmt"
 	"io"
@@ -25,9 +26,9 @@ const (
 	current worker = "@1"
 )
 
-// run sends commands to the runtime API and returns their output.
-func (w worker) run(commands ...string) (string, error) {
-	return send(masterSocket, string(w)+" "+strings.Join(commands, "; "+string(w)+" "))
+// run sends a command to the runtime API and returns its output.
+func (w worker) run(command string) (string, error) {
+	return send(masterSocket, string(w)+" "+command)
 }
 
 func send(socket, line string) (string, error) {
@@ -36,14 +37,10 @@ func send(socket, line string) (string, error) {
 		return "", err
 	}
 	defer connection.Close()
-	if err := connection.SetDeadline(time.Now().Add(socketTimeout)); err != nil {
-		return "", err
-	}
-	if _, err := fmt.Fprintln(connection, line); err != nil {
-		return "", err
-	}
+	connection.SetDeadline(time.Now().Add(socketTimeout))
+	_, err = fmt.Fprintln(connection, line)
 	// The master waits for more commands until the connection is half closed.
-	if err := connection.CloseWrite(); err != nil {
+	if err := cmp.Or(err, connection.CloseWrite()); err != nil {
 		return "", err
 	}
 	output, err := io.ReadAll(connection)
@@ -172,10 +169,8 @@ func parseTable(output string, separator rune) ([]row, error) {
 	var rows []row
 	for _, line := range lines[1:] {
 		values := row{}
-		for index, name := range lines[0] {
-			if index < len(line) {
-				values[name] = line[index]
-			}
+		for index := range min(len(lines[0]), len(line)) {
+			values[lines[0][index]] = line[index]
 		}
 		rows = append(rows, values)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/caddyserver/certmagic"
 
 	"serf-member/internal/disk"
+	"serf-member/internal/wait"
 )
 
 const lockRetryInterval = 500 * time.Millisecond
@@ -35,9 +36,7 @@ func (s *sharedStorage) Lock(ctx context.Context, name string) error {
 		if isLocked, err := s.TryLock(ctx, name); isLocked || err != nil {
 			return err
 		}
-		select {
-		case <-time.After(lockRetryInterval):
-		case <-ctx.Done():
+		if wait.ClosesWithin(ctx.Done(), lockRetryInterval) {
 			return ctx.Err()
 		}
 	}

@@ -13,11 +13,12 @@ const pollInterval = 100 * time.Millisecond
 
 // handleWait runs the commands with which a deployment waits for the tasks of a Swarm service.
 func handleWait(r request) ([]report, error) {
+	deadline := time.Now().Add(time.Duration(r.Timeout * float64(time.Second)))
 	switch r.Command {
 	case "await":
-		return awaitServers(r.Backend, r.Addresses, r.deadline())
+		return awaitServers(r.Backend, r.Addresses, deadline)
 	case "drain":
-		return drainServers(r.Addresses, r.deadline())
+		return drainServers(r.Addresses, deadline)
 	default:
 		return nil, fmt.Errorf("unknown command %q", r.Command)
 	}
@@ -75,20 +76,14 @@ func drainServers(addresses []netip.Addr, deadline time.Time) ([]report, error) 
 
 func drainAll(reports []report) error {
 	workers, err := allWorkers()
-	if err != nil {
-		return err
-	}
 	for _, worker := range workers {
 		for _, found := range reports {
-			if found.Status != up {
-				continue
-			}
-			if _, err := worker.run(found.server.set("state drain")); err != nil {
-				return err
+			if err == nil && found.Status == up {
+				_, err = worker.run(found.server.set("state drain"))
 			}
 		}
 	}
-	return nil
+	return err
 }
 
 func reportsAt(addresses []netip.Addr) ([]report, error) {

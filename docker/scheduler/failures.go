@@ -27,13 +27,9 @@ func (c container) timeout() time.Duration {
 	return time.Duration(seconds) * time.Second
 }
 
-func (c container) hasFinishedRun() bool {
-	return !c.State.Running && !c.State.StartedAt.IsZero()
-}
-
 // afterRun returns a job's last failure, or nil. known is the failure from before this container's last run.
 func (c container) afterRun(known *failure) *failure {
-	if !c.hasFinishedRun() {
+	if c.State.Running || c.State.StartedAt.IsZero() {
 		return known
 	}
 	timedOut := c.timeout() > 0 && c.State.FinishedAt.Sub(c.State.StartedAt) > c.timeout()
@@ -49,10 +45,9 @@ func (c container) afterRun(known *failure) *failure {
 
 func (j job) lastFailure() *failure {
 	var known *failure
-	if text, err := os.ReadFile(failureFolder + j.name); err == nil {
-		// A damaged file counts as no failure.
-		_ = json.Unmarshal(text, &known)
-	}
+	// A missing or damaged file counts as no failure.
+	text, _ := os.ReadFile(failureFolder + j.name)
+	_ = json.Unmarshal(text, &known)
 	return j.last.afterRun(known)
 }
 
