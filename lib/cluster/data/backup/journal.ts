@@ -119,7 +119,8 @@ export async function stopUsers({ engines, claim }: RestoreSite, journal: Journa
   }
 }
 
-const blockOf = ({ id }: Journal) => `unfinished-restore-${id.slice(0, 8)}`;
+/** Only this name appears in Docker's error. */
+const blockOf = ({ id }: Journal) => `to-end-the-restore-run-up-${id.slice(0, 8)}`;
 
 /** Runs an action of `docker/attributes/aside.go` on the volumes that exist. */
 export async function changeVolumes(

@@ -175,7 +175,7 @@ async function runProcess(args: readonly string[], change = Infinity): Promise<n
 async function tryToStart(): Promise<void> {
   for (const name of [db, worker]) {
     await docker(["start", name], 60_000).catch((error: unknown) => {
-      expect(String(error)).toContain("unfinished-restore");
+      expect(String(error)).toContain("to-end-the-restore-run-up");
     });
   }
 }
