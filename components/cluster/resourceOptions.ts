@@ -5,6 +5,9 @@ import { UserError } from "../../lib/system/errors.ts";
 
 const supported = ["aliases", "dependsOn", "hideDiffs", "hooks", "transformations", "transforms"];
 
+const parentAdvice =
+  "Remove the option; `dependsOn: PARENT` sets an order. If the stack was deployed with it, add `aliases: [{ parent: PARENT }]`";
+
 /**
  * Adds a user's options to those that a component needs.
  *
@@ -24,7 +27,7 @@ export function withUserOptions(
 function whyRefused(option: string): string {
   switch (option) {
     case "parent":
-      return `the members would become new resources, with the names of the running containers. ${parentAdvice("PARENT")}`;
+      return `the members would become new resources, with the names of the running containers. ${parentAdvice}`;
     case "protect":
       return `protected members could not be replaced. Remove the option, and ${setAdvice("protect", true)}`;
     case "provider":
@@ -33,16 +36,11 @@ function whyRefused(option: string): string {
     case "retainOnDelete":
     case "deletedWith":
       return `a member that is not deleted blocks its replacement. Remove the option. To keep the agents' data, ${setAdvice("retainData", true)}`;
+    case "ignoreChanges":
+      return "a member is replaced whenever its settings change. Remove the option, and leave the setting as it is";
     default:
       return "Pulumi would not apply it to the containers. Remove it, or set it for them in the option `transforms`";
   }
-}
-
-function parentAdvice(parent: string): string {
-  return (
-    `Remove the option; \`dependsOn: ${parent}\` sets an order. If the stack was deployed with it, add ` +
-    `\`aliases: [{ parent: ${parent} }]\``
-  );
 }
 
 const complete = new WeakSet<pulumi.Resource>();
@@ -57,6 +55,6 @@ export function checkParent({ name, opts }: pulumi.ResourceTransformationArgs): 
   if (opts.parent === undefined || !complete.has(opts.parent)) return;
   throw new UserError(
     `index.ts gives ${name} a parent that belongs to the cluster, but it would then count as a part of the cluster, and ` +
-      `could fail while a member is half replaced. ${parentAdvice("PARENT")}. A Docker resource also needs \`provider: base.provider\`.`,
+      `could fail while a member is half replaced. ${parentAdvice}. A Docker resource also needs \`provider: base.provider\`.`,
   );
 }

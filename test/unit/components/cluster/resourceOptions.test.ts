@@ -44,7 +44,7 @@ const advice: Record<keyof Options, string | undefined> = {
   customTimeouts: transforms,
   envVarMappings: transforms,
   id: transforms,
-  ignoreChanges: transforms,
+  ignoreChanges: "leave the setting as it is",
   pluginDownloadURL: transforms,
   replaceOnChanges: transforms,
   replaceWith: transforms,
