@@ -59,13 +59,13 @@ export class Joiners extends pulumi.ComponentResource implements Members {
         // Pulumi orders deletions only by direct dependencies.
         ...(joiner.container.hasPrivateVolume ? engine.storage.privateVolumes : []),
         ...declarePreparation(base, joiner, written, this),
-        sourcesOf(joinAddress),
+        sourcesOf(joinAddress), // the seed
       ];
       const leave = declareLeave(base, joiner, index, this);
       return declareMember(base, joiner, { parent: this, dependsOn, leave });
     });
 
-    // A rolling change would wait for these joiners before it replaces the seed, to which their dependencies may lead.
+    // The user's `dependsOn` may include the seed. If that were replaced last, each would wait for the other.
     if (opts.dependsOn !== undefined) plan.change.startWithSeed();
     refuseFurtherChildren(this);
     this.registerOutputs({ joiners: addresses });
@@ -83,11 +83,12 @@ function optionsOf(name: string, base: ClusterBase, opts: pulumi.ComponentResour
 function chooseJoinAddress({ joinAddress, base: { plan } }: JoinersArgs): pulumi.Input<string> {
   const { settings, agents } = plan;
   if (settings.join === "gateway") return agents.gateway;
+  // Through `apply`, the name still depends on the seed.
   if (settings.join === "dns") return pulumi.output(joinAddress).apply(() => agents.seed.name);
   return joinAddress;
 }
 
-/** Declares the command whose deletion makes a joiner leave within the budget. Undefined if the joiner need not wait. */
+/** Declares the command whose deletion makes a joiner leave within `maxUnavailable`. Undefined if the joiner need not wait. */
 function declareLeave(base: ClusterBase, joiner: PlannedMember, index: number, parent: Joiners) {
   const input = leaveInputOf(base.plan, joiner, index);
   if (input === undefined) return undefined;

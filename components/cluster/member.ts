@@ -51,7 +51,8 @@ export function declareMember(
       ...envArgs(description, workload),
       ...(uploads.length > 0 && { uploads }),
       volumes: fromImageMounts(imageMounts, (mounts) => withMounts(args.volumes, mounts)),
-      // Pulumi sees a resource once all of its inputs have resolved. This one stays unset, and only holds the member back.
+      // Pulumi sees a resource once all of its inputs have resolved. This one is only a gate: it resolves to undefined
+      // when the rollout lets the member change.
       waitTimeout: slot.ready.then(() => undefined),
     },
     {
@@ -59,20 +60,23 @@ export function declareMember(
       provider: engine.link.providers.docker,
       // The replacement has the same name and address.
       deleteBeforeReplace: true,
+      // The provider takes the engine's order of the ports for a change.
       ignoreChanges: settledPorts(args.ports, isReplaced ? [] : recordedPortsOf(generations, name)),
       ...encryptedOutputs({ uploads: uploads.length > 0 }),
       ...deleteTimeoutFor(description.stopGrace),
     },
   );
   const recordedId = generations.recorded.containerIds.get(name);
+  // Tells the rollout when Pulumi is done, and whether the container is new.
   slot.report(knownValue(resource.id).then((currentId) => currentId !== recordedId));
   refuseFurtherChildren(resource);
   return { resource, engine, group, hasWorkload: workload !== undefined };
 }
 
 /**
- * The options that order a member's resource. In a destroy one command makes all members leave at once, except those
- * whose workload has `after`: they leave before it, and before the groups listed there.
+ * The options that order a member's resource. With `deletedWith`, Pulumi does not delete the container itself, but a command
+ * that makes it leave. In a destroy that is one command for all members. A workload with `after` is deleted earlier, before
+ * the groups listed there.
  */
 export function orderOf(
   { plan, engines }: ClusterBase,

@@ -22,7 +22,7 @@ export interface SeedArgs {
 export class Seed extends pulumi.ComponentResource implements Members {
   /** The name of the member's container, which Docker's DNS resolves on the cluster's network. */
   readonly memberName: pulumi.Output<string>;
-  /** The container's address on the cluster's network. */
+  /** The container's address on the cluster's network. If a rolling change replaces the seed last, it is known at once. */
   readonly ip: pulumi.Output<string>;
   /** The `host:port` at which the host, and with `advertise` any machine, reaches the seed's gossip port. */
   readonly endpoint: pulumi.Output<string>;
@@ -67,6 +67,7 @@ function reportedAddresses(
   seed: AgentContainer,
 ): pulumi.Output<SeedAddresses> {
   const { network, address, port = gossipPort, publish } = seed;
+  // The URN is known in a preview too, and makes the result depend on the container.
   return container.urn.apply(async () => {
     const networks = await knownValue(container.networkDatas);
     const ports = await knownValue(container.ports);
