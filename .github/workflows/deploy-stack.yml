@@ -156,5 +156,5 @@ jobs:
       - name: Say how to continue
         if: failure() || cancelled()
         run: |
-          echo "::error::Stack $STACK was not deployed; the log says why, and whether anything was changed. For a new plan," \
+          echo "::error::This job has not deployed $STACK; the log says why, and whether anything was changed. For a new plan," \
             "which also repairs members that are down, choose Actions → deploy → Run workflow, and name only the stack."

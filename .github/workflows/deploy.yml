@@ -137,3 +137,14 @@ jobs:
       fresh: ${{ inputs.plan == '' }}
       run: ${{ inputs.plan }}
     secrets: inherit
+
+  # Otherwise such a run would skip every job without a word.
+  refused:
+    needs: by-hand
+    if: always() && github.event_name == 'workflow_dispatch' && needs.by-hand.result == 'skipped'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 1
+    steps:
+      - run: |
+          echo "::error::Nothing was deployed. Run this workflow on the default branch, with the repository variable PULUMI_BACKEND_URL."
+          exit 1

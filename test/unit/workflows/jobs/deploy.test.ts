@@ -144,8 +144,10 @@ describe("deploy.yml", () => {
     });
   });
 
-  test("a manual run deploys no other branch", async () => {
-    expect((await run("deploy.yml", byHand("refs/heads/mine"))).jobs).toEqual([]);
+  test("a manual run deploys no other branch, and says so, as it does without a backend", async () => {
+    expect((await run("deploy.yml", byHand("refs/heads/mine"))).jobs).toEqual(["refused"]);
+    const { jobs } = await run("deploy.yml", byHand("refs/heads/main"), { variables: {} });
+    expect(jobs).toEqual(["refused"]);
   });
 
   test.each([
@@ -166,5 +168,7 @@ test.each([
   const trigger = { ...push, ref, event: { repository: { default_branch: "master" } } };
   expect((await run("deploy.yml", trigger, { steps: concerned() })).jobs).toEqual(expected);
   const byHand = { ...trigger, name: "workflow_dispatch", inputs: { stack: "dev" } };
-  expect((await run("deploy.yml", byHand)).jobs).toHaveLength(2 * expected.length);
+  expect((await run("deploy.yml", byHand)).jobs).toEqual(
+    expected.length > 0 ? ["by-hand / plan", "by-hand / apply"] : ["refused"],
+  );
 });
