@@ -11,7 +11,7 @@ import { toolCommands } from "./commandLines/tools.ts";
 import { main } from "./setup/main.ts";
 import { requireInstallation } from "./init/installation.ts";
 import { addIgnoreRules, projectFiles } from "./init/newProject.ts";
-import { outdatedFiles, workflowFiles } from "./init/workflows.ts";
+import { outdatedFiles, requireCommitted, workflowFiles } from "./init/workflows.ts";
 
 await main(async () => {
   const args = process.argv.slice(2);
@@ -44,6 +44,7 @@ await main(async () => {
         "`git diff` shows which of your edits to repeat.",
     );
   }
+  if (outdated.length > 0) await requireCommitted(outdated);
   const created = Object.keys(files).filter((file) => !existsSync(file));
   for (const file of [...created, ...outdated]) {
     await mkdir(dirname(file), { recursive: true });

@@ -5,6 +5,7 @@ import { parseDocument } from "yaml";
 import { packageFolder } from "../../lib/pulumi/packageFolder.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { findUpwards, packageManager } from "../../lib/system/packageManager.ts";
+import { run } from "../../lib/system/run.ts";
 import { installedFolder } from "./installation.ts";
 import { repositoryRoot } from "./newProject.ts";
 
@@ -39,7 +40,7 @@ function refuseGitSource(manager: string): void {
   if (!/"serf-cluster":\s*"(git|[^"]*(\.git"|#))/.test(manifest)) return;
   throw new UserError(
     `serf-cluster is installed from Git, which ${manager} compiles only by running install scripts, so nothing was written. ` +
-      `Install a release's tarball, or the one that \`npm pack\` makes in a clone: \`${manager} add TARBALL\`.`,
+      `Install a release's tarball, or the one that \`npm pack\` makes in a clone: \`${manager} add ./TARBALL\`.`,
   );
 }
 
@@ -47,4 +48,15 @@ function refuseGitSource(manager: string): void {
 export function outdatedFiles(files: Readonly<Record<string, string>>): string[] {
   const read = (file: string) => readFileSync(file, "utf8").replaceAll("\r\n", "\n");
   return Object.keys(files).filter((file) => existsSync(file) && read(file) !== files[file]);
+}
+
+/** @throws UserError unless Git has the files as they are, since overwriting them would then lose a user's edits. */
+export async function requireCommitted(files: readonly string[]): Promise<void> {
+  const changes = await run("git", ["status", "--porcelain", "--ignored", "--", ...files]).catch(
+    String,
+  );
+  if (changes === "") return;
+  throw new UserError(
+    `Git does not have all of ${files.join(", ")} as they are, so nothing was written; commit or delete them first.`,
+  );
 }

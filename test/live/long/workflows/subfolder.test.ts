@@ -75,7 +75,7 @@ test("`init` names what pnpm has left out", async () => {
 test("the first pull request is reviewed, and its merge creates the stack", async () => {
   const page = readFileSync("docs/teams/pull-requests.md", "utf8");
   const [commands] = /^ +pnpm add[^]*? init --github$/m.exec(page)!;
-  await type(commands.replace("TARBALL", "./serf-cluster.tgz"));
+  await type(commands.replace("TARBALL", "serf-cluster.tgz"));
   // The stack `dev` may be running on this machine.
   rmSync(join(infra, "Pulumi.dev.yaml"));
   await origin.commit(withMemory(100));
@@ -189,8 +189,9 @@ test("a job releases neither the lock of anybody else, nor that of a process tha
 test("after an upgrade, one command names the files that it would overwrite, and then does so", async () => {
   const file = "../.github/workflows/deploy.yml";
   writeFileSync(join(infra, file), "name: deploy\n");
+  await origin.commit({});
   const message = await type("npx serf-cluster init --github").catch(String);
   expect(message.match(/\S+\.yml/g)).toEqual([file]);
   await type(/`(npx .*?)`/.exec(message)![1]!);
-  expect(await origin.git("status", "--short")).toBe("");
+  expect(await origin.git("diff", "HEAD~", "--name-only")).toBe("");
 });

@@ -2,7 +2,8 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
-import { workflowFiles } from "../../../../cli/init/workflows.ts";
+import { requireCommitted, workflowFiles } from "../../../../cli/init/workflows.ts";
+import { run } from "../../../../lib/system/run.ts";
 import type { Job } from "../../../workflows/workflow.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
@@ -42,8 +43,8 @@ test.each([
 });
 
 test("the action finds a package that a workspace has hoisted", () => {
-  const { run } = installStep({ "node_modules/serf-cluster/package.json": "{}" });
-  expect(run).toContain("\n../node_modules/serf-cluster/.ci/prepare-job");
+  const step = installStep({ "node_modules/serf-cluster/package.json": "{}" });
+  expect(step.run).toContain("\n../node_modules/serf-cluster/.ci/prepare-job");
 });
 
 test("the workflows are ours, need no clone, and call only what is written", () => {
@@ -63,6 +64,30 @@ test.each(["git+https://example.com/serf-cluster", "github:acme/serf-cluster"])(
   (source) => {
     const manifest = JSON.stringify({ dependencies: { "serf-cluster": source } });
     const files = { ...installed, "infra/package.json": manifest, "infra/pnpm-lock.yaml": "" };
-    expect(() => writtenFor(files)).toThrow("`pnpm add TARBALL`");
+    expect(() => writtenFor(files)).toThrow("`pnpm add ./TARBALL`");
   },
 );
+
+test("only files that Git has as they are may be overwritten", async () => {
+  process.chdir(temporaryFolder());
+  onTestFinished(() => process.chdir(own));
+  const refuses = () =>
+    expect(requireCommitted(["a.yml"])).rejects.toThrow("commit or delete them");
+  writeFileSync("a.yml", "mine");
+  await refuses();
+  await run("git", ["init"]);
+  await refuses();
+  await run("git", ["add", "a.yml"]);
+  await run("git", [
+    "-c",
+    "user.name=test",
+    "-c",
+    "user.email=test@example.com",
+    "commit",
+    "-m",
+    "Add",
+  ]);
+  await requireCommitted(["a.yml"]);
+  writeFileSync("a.yml", "edited");
+  await refuses();
+});
