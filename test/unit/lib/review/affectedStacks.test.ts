@@ -1,4 +1,3 @@
-import { readdirSync } from "node:fs";
 import { expect, test } from "vitest";
 import {
   affectedStacks,
@@ -10,8 +9,8 @@ const project = ["Pulumi.yaml", "Pulumi.vagrant.yaml", "index.ts", "README.md"];
 const files = [...project, "Pulumi.dev.yaml", "Pulumi.prod.yaml", "Pulumi.staging.yaml"];
 const all = ["dev", "staging", "prod"];
 
-test("the deployed stacks of this project", () => {
-  expect(deployedStacks(readdirSync("."))).toEqual(all);
+test("all stacks with a file are deployed, except the examples", () => {
+  expect(deployedStacks([...files, "Pulumi.example.yaml"])).toEqual(all);
 });
 
 test("stacks are in rollout order", () => {
