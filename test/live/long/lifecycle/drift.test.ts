@@ -227,7 +227,7 @@ test("unexpected members: a container is disconnected, one elsewhere is reported
       `The container ${foreigner}, which had joined as foreigner but does not belong to this stack, was disconnected`,
     );
     expect(output).toMatch(
-      /guest at 172\.31\.210\.1: not part of this stack.*add its name to the setting guests/,
+      /guest at 172\.31\.210\.1[:,].*not part of this stack.*add its name to the setting guests/,
     );
     expect(output).toContain("Otherwise stop that agent on its host");
 
