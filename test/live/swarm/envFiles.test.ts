@@ -16,7 +16,7 @@ describeUnless(whyHostsUnavailable(), "a Swarm service of 0.6.0 with an env file
       joiners: 0,
       groups: { web: printingApp },
     }),
-    setSecrets: () => project.succeed("pulumi", ...setPassword, "Zq7registry"),
+    setSecrets: () => project.succeed("pulumi", ...setPassword, "Zq7_registry"),
     instances: () => onBed.idsOn(bed.manager, "app"),
   });
 });

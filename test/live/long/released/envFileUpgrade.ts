@@ -6,7 +6,7 @@ import { idle, scriptedGroup } from "../apps/scripted.ts";
 
 interface Site {
   readonly config: () => Config;
-  /** Runs before the first `up`. Its secrets begin with `Zq7`. */
+  /** Runs before the first `up`. Its secrets begin with `Zq7_`, which no ciphertext in base64 has. */
   readonly setSecrets?: () => Promise<unknown>;
   /** The IDs of the apps' containers. */
   readonly instances: () => Promise<string[]>;
@@ -34,15 +34,15 @@ export function testEnvFileUpgrade(project: Project, stack: string, site: Site):
   async function startWithPlan(): Promise<string> {
     const diff = await command("preview", "--save-plan", "plan.json");
     await command("start", "--plan", "plan.json");
-    expect(project.read("plan.json")).not.toContain("Zq7");
-    expect(stateText()).not.toContain("Zq7");
+    expect(project.read("plan.json")).not.toContain("Zq7_");
+    expect(stateText()).not.toContain("Zq7_");
     await project.expectNoChange(stack);
     return diff;
   }
 
   beforeAll(async () => {
     await checkOutReleased(project, releasedWithResults);
-    writeFiles("Zq7first");
+    writeFiles("Zq7_first");
     project.configure(stack, site.config());
     await command("pulumi", "config", "set", "--secret", "--path", "secrets.token", "token");
     await site.setSecrets?.();
@@ -50,11 +50,11 @@ export function testEnvFileUpgrade(project: Project, stack: string, site: Site):
   });
 
   test("the upgrade encrypts the values, and the apps' containers stay", async () => {
-    expect(stateText()).toContain("Zq7first");
+    expect(stateText()).toContain("Zq7_first");
     const before = await site.instances();
     expect(before).not.toEqual([]);
     updateWithImage(project);
-    writeFiles("Zq7first");
+    writeFiles("Zq7_first");
     await startWithPlan();
     expect(await site.instances()).toEqual(before);
     await command("status");
@@ -63,13 +63,13 @@ export function testEnvFileUpgrade(project: Project, stack: string, site: Site):
 
   test("a new password replaces them, and is printed nowhere", async () => {
     const before = await site.instances();
-    writeFiles("Zq7{{second");
-    expect(await startWithPlan()).not.toContain("Zq7");
+    writeFiles("Zq7_{{second");
+    expect(await startWithPlan()).not.toContain("Zq7_");
     expect((await site.instances()).filter((id) => before.includes(id))).toEqual([]);
     // Only the exact value is masked as a whole.
     const logs = await command("logs");
     expect(logs).toMatch(/ PASSWORD=\[secret\]\n/);
-    expect(logs).not.toContain("Zq7");
+    expect(logs).not.toContain("Zq7_");
     await command("stop", "--yes");
   });
 }
