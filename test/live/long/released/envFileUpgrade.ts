@@ -65,7 +65,9 @@ export function testEnvFileUpgrade(project: Project, stack: string, site: Site):
     const before = await site.instances();
     writeFiles("Zq7_{{second");
     expect(await startWithPlan()).not.toContain("Zq7_");
-    expect((await site.instances()).filter((id) => before.includes(id))).toEqual([]);
+    // The job scheduler removes a job's previous container, a moment later.
+    const remaining = async () => (await site.instances()).filter((id) => before.includes(id));
+    await expect.poll(remaining, { timeout: 30_000 }).toEqual([]);
     // Only the exact value is masked as a whole.
     const logs = await command("logs");
     expect(logs).toMatch(/ PASSWORD=\[secret\]\n/);
