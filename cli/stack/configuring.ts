@@ -39,9 +39,9 @@ export async function createToConfigure(
   args: readonly string[],
   env: NodeJS.ProcessEnv,
 ): Promise<void> {
-  if (args[0] !== "config") return;
   // `config cp` has two stacks.
-  const { stack: source, dest } = parseArguments(args);
+  const { group, stack: source, dest } = parseArguments(args);
+  if (group !== "config") return;
   for (const stack of [source, dest]) {
     if (typeof stack !== "string" || !existsSync(stackFileOf(stack))) continue;
     await runPulumi(["stack", "tag", "ls", "--stack", stack], env).catch(async (error: unknown) => {

@@ -5,7 +5,8 @@ export function parseArguments(args: readonly string[]) {
   const options = {
     stack: { type: "string", short: "s" },
     dest: { type: "string", short: "d" },
-    // The options of `config set` that take a value, which could be mistaken for a key.
+    // The values of these options could be mistaken for a command, or for a key of `config set`.
+    verbose: { type: "string", short: "v" },
     "config-file": { type: "string" },
     cwd: { type: "string", short: "C" },
     config: { type: "string", short: "c" },
@@ -20,7 +21,8 @@ export function parseArguments(args: readonly string[]) {
   const [group = "", command = "", key, value] = positionals;
   // Pulumi also takes `-s=NAME`.
   const stack = typeof values.stack === "string" ? values.stack.replace(/^=/, "") : undefined;
-  // `stack select` has the option --create.
-  const created = group === "stack" && /^(init|select)$/.test(command) ? (key ?? stack) : undefined;
+  // In `stack select`, -c is short for --create, so what follows it is the stack.
+  const named = key ?? stack ?? (typeof values.config === "string" ? values.config : undefined);
+  const created = group === "stack" && /^(init|select)$/.test(command) ? named : undefined;
   return { ...values, stack, created, group, command: `${group} ${command}`, key, value };
 }

@@ -4,6 +4,7 @@ import { constants, hostname } from "node:os";
 import { hasOrganizations } from "../../lib/pulumi/backend.ts";
 import { foreground } from "../../lib/system/foreground.mjs";
 import { inOrganization } from "../../lib/pulumi/organization.ts";
+import { destroyCommands } from "../../lib/pulumi/pulumiCommand.ts";
 import { poll, retry } from "../../lib/system/poll.ts";
 import { printNote } from "../../lib/output/printable.ts";
 import { CommandError, run, type RunOptions } from "../../lib/system/run.ts";
@@ -41,11 +42,11 @@ export async function pulumi(
   };
   // In a session of its own, Pulumi survives the terminal. An editor needs the terminal's session.
   const options = { ...output, env, detached: !args.includes("edit"), started, signalled };
-  const isUpdate = ["up", "destroy", "refresh"].includes(args[0] ?? "");
-  const { stack, "config-file": otherFile, cwd, config } = parseArguments(args);
+  const { group, stack, "config-file": otherFile, cwd, config } = parseArguments(args);
+  const isUpdate = ["up", "update", "refresh", ...destroyCommands].includes(group);
   // `--config` saves a setting, which a copy would lose.
   const usesStackFile = stack !== undefined && (otherFile ?? cwd ?? config) === undefined;
-  const takesCopy = usesStackFile && (isUpdate || args[0] === "preview");
+  const takesCopy = usesStackFile && (isUpdate || group === "preview");
   const run = (more: readonly string[]) => {
     const allArgs = forBackend([...args, ...more], env);
     return isUpdate && concurrencyGroup(env) !== undefined

@@ -24,7 +24,7 @@ export const targetVariables = ["TARGET", "TARGET_REPLACE", "EXCLUDE"].map(
   (option) => `PULUMI_OPTION_${option}`,
 );
 
-const destroyCommands = ["destroy", "down", "dn"];
+export const destroyCommands = ["destroy", "down", "dn"];
 
 /**
  * An option's value can look like a command, as in `pulumi -s destroy up`. Ambiguous arguments count as `up`, which has

@@ -58,7 +58,9 @@ test("a state that stays unreadable is an error, and any other error fails immed
 test.each([
   [["up", "--stack", "prod"], true],
   [["up", "-s=prod"], true],
-  [["preview", "-v=1", "-sprod"], true],
+  [["--non-interactive", "-v=1", "preview", "-sprod"], true],
+  [["-v", "1", "--color", "never", "up", "-s", "prod"], true],
+  [["down", "--stack", "prod"], true],
   [["up", "-mfixes", "--yes"], false],
   [["up", "--stack", "prod", "--config-file", "other.yaml"], false],
   [["up", "--stack", "prod", "--config", "joiners=5"], false],
