@@ -22,7 +22,7 @@ import { ofAnyState, type Owner, owns, stateLabel } from "../../lib/naming/label
 import { type RecordedResource, volumeType } from "../../lib/naming/resourceTypes.ts";
 import { unlabelledData } from "../stack/data.ts";
 import { refuseGuests } from "./destroyChecks.ts";
-import { keepAppData, printKeptVolumes } from "./keptData.ts";
+import { keepAppData, printDeletedData, printKeptVolumes } from "./keptData.ts";
 import { mayRemove, unidentified } from "./lostState.ts";
 import { deploy } from "../stack/stack.ts";
 import {
@@ -89,7 +89,9 @@ export async function destroy(
   }
   // The state is empty now, and a later state gets a new identity, so nobody can be using the leftovers.
   const leftovers = await ownObjects(owner, engines);
-  await removeObjects(owner.labels, withoutVolumes(leftovers, isKept));
+  const unwanted = withoutVolumes(leftovers, isKept);
+  await removeObjects(owner.labels, unwanted);
+  printDeletedData(unwanted, owner.labels);
   printKeptVolumes(leftovers, isKeptByChoice, unlabelled);
   const spared = foreignVolumes.filter(({ name }) => !isKeptByChoice(name));
   for (const state of statesOf(spared)) {

@@ -1,7 +1,11 @@
 /** The data that stays when a stack is removed. */
 import type { GroupVolume } from "../../lib/cluster/data/groupVolumes.ts";
 import { migrateAnonymousVolumes } from "../../lib/migrations/anonymousData.ts";
-import { type DockerObjects, keptVolumeNotes } from "../../lib/cluster/observe/leftovers.ts";
+import {
+  type DockerObjects,
+  isDataVolume,
+  keptVolumeNotes,
+} from "../../lib/cluster/observe/leftovers.ts";
 import type { Engines } from "../../lib/docker/engine.ts";
 import { findPinnedImages } from "../../lib/docker/images/pinned.ts";
 import { removeIfExists } from "../../lib/docker/requests.ts";
@@ -20,6 +24,12 @@ export function printKeptVolumes(
   }
   const kept = [...volumes.filter(({ name }) => isKept(name)), ...unlabelled];
   for (const note of keptVolumeNotes(kept)) print(note);
+}
+
+/** Pulumi has printed "retain" for these volumes, since it never deletes data itself. */
+export function printDeletedData({ volumes }: DockerObjects, labels: Labels): void {
+  const names = volumes.map(({ name }) => name).filter((name) => isDataVolume(labels, name));
+  if (names.length > 0) print(`Deleted the data in ${names.join(", ")}.`);
 }
 
 /** If app data is kept, copies the data that Docker would delete together with the containers. */

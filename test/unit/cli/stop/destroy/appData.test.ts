@@ -53,8 +53,10 @@ test.each(["own", "earlier"])(
     expect(printed.join()).toContain(note);
     await destroy(deployed({ retainData: true }), true);
     expect(volumes()).toEqual([data]);
+    expect(printed.join()).not.toContain("Deleted");
     await destroy(deployed(), true);
     expect(volumes()).toEqual([]);
+    expect(printed.at(-1)).toBe(`Deleted the data in ${data}.`);
   },
 );
 
