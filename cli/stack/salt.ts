@@ -28,7 +28,9 @@ export async function withConfigCopy<T>(
   const text = existsSync(file) ? readYaml(file) : "";
   // Pulumi Cloud needs no salt, and another secrets provider has to save its key.
   const hasOtherProvider = hasOrganizations(env) || /^secretsprovider:/m.test(text);
-  if (hasOtherProvider || env["PULUMI_OPTION_CONFIG_FILE"]) return await run([]);
+  // Pulumi must put a missing salt back from the state, or the secrets would be lost with the state.
+  const lacksSalt = hasSecrets(text) && !saltLine.test(text);
+  if (hasOtherProvider || lacksSalt || env["PULUMI_OPTION_CONFIG_FILE"]) return await run([]);
   return await withTemporaryFolder(async (folder) => {
     const copy = join(folder, basename(file));
     await writeFile(copy, hasForeignSalt(file, env) ? text.replace(saltLine, "") : text);
@@ -59,8 +61,11 @@ export async function keepingStackFile<T>(
 export function saltIn(file: string): { value: string; isNeeded: boolean } | undefined {
   const text = readText(file) ?? "";
   const [value] = /v1:[\w+/=:]+/.exec(saltLine.exec(text)?.[0] ?? "") ?? [];
-  const isNeeded = /\bsecure\b[^]*\bv1:/.test(text.replace(saltLine, ""));
-  return value === undefined ? undefined : { value, isNeeded };
+  return value === undefined ? undefined : { value, isNeeded: hasSecrets(text) };
+}
+
+function hasSecrets(text: string): boolean {
+  return /\bsecure\b[^]*\bv1:/.test(text.replace(saltLine, ""));
 }
 
 /** Whether a configuration file has a salt that it does not need, and that its stack's local state lacks. */

@@ -82,6 +82,12 @@ test.each([
   expect(read()).toBe(text);
 });
 
+test("a file with secrets gets a missing salt back, which would be lost with the state", async () => {
+  write(secret);
+  await up((file) => writeFileSync(file, secret + own));
+  expect(read()).toBe(secret + own);
+});
+
 test.each([
   ["another secrets provider", "secretsprovider: awskms://a\n", {}],
   ["Pulumi Cloud", "", { PULUMI_BACKEND_URL: "https://cloud.example" }],
