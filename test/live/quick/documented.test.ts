@@ -72,7 +72,7 @@ test("a state is restored from its backup", async () => {
 test("a state moves to another backend, and no container is replaced", async () => {
   const before = await containersOf(stack);
   const backend = `file://${project.path("shared")}`;
-  const names = { prod: stack, "s3://serf-state": backend };
+  const names = { prod: stack, "s3://serf-state?region=eu-central-1": backend };
   await shell("mkdir shared");
   const document = "docs/teams/state.md";
   const moved = await type(document, "npm run pulumi -- stack export", names);

@@ -101,7 +101,7 @@ export function testSavedPlans(
     const [app = ""] = await containersWith(stack, { role: "app" });
     expect(await fieldOf(app, "Config.Env")).toContain("VERSION=two");
     // The previous inputs of the convergence check and the process limits would fill the screen.
-    expect(diff).not.toMatch(/revisions|\blimit\b/);
+    expect(diff).not.toMatch(/\b(views|limit)\b/);
   });
 
   test("nothing is left to change", async () => {
