@@ -10,11 +10,8 @@ import { temporaryFolder } from "./support/temporaryFolder.ts";
 /** Milliseconds. The compiler reads the whole project. */
 const extractionTimeout = 300_000;
 
-/** Recorded, but not in the release's manual, and so not promised. */
-const undocumented = ["json stacks [].hasExited: boolean"];
-
 function lostIn(current: ReadonlySet<string>): string[] {
-  return readRecording().filter((line) => !current.has(line) && !undocumented.includes(line));
+  return readRecording().filter((line) => !current.has(line));
 }
 
 describe("the public interface", () => {
