@@ -14,6 +14,7 @@ import { declareDataVolume, volumeRecord } from "../cluster/dataVolumes.ts";
 import type { StackEngine, StackEngines } from "../cluster/engines.ts";
 import { checkStart, encryptedOutputs } from "../cluster/userContainer.ts";
 import { knownValue } from "../runtime/outputValues.ts";
+import { promised } from "../runtime/pulumiInternals.ts";
 import { isUnitTest } from "../runtime/runMode.ts";
 import { runScript } from "../runtime/runScript.ts";
 import type { GroupContainer, GroupContainers } from "../planning/model/groupContainers.ts";
@@ -173,7 +174,7 @@ export class App extends pulumi.ComponentResource {
         app.schedule === undefined
           ? {
               ignoreChanges: ["restart", ...settled],
-              dependsOn: stoppedLater.then((resources) => [...commands, ...resources]),
+              dependsOn: [...commands, promised(stoppedLater)],
             }
           : {
               retainOnDelete: true,

@@ -11,6 +11,7 @@ import { proxyRole } from "../../lib/naming/labels.ts";
 import { perEngineName, proxyImage } from "../../lib/naming/names.ts";
 import type { App } from "../../lib/settings/apps/app.ts";
 import type { StackEngines } from "../cluster/engines.ts";
+import { promised } from "../runtime/pulumiInternals.ts";
 import { runScript, type ScriptInput } from "../runtime/runScript.ts";
 import { declareAppImage } from "./appImages.ts";
 import type { AppsPlan } from "./layer.ts";
@@ -62,7 +63,7 @@ export class GroupProxies extends pulumi.ComponentResource {
       // By `proxies.GROUP`, a proxy tells the group's other proxies from its instances.
       const aliases = [alias ?? group, `proxies.${group}`];
       const previous = containers[containers.length - (settings.maxUnavailable ?? Infinity)] ?? [];
-      const dependsOn = args.after.then((resources) => resources.concat(checks, previous));
+      const dependsOn = [promised(args.after), checks, previous].flat();
       const container = declareSupportContainer(
         plan,
         id,

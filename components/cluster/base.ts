@@ -2,6 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { replacedMembers } from "../../lib/cluster/rollout/plan.ts";
 import { unlessRolling, type StackPlan } from "../planning/model/stackPlan.ts";
 import { ownershipId } from "../../lib/naming/names.ts";
+import { promised } from "../runtime/pulumiInternals.ts";
 import type { ClusterBase } from "./clusterBase.ts";
 import { ClusterNetwork } from "./clusterNetwork.ts";
 import { ClusterSecrets } from "./clusterSecrets.ts";
@@ -20,7 +21,7 @@ export function declareBase(plan: StackPlan, images: Images): ClusterBase {
   const ownership = new Ownership(nameOf(ownershipId), plan, plan.link);
   // Before the network, so that a destroy deletes it last. The volumes do not wait: the provider pauses after each deletion.
   const cleanup = declareCleanup(plan);
-  const dependsOn = beforeNetwork(plan, images).then((needed) => [cleanup, ...needed]);
+  const dependsOn = [cleanup, promised(beforeNetwork(plan, images))];
   const network = new ClusterNetwork(nameOf("network"), plan, { ...plan.link, dependsOn });
   const engines = declareEngines(plan, images, secrets, network);
   const [{ link, storage }] = engines;

@@ -20,6 +20,7 @@ import { gossipPort, rpcPort } from "../../lib/serf/config.ts";
 import type { ExpectedMember, Member } from "../../lib/serf/members.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { knownValue } from "../runtime/outputValues.ts";
+import { promised } from "../runtime/pulumiInternals.ts";
 import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
 import { ScriptComponent, type ScriptInput, type ScriptOutput } from "../runtime/runScript.ts";
 import type { StackEngine, StackEngines } from "./engines.ts";
@@ -97,13 +98,13 @@ export function declareConvergence(
     };
     const slot = change.slotOf(task);
     // Only the command waits for the members, and not its component, so that Pulumi starts it sooner.
-    const dependsOn = slot.ready.then(() => checked.resources.concat(removed?.resource ?? []));
+    const awaited = slot.ready.then(() => checked.resources.concat(removed?.resource ?? []));
     const run = {
       inputs: { timeout },
       create: "converge form",
       input,
       foldsInput: true,
-      commandOptions: { dependsOn },
+      commandOptions: { dependsOn: [promised(awaited)] },
       outputs: (printed: ScriptOutput) => ({ members: membersIn(printed, expected) }),
     };
     const check = new ScriptComponent(convergenceType, nameOf(name), run, link);

@@ -8,6 +8,7 @@ import { type PlannedMember, specOf } from "../../lib/cluster/plan/agents.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import { agentRoles } from "../../lib/naming/labels.ts";
 import { knownValue } from "../runtime/outputValues.ts";
+import { promised } from "../runtime/pulumiInternals.ts";
 import type { ClusterBase, MemberContainer } from "./clusterBase.ts";
 import { fromImageMounts } from "./dataVolumes.ts";
 import { refuseFurtherChildren } from "./resourceOptions.ts";
@@ -86,10 +87,12 @@ export function orderOf(
   const deletedWith = leave ?? engineNamed(engines, engine).leaveAll;
   const { after = [] } = container.workload ?? {};
   if (after.length === 0) return { parent, dependsOn: [...dependsOn], deletedWith };
-  const all = plan.groupContainers
-    .on({ name: engine }, after)
-    .then((upstream) => [...dependsOn, deletedWith, ...upstream]);
-  return { parent, dependsOn: all, ...(leave && { deletedWith }) };
+  const upstream = promised(plan.groupContainers.on({ name: engine }, after));
+  return {
+    parent,
+    dependsOn: [...dependsOn, deletedWith, upstream],
+    ...(leave && { deletedWith }),
+  };
 }
 
 /** Seconds after which the provider by default gives up on deleting a container, even one that is still stopping. */

@@ -15,6 +15,7 @@ import { generationLabel, groupLabel, originLabels, pathLabel } from "../../lib/
 import { preparationName } from "../../lib/naming/names.ts";
 import type { StackPlan } from "../planning/model/stackPlan.ts";
 import { imageVolume } from "../../lib/naming/volumes.ts";
+import { promised } from "../runtime/pulumiInternals.ts";
 import { runScript } from "../runtime/runScript.ts";
 import type { ClusterBase } from "./clusterBase.ts";
 import { fromImageMounts, volumesOf } from "./dataVolumes.ts";
@@ -40,9 +41,8 @@ export function declarePreparation(
   const input = plan.change.slotOf(joiner.name).ready.then(() => preparation);
   const run = { create: "memberPreparation", input, environment: storedVariables(engine) };
   const volumes = dataVolumes.map(({ name }) => base.volumes.get(name)!);
-  const dependsOn = plan.groupContainers
-    .on(engine, joiner.container.workload?.after ?? [])
-    .then((upstream) => [config, ...volumes, ...upstream]);
+  const upstream = plan.groupContainers.on(engine, joiner.container.workload?.after ?? []);
+  const dependsOn = [config, ...volumes, promised(upstream)];
   return [runScript(preparationName(joiner.id), run, { parent, dependsOn })];
 }
 

@@ -147,6 +147,14 @@ export function sourcesOf(input: pulumi.Input<string>): pulumi.Input<pulumi.Reso
   return pulumi.output(input).apply(() => []) as unknown as pulumi.Output<pulumi.Resource>;
 }
 
+/**
+ * An entry for `dependsOn` that stands for resources which are known later. If the whole option were a promise, the SDK
+ * would turn it into an output, and search it as described for {@link sourcesOf}.
+ */
+export function promised(resources: Promise<readonly pulumi.Resource[]>): Promise<pulumi.Resource> {
+  return resources as Promise<unknown> as Promise<pulumi.Resource>;
+}
+
 /** Whether the program runs on `pulumi.runtime.setMocks`, where a user's unit test must not reach a Docker engine. */
 export function hasMocks(): boolean {
   const monitor = internal(pulumi.runtime, "getMonitor", isMethod)();

@@ -1,4 +1,5 @@
 // The order in which the program lets Pulumi start apps and workloads, and the one that it records for a destroy.
+import * as pulumi from "@pulumi/pulumi";
 import { MockMonitor } from "@pulumi/pulumi/runtime/mocks.js";
 import { afterEach, expect, test, vi } from "vitest";
 import { watch } from "../../lib/cluster/rollout/watch.ts";
@@ -6,7 +7,7 @@ import { pause } from "../../lib/system/run.ts";
 import { nameFromUrn } from "../../lib/naming/resourceTypes.ts";
 import { FakeEngine } from "./support/fakeEngine.ts";
 import { type Declared, labelsIn, ofType, stateOf, told, types } from "./support/mocks.ts";
-import { addMember, deploy, type Deployment, names } from "./support/program.ts";
+import { addMember, deploy, type Deployment, deployWatched, names } from "./support/program.ts";
 
 // Pulumi's mocks replace no container, so these tests say what the cluster looks like meanwhile.
 vi.mock(import("../../lib/cluster/rollout/watch.ts"), { spy: true });
@@ -79,6 +80,20 @@ test("each new member without a workload gets its process limit at once, and not
     ["joiner-1", "joiner-2", "seed"].map((name) => `POST /containers/serf-test-${name}/update`),
   );
   expect(updates()).toEqual(before);
+});
+
+// The SDK would search all resources of the program for each such option, in a time that grows with the cluster.
+test("no resource's dependencies are an output", async () => {
+  const outputs: string[] = [];
+  const spy: pulumi.ResourceTransformation = ({ name, opts }) => {
+    if (pulumi.Output.isInstance(opts.dependsOn)) outputs.push(name);
+    return undefined;
+  };
+  const kv = { count: 1, workload: { ...workload("mid").workload, volumes: { data: "/data" } } };
+  const config = configOf({ ...chain, kv });
+  const declared = await deployWatched(spy, { config, ...engineWith([]) });
+  expect(names(declared, types.command)).toContain("kv-1-preparation");
+  expect(outputs).toEqual([]);
 });
 
 test("a chain starts link by link, and the events follow the whole cluster", async () => {

@@ -140,8 +140,10 @@ export function testPulumiContract(
     const { deployment } = JSON.parse(await pulumi("stack", "export")) as {
       readonly deployment: { readonly resources: readonly ExportedResource[] };
     };
-    const dependent = deployment.resources.find((resource) => resource.urn === dependentUrn);
-    expect(dependent?.dependencies).toEqual([sourceUrn]);
+    for (const wanted of [dependentUrn, urn(part, "late")]) {
+      const dependent = deployment.resources.find((resource) => resource.urn === wanted);
+      expect(dependent?.dependencies, wanted).toEqual([sourceUrn]);
+    }
   });
 
   test("the preview of a deployed stack has its state, and children inherit options", async () => {
