@@ -1,4 +1,5 @@
 import { readFile } from "node:fs/promises";
+import { isDeepStrictEqual } from "node:util";
 import type { Engine } from "../../docker/engine.ts";
 import { engineFrom, type Stored, storedEngine } from "../../docker/storedEngines.ts";
 import type { Member } from "../../serf/members.ts";
@@ -141,16 +142,24 @@ export async function synchronize(
   timeout = maxSyncTime,
 ): Promise<"all" | "some" | "none"> {
   if (members.length === 0) return "all";
-  // The first round collects state, and the second one distributes it.
-  const rounds = [...members, ...members];
   const deadline = Date.now() + Math.min(timeout, maxSyncTime);
+  // Connecting may have used up the time.
+  const timeLeft = () => Math.max(deadline - Date.now(), 1);
+  const readMembers = () => membersSeenBy(seed, timeLeft()).catch(() => undefined);
   let joined = 0;
-  for (let start = 0; start < rounds.length && Date.now() < deadline; start += joinBatchSize) {
-    const batch = rounds.slice(start, start + joinBatchSize);
-    // Connecting may have used up the time.
-    const request = (agent: SerfRpc) => join(agent, batch, Math.max(deadline - Date.now(), 1));
-    joined += await withAgent(seed, request).catch(() => 0);
-  }
-  if (joined === rounds.length) return "all";
+  const joinAll = async () => {
+    for (let start = 0; start < members.length && Date.now() < deadline; start += joinBatchSize) {
+      const batch = members.slice(start, start + joinBatchSize);
+      joined += await withAgent(seed, (agent) => join(agent, batch, timeLeft())).catch(() => 0);
+    }
+  };
+  const known = await readMembers();
+  await joinAll();
+  // A second round distributes what the seed has learnt in the first. A member that was listed as absent objects only afterwards.
+  const areAllPresent =
+    joined === members.length && known?.every(({ status }) => status === "alive");
+  if (areAllPresent && isDeepStrictEqual(await readMembers(), known)) return "all";
+  await joinAll();
+  if (joined === 2 * members.length) return "all";
   return joined > 0 || Date.now() >= deadline ? "some" : "none";
 }
