@@ -1,10 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
-import { hostNetwork, processLimit } from "../../lib/cluster/containers/description.ts";
+import { hostNetwork } from "../../lib/cluster/containers/description.ts";
 import type {
   RemovedEnginesInput,
   RemovedEnginesResult,
 } from "../../lib/cluster/containers/guests.ts";
-import type { ProcessLimitsInput } from "../../lib/cluster/containers/processLimit.ts";
 import { readyTimeouts } from "../../lib/cluster/containers/readiness.ts";
 import type { HandlingMember } from "../../lib/cluster/events/send.ts";
 import type { StoredConvergenceInput } from "../../lib/cluster/membership/convergence.ts";
@@ -14,8 +13,7 @@ import { type Agents, withJoiners } from "../../lib/cluster/plan/agents.ts";
 import { agentsCheck, finalCheck, hasStartOrder } from "../../lib/cluster/rollout/plan.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import { storedEngine, storedEngines } from "../../lib/docker/storedEngines.ts";
-import { perEngineName } from "../../lib/naming/names.ts";
-import { convergenceType, processLimitsType } from "../../lib/naming/resourceTypes.ts";
+import { convergenceType } from "../../lib/naming/resourceTypes.ts";
 import { gossipPort, rpcPort } from "../../lib/serf/config.ts";
 import type { ExpectedMember, Member } from "../../lib/serf/members.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
@@ -23,7 +21,7 @@ import { knownValue } from "../runtime/outputValues.ts";
 import { promised } from "../runtime/pulumiInternals.ts";
 import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
 import { ScriptComponent, type ScriptInput, type ScriptOutput } from "../runtime/runScript.ts";
-import type { StackEngine, StackEngines } from "./engines.ts";
+import type { StackEngines } from "./engines.ts";
 import type { MemberContainer, Members } from "./clusterBase.ts";
 import { declareEvents } from "./memberEvents.ts";
 
@@ -34,7 +32,7 @@ export interface FormedCluster {
   readonly members: pulumi.Output<readonly Member[]>;
   /** Completes when the members have, apart from the workloads that follow them. Without those it is the same check. */
   readonly agents: pulumi.Resource;
-  /** The convergence checks, and the resources that run beside and after them. */
+  /** The convergence checks, and the events. */
   readonly resources: readonly (pulumi.Resource | undefined)[];
 }
 
@@ -46,10 +44,7 @@ interface Checked {
   readonly guests: readonly string[];
 }
 
-/**
- * Declares the convergence checks, the process limits, which are set meanwhile, and the events, which are sent
- * afterwards.
- */
+/** Declares the convergence checks, and the events, which are sent afterwards. */
 export function declareConvergence(
   plan: StackPlan,
   engines: StackEngines,
@@ -66,7 +61,6 @@ export function declareConvergence(
   const all: Checked = { agents, containers, resources, guests: settings.guests };
   const first = hasStartOrder(plan) ? withoutWorkloads(plan, all, joiners) : all;
 
-  const limits = engines.map((engine) => declareProcessLimits(plan, engine, containers));
   const removed = hasSeveralEngines ? declareRemovedEngines(plan, first.resources) : undefined;
 
   // A host agent process from a previous configuration may still be a member.
@@ -120,7 +114,7 @@ export function declareConvergence(
   ];
   const events = declareEvents(plan, { ...eventRoute(plan), membership }, whole);
   const members = membersIn(whole.printed, agents.expected);
-  return { whole, members, agents: early ?? whole, resources: [...limits, early, whole, events] };
+  return { whole, members, agents: early ?? whole, resources: [early, whole, events] };
 }
 
 /** In a unit test no command prints anything, so the expected members count as alive. */
@@ -133,21 +127,6 @@ function membersIn(
       ? expected.map((member) => asListed({ ...member, status: "alive" }))
       : (JSON.parse(text) as Member[]),
   );
-}
-
-/** The rollout limits each new container at once. This command reports what has failed there, and repairs drift. */
-function declareProcessLimits(
-  { generations, nameOf }: StackPlan,
-  engine: StackEngine,
-  members: readonly MemberContainer[],
-): pulumi.Resource {
-  const own = members.filter((member) => member.engine === engine && !member.hasWorkload);
-  const containers = pulumi.all(own.map(({ resource }) => resource.id));
-  const generation = generations.ofProcessLimits;
-  const input: ScriptInput<ProcessLimitsInput> = { containers, limit: processLimit, generation };
-  const run = { create: "processLimits", input, foldsInput: true, outputs: () => ({ generation }) };
-  const name = perEngineName(engine, nameOf("process-limits"));
-  return new ScriptComponent(processLimitsType, name, run, engine.link);
 }
 
 /**

@@ -1,6 +1,5 @@
 /** Connects the declared resources to `lib/cluster/rollout`. Pulumi decides what changes, and the rollout decides when. */
 import * as pulumi from "@pulumi/pulumi";
-import { processLimit } from "../../lib/cluster/containers/description.ts";
 import { limitProcesses } from "../../lib/cluster/containers/processLimit.ts";
 import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
 import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
@@ -63,6 +62,8 @@ export class Change {
   readonly #tasks: GraphTask[] = [];
   readonly #slots = new Map<string, Slot>();
   readonly #errors = new Set<string>();
+  /** The process limits are set while the change goes on. */
+  readonly #limits: Promise<void>[] = [];
   readonly #lock: UpLock;
   readonly #userTasks: UserTasks;
   readonly #layerImages = Promise.withResolvers<unknown>();
@@ -166,7 +167,8 @@ export class Change {
       isInterrupted: isInterruptionRequested,
     });
     cancelWarning();
-    if (schedule.hasSucceeded) return;
+    await Promise.all(this.#limits);
+    if (schedule.hasSucceeded && this.#errors.size === 0) return;
     const interruption = isInterruptionRequested() ? [describeInterruption(schedule)] : [];
     const failures = await describeFailures(schedule, observed, Date.now() / 1000);
     const lines = [...interruption, ...this.#errors, ...failures];
@@ -185,11 +187,11 @@ export class Change {
 
   /** A member that keeps its container gets its group's edited templates, under the same permit. */
   async #changeMember({ name, isSkipped }: GraphMember): Promise<Outcome> {
-    if (await this.slotOf(name).open()) {
-      await this.#limitProcesses(this.#members.get(name)!);
-      return "replaced";
-    }
-    const { agents, engines } = this.#input;
+    const { agents, engines, generations } = this.#input;
+    const isReplaced = await this.slotOf(name).open();
+    if (isReplaced || (generations.lacksProcessLimit(name) && !isSkipped))
+      this.#limits.push(this.#limitProcesses(this.#members.get(name)!));
+    if (isReplaced) return "replaced";
     const { group, engine } = this.#members.get(name)!;
     const templates = agents.joinerGroups.find((config) => config.group === group)?.templates;
     if (templates === undefined || isSkipped) return "unchanged";
@@ -203,12 +205,13 @@ export class Change {
     }
   }
 
-  /** Now, so that an interrupted change leaves no member without it. The command `process-limits` reports a failure. */
+  /** A failure fails the `up` at its end, since the member runs. The next `up` finds it as drift. */
   async #limitProcesses({ name, group, engine, container }: PlannedMember): Promise<void> {
     const { agents, engines } = this.#input;
     if (container.workload || (group === "host" && agents.isHostProcess)) return;
-    const input = { containers: [name], limit: processLimit };
-    await limitProcesses(engineNamed(engines, engine), input).catch(() => undefined);
+    await limitProcesses(engineNamed(engines, engine), name).catch((error: unknown) =>
+      this.#errors.add((error as Error).message),
+    );
   }
 
   async #runTask(name: string): Promise<boolean> {

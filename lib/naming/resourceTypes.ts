@@ -26,7 +26,6 @@ export const hostAgentType = "serf:cluster:HostAgent";
 export const hostContainerType = "serf:cluster:HostContainer";
 export const memberEventsType = "serf:cluster:MemberEvents";
 export const neighbourTableType = "serf:cluster:NeighbourTable";
-export const processLimitsType = "serf:cluster:ProcessLimits";
 export const noticeType = "serf:cluster:Notice";
 export const protectionType = "serf:cluster:Protection";
 export const seedType = "serf:cluster:Seed";

@@ -63,25 +63,6 @@ test("a stack without workloads has one convergence check and one release", asyn
   expect(told(declared, "release")).not.toHaveProperty("others");
 });
 
-test("each new member without a workload gets its process limit at once, and not from the command for all", async () => {
-  const engine = new FakeEngine();
-  const updates = () => engine.changes.filter((change) => change.endsWith("/update"));
-  let before: string[] = [];
-  const outputsOf = (resource: Declared) => {
-    const name = resource.inputs["name"] as string;
-    if (resource.type === types.container)
-      engine.addContainer(name, { labels: labelsIn(resource), run: () => "" });
-    if (resource.name === "convergence" && resource.type === types.command) before = updates();
-    return undefined;
-  };
-  const config = configOf({ db: workload() }, { joiners: "2" });
-  await deploy({ config, engines: [engine], outputsOf });
-  expect(before.toSorted()).toEqual(
-    ["joiner-1", "joiner-2", "seed"].map((name) => `POST /containers/serf-test-${name}/update`),
-  );
-  expect(updates()).toEqual(before);
-});
-
 // The SDK would search all resources of the program for each such option, in a time that grows with the cluster.
 test("no resource's dependencies are an output", async () => {
   const outputs: string[] = [];

@@ -34,7 +34,6 @@ describe.each([{ preview: false }, { preview: true }])("the program, $preview", 
       "image-removal",
       "joiners",
       "packages",
-      "process-limits",
       "secrets-gossip-key",
       "secrets-rpc-token",
       "storage",
@@ -183,15 +182,6 @@ test.each(["true", "false"])(
     });
   },
 );
-
-test("one command limits the processes of all containers, including the host agent's", async () => {
-  const { declared } = await deploy({ config: { joiners: "2", hostAgentIn: "container" } });
-  expect(told(declared, "process-limits")).toEqual({
-    containers: ["seed-id", "joiner-1-id", "joiner-2-id", "host-id"],
-    limit: 128,
-    generation: "1",
-  });
-});
 
 test("everything on the engine carries the identity of its state, which is the provider's ID", async () => {
   const { declared } = await deploy({ stack: "blue" });

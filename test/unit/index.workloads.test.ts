@@ -62,7 +62,6 @@ test("a member with a workload is still one container, and the others do not cha
   expect(web.inputs["envs"]).toContain("MODE=test");
   expect(web.inputs).not.toHaveProperty("memory");
   expect(labelsIn(web)).toMatchObject({ "serf.role": "joiner", "serf.workload": "nginx:1.29" });
-  expect(told(declared, "process-limits")).toHaveProperty("containers.length", 2);
 });
 
 test.for([

@@ -10,7 +10,6 @@ test.each([
   "lib/cluster/configuration/configurations.ts",
   "programs/converge.ts",
   "programs/hostAgent.ts",
-  "programs/processLimits.ts",
 ])("%s loads neither the YAML parser nor the apps", (script) => {
   const { stderr } = spawnSync(process.execPath, ["--import", listModules, script], {
     input: "",

@@ -1,37 +1,31 @@
 /** Limits the number of processes in a member's container, for which the Docker provider has no input. */
-import { EngineError, ignoreEngineError } from "../../docker/api.ts";
+import { engineRetries, ignoreEngineError } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { lacksLimit } from "../../docker/engineInfo.ts";
-import { inspect } from "../../docker/inventory.ts";
-import { mapParallel } from "../../system/run.ts";
+import { requestIgnoringGone } from "../../docker/requests.ts";
+import { retry } from "../../system/poll.ts";
+import { processLimit } from "./description.ts";
 import { logsOfExited } from "./lifecycle.ts";
 
-export interface ProcessLimitsInput {
-  /** Container IDs or names. */
-  readonly containers: readonly string[];
-  readonly limit: number;
-  /** Not used: a change makes Pulumi set the limits again. */
-  readonly generation?: string;
-}
-
-const maxParallelUpdates = 8;
-
-/** @throws Error with the tail of the container's log if the container has exited. */
-export async function limitProcesses(
-  engine: Engine,
-  { containers, limit }: ProcessLimitsInput,
-): Promise<void> {
-  await mapParallel(containers, maxParallelUpdates, async (container) => {
-    // An update costs much more, since it starts the container runtime.
-    if ((await inspect(engine, container)).HostConfig.PidsLimit === limit) return;
-    const path = `/containers/${container}/update`;
+/** @throws Error if the engine keeps refusing, with the tail of the container's log if the container has exited. */
+export async function limitProcesses(engine: Engine, container: string): Promise<void> {
+  const path = `/containers/${container}/update`;
+  const update = async () => {
     try {
-      await engine.client.request({ method: "POST", path, body: { PidsLimit: limit } });
+      await requestIgnoringGone(engine, {
+        method: "POST",
+        path,
+        body: { PidsLimit: processLimit },
+      });
     } catch (error) {
-      if (!(error instanceof EngineError)) throw error;
       // An engine ignores the other limits that it lacks, but fails to update this one.
-      if (await lacksLimit(engine, "PidsLimit").catch(ignoreEngineError)) return;
-      throw new Error(error.message + (await logsOfExited(engine, [container])), { cause: error });
+      if (!(await lacksLimit(engine, "PidsLimit").catch(ignoreEngineError))) throw error;
     }
-  });
+  };
+  try {
+    await retry(update, engineRetries);
+  } catch (error) {
+    const reason = (error as Error).message + (await logsOfExited(engine, [container]));
+    throw new Error(`${container} has no process limit yet: ${reason}`, { cause: error });
+  }
 }

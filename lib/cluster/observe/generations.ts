@@ -76,11 +76,10 @@ export class Generations {
     return this.next(this.recorded.neighbourTable, this.#found.table);
   }
 
-  /** The generation of the process limits, which can be changed while a container runs. */
-  get ofProcessLimits(): string {
-    const edits = [...(this.#found.drifted?.values() ?? [])].flat();
-    const isIntact = recreationReasons(edits).length === edits.length;
-    return this.keepIfIntact(this.recorded.processLimits, isIntact);
+  /** Whether a member's process limit has drifted, which an `up` sets again while the container runs. */
+  lacksProcessLimit(name: string): boolean {
+    const edits = this.#found.drifted?.get(name) ?? [];
+    return recreationReasons(edits).length < edits.length;
   }
 
   get ofFormation(): string {
@@ -105,7 +104,9 @@ export class Generations {
   ): string {
     const { cluster, tags } = this.recorded;
     const { host, inventory, members, files } = this.#found;
-    if (!members || !files || !hasSecrets(this.#found, secrets))
+    // No other resource would show that there is something to repair.
+    const lacksLimit = expected.some(({ name }) => this.lacksProcessLimit(name));
+    if (!members || !files || !hasSecrets(this.#found, secrets) || lacksLimit)
       return this.keepIfIntact(cluster, false);
     const isCurrent = ({ name }: ExpectedMember) =>
       name === host?.name

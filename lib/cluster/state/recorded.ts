@@ -28,7 +28,6 @@ import {
   neighbourTableType,
   networkType,
   type Outputs,
-  processLimitsType,
   type RecordedResource,
   seedType,
   serfImageType,
@@ -161,7 +160,6 @@ export function readRecordedState(allResources: readonly RecordedResource[]) {
     tags: new Map(expected.map(({ name, tags }) => [name, tags])),
     /** The generations of components. `cluster` covers the configurations and keys that the members share. */
     cluster: componentOutput(storageType, "generation"),
-    processLimits: componentOutput(processLimitsType, "generation"),
     hostProcess: componentOutput(hostAgentType, "generation"),
     neighbourTable: componentOutput(neighbourTableType, "generation"),
     /** The input of the convergence check for Swarm services; undefined if the members are not services. */

@@ -100,8 +100,8 @@ export function testSavedPlans(
     }
     const [app = ""] = await containersWith(stack, { role: "app" });
     expect(await fieldOf(app, "Config.Env")).toContain("VERSION=two");
-    // The previous inputs of the convergence check and the process limits would fill the screen.
-    expect(diff).not.toMatch(/\b(views|limit)\b/);
+    // The previous input of the convergence check would fill the screen.
+    expect(diff).not.toMatch(/\bviews\b/);
   });
 
   test("nothing is left to change", async () => {

@@ -132,6 +132,15 @@ test("containers stopped, removed and edited, the host agent killed, the configu
   project.configure(stack, config);
 });
 
+test("a process limit that was lifted comes back, in the same container", async () => {
+  const before = await containersOf(stack);
+  await docker(["update", "--pids-limit=-1", joiner2]);
+  expect(await drift()).toContain(`container ${joiner2}: processes: any number (engine)`);
+  expect(await repair()).toContain(`${joiner2} gets its process limit back`);
+  expect(await fieldOf(joiner2, "HostConfig.PidsLimit")).toBe("128");
+  expect(await containersOf(stack)).toEqual(before);
+});
+
 test("containers paused, disconnected, hung, and one replaced by another", async () => {
   await docker(["pause", joiner1]);
   await docker(["network", "disconnect", `serf-${stack}`, joiner2]);

@@ -299,18 +299,21 @@ const again = [
 
 /** These commands get their input in another form than up to 0.5.0, and run once more. */
 const reformatted = [
-  /^update ((agents-)?convergence|formation|events|process-limits(-[ab])?) \(stdin\)$/,
+  /^update ((agents-)?convergence|formation|events) \(stdin\)$/,
   /^update (storage|joiners|hosts?-config)(-[ab])? \(environment.SERF_CONFIGURATIONS, environment.SERF_GROUPS\)$/,
   // Up to format 8 there is no roster.
   /^update storage(-[ab])? \(environment.SERF_CONFIGURATIONS, (environment.SERF_GROUPS, )?environment.SERF_ROSTER\)$/,
 ];
+
+/** Up to format 8 a command sets the process limits. Its deletion runs nothing. */
+const formerLimits = /^delete process-limits(-[ab])? \(\)$/;
 
 test.concurrent.for(recordedStacks)("%s changes only as listed", async (stack, { expect }) => {
   const upgrade = upgrades[stack];
   const preview = await (upgrade ? since030 : before030).preview(stack);
   const steps = changesOf(preview);
   expect(steps.length).toBeGreaterThan(10);
-  const allowed = [...reformatted, ...(upgrade ? [] : again)];
+  const allowed = [...reformatted, formerLimits, ...(upgrade ? [] : again)];
   const changes = steps
     .filter((step) => step !== "same" && !allowed.some((known) => known.test(step)))
     .toSorted();

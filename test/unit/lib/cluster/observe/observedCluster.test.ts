@@ -127,7 +127,6 @@ describe("what members share", () => {
     ...readRecordedState([]),
     containers: new Map(["seed", "joiner"].map((name) => [name, "3"])),
     hostProcess: "2",
-    processLimits: "4",
     cluster: "1",
   };
   const seen = (joiner: Partial<Member> = {}, ...others: readonly Member[]) => ({
@@ -159,9 +158,12 @@ describe("what members share", () => {
     const limited = (...edits: (typeof edit)[]) =>
       generations({ drifted: new Map([["seed", edits]]) });
     expect(limited(limit).ofContainer("seed")).toBe("3");
-    expect(limited(limit).ofProcessLimits).toBe("5");
+    expect(limited(limit).lacksProcessLimit("seed")).toBe(true);
+    expect(limited(limit).lacksProcessLimit("joiner")).toBe(false);
+    // So that a preview has a change.
+    expect(limited(limit).ofCluster(expected, secrets)).toBe("2");
     expect(limited(limit, edit).ofContainer("seed")).toBe("4");
-    expect(limited(edit).ofProcessLimits).toBe("4");
+    expect(limited(edit).lacksProcessLimit("seed")).toBe(false);
   });
 
   test("keeps its generation while nothing has drifted, but not for other secrets", () => {

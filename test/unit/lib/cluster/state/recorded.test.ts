@@ -146,7 +146,6 @@ test("a state has the generations and addresses of everything in a stack", () =>
     owner: "anna",
     tags: new Map([["serf-test-seed", { role: "seed" }]]),
     cluster: "8",
-    processLimits: undefined,
     hostProcess: "9",
     hostAgentIn: "process",
     neighbourTable: "10",
