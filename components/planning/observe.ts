@@ -80,12 +80,14 @@ export async function observeContainers(
   for (const [name, edits] of [...drifted, ...hostDrift]) {
     if (edits.length === 0) continue;
     const reasons = recreationReasons(edits);
-    if (reasons.length > 0) recordFact({ kind: "recreated", member: name, reasons });
-    void pulumi.log.info(
-      reasons.length > 0
-        ? `${name} will be recreated: ${describeEdits(reasons)}`
-        : `${name} gets its process limit back: ${describeEdits(edits)}`,
-    );
+    if (reasons.length > 0) {
+      recordFact({ kind: "recreated", member: name, reasons });
+      void pulumi.log.info(`${name} will be recreated: ${describeEdits(reasons)}`);
+    } else {
+      const note = `${name} gets its process limit back, and keeps running.`;
+      recordFact({ kind: "note", note });
+      void pulumi.log.info(note);
+    }
   }
   if (pulumi.runtime.isDryRun()) warnOfUnlistedMembers(observed, [names.host, ...wanted.keys()]);
   return observed;

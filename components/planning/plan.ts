@@ -82,7 +82,7 @@ export async function planStack<Plan, Chosen extends Topology>(
   if (pulumi.runtime.isDryRun()) {
     for (const note of outsideSourceNotes(settings)) {
       void pulumi.log.info(note);
-      recordFact({ kind: "outsideSource", note });
+      recordFact({ kind: "note", note });
     }
   }
 

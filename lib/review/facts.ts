@@ -22,8 +22,8 @@ interface Facts {
   readonly rollout: { readonly graph: Graph };
   /** An event of the setting `events` that the `up` sends. */
   readonly event: { readonly name: string; readonly reason: string; readonly isHandled: boolean };
-  /** A setting that reads a file or folder outside the project. */
-  readonly outsideSource: { readonly note: string };
+  /** A sentence that the review shows as it is. */
+  readonly note: { readonly note: string };
   /** Of a deployed stack: the settings that have changed. Default: the state has no record of them. */
   readonly settings: { readonly changes?: readonly SettingChange[] | undefined };
   /** In an offline preview: a Docker engine has another address than the state records. */

@@ -130,7 +130,7 @@ function reviewOf(
       ...summary.notes,
       ...factsOf(preview, "event").map(eventNote),
       ...appReviewNotes(siteSteps),
-      ...new Set(factsOf(preview, "outsideSource").map(({ note }) => note)),
+      ...new Set(factsOf(preview, "note").map(({ note }) => note)),
       ...factsOf(preview, "settings").flatMap(({ changes }) => (changes ? [] : unknownSettings)),
       ...warningsOf(preview).map((warning) => `Warning: ${warning}`),
       ...advised.map((sentence) => `Advised by policy: ${sentence}`),

@@ -136,7 +136,9 @@ test("a process limit that was lifted comes back, in the same container", async 
   const before = await containersOf(stack);
   await docker(["update", "--pids-limit=-1", joiner2]);
   expect(await drift()).toContain(`container ${joiner2}: processes: any number (engine)`);
-  expect(await repair()).toContain(`${joiner2} gets its process limit back`);
+  const note = `${joiner2} gets its process limit back, and keeps running.`;
+  expect(await project.succeed("preview", "--stack", stack, "--summary")).toContain(note);
+  expect(await repair()).toContain(note);
   expect(await fieldOf(joiner2, "HostConfig.PidsLimit")).toBe("128");
   expect(await containersOf(stack)).toEqual(before);
 });

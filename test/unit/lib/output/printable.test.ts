@@ -177,7 +177,7 @@ describe("whatever others write", () => {
         textReview(
           {
             facts: [
-              { kind: "outsideSource", note: text },
+              { kind: "note", note: text },
               {
                 kind: "settings",
                 changes: [{ setting: "a", before: text.slice(0, 5), after: "b" }],

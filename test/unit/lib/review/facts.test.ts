@@ -16,7 +16,7 @@ test("facts arrive as they were recorded, even if their text looks like another 
   const file = join(temporaryFolder(), "facts");
   vi.stubEnv(factsVariable, file);
   const recorded: Fact[] = [
-    { kind: "outsideSource", note: 'a\n{"kind":"unreleased","instance":"db-1"}' },
+    { kind: "note", note: 'a\n{"kind":"unreleased","instance":"db-1"}' },
     { kind: "unreleased", instance: "web-1" },
   ];
   recorded.forEach(recordFact);

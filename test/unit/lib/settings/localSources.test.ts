@@ -220,7 +220,7 @@ test("a review names a folder outside the project once", () => {
     expect.stringContaining(`files reads ${parent}/shop,`),
     expect.stringContaining(`build reads ../shop (${parent}/shop),`),
   ]);
-  const facts = [...notes, ...notes].map((note) => ({ kind: "outsideSource", note }) as const);
+  const facts = [...notes, ...notes].map((note) => ({ kind: "note", note }) as const);
   const diagnostics = [{ message: "another note" }];
   for (const review of [markdownReview, textReview]) {
     const text = review({ diagnostics, facts }, { stack: "dev", maxUnavailable: undefined });
