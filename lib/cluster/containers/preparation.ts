@@ -6,6 +6,7 @@ import { isSameFolder } from "../../docker/mounts.ts";
 import { createVolume, stopContainer } from "../../docker/requests.ts";
 import { isAppRole, type Labels, roleLabel, specLabel } from "../../naming/labels.ts";
 import { prepareVolumeFiles, type VolumeFiles } from "../files/volumeFiles.ts";
+import { markCrashLoops } from "../observe/crashLoops.ts";
 import type { LabelledVolume } from "../../naming/volumes.ts";
 import { removeContainers } from "./lifecycle.ts";
 import { copyAnonymousVolumes, anonymousVolumesOf } from "../../migrations/anonymousVolumes.ts";
@@ -54,7 +55,8 @@ export async function prepareMember(
   const holdsClaimedPort = ({ name, published }: FoundContainer) =>
     name !== claims?.member &&
     published.some((binding) => claims?.ports.includes(binding.split(":").at(-1)!));
-  const displaced = (await listOwnContainers(engine, labels)).filter(
+  // Docker lists no ports for a container that is about to be restarted.
+  const displaced = (await markCrashLoops(await listOwnContainers(engine, labels))).filter(
     (container) => displaces.includes(container.name) || holdsClaimedPort(container),
   );
   await Promise.all(displaced.map(({ id }) => stopContainer(engine, id)));

@@ -11,8 +11,12 @@ const maxConcurrentRequests = 16;
 
 /** The inventory, in which such containers are restarting also during their short runs, and have their ports also between them. */
 export async function withCrashLoopsDown(inventory: Inventory): Promise<Inventory> {
-  const containers = await mapParallel(inventory.containers, maxConcurrentRequests, downIfLooping);
-  return { ...inventory, containers };
+  return { ...inventory, containers: await markCrashLoops(inventory.containers) };
+}
+
+/** The same for a list of containers. */
+export function markCrashLoops(containers: readonly FoundContainer[]): Promise<FoundContainer[]> {
+  return mapParallel(containers, maxConcurrentRequests, downIfLooping);
 }
 
 async function downIfLooping(container: FoundContainer): Promise<FoundContainer> {

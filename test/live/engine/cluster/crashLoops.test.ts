@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from "vitest";
+import { prepareMember } from "../../../../lib/cluster/containers/preparation.ts";
 import { withCrashLoopsDown } from "../../../../lib/cluster/observe/crashLoops.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { inspect, readInventories } from "../../../../lib/docker/inventory.ts";
@@ -37,4 +38,10 @@ test("a container that keeps exiting counts as restarting, and keeps its port, d
       { id, isRunning: false, state: "restarting", published: [`${endpoint}/tcp`] },
     ]);
   }
+
+  // Between two runs, a workload that wants the port takes it for good.
+  const claims = { member: "next", ports: ["18473/tcp"] };
+  const input = { labels, volumes: [], volumeLabels: {}, displaces: [], claims, generation: "1" };
+  await prepareMember(engine, input, (_, work) => work());
+  expect((await inspect(engine, id)).State.Status).toBe("exited");
 });

@@ -44,7 +44,7 @@ export function listedContainer(engine: FakeEngine, container: FakeContainer) {
     Status: State === "running" ? `Up ${container.uptime ?? "7 years"}` : State,
     Labels,
     Created,
-    Ports: (container.udpPorts ?? []).map((port) => ({
+    Ports: ((State === "running" && container.udpPorts) || []).map((port) => ({
       IP: "0.0.0.0",
       PublicPort: port,
       Type: "udp",
@@ -84,7 +84,15 @@ export function inspectedContainer({ networks, images }: FakeEngine, container: 
       Entrypoint: null,
       User: "",
     },
-    HostConfig: { RestartPolicy: { Name: container.restartPolicy } },
+    HostConfig: {
+      RestartPolicy: { Name: container.restartPolicy },
+      PortBindings: Object.fromEntries(
+        (container.udpPorts ?? []).map((port) => [
+          `${port}/udp`,
+          [{ HostIp: "", HostPort: `${port}` }],
+        ]),
+      ),
+    },
     Mounts: [
       ...Object.entries(container.volumes).map(([Destination, Name]) => ({
         Type: "volume",

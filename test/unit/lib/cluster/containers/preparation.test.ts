@@ -31,3 +31,16 @@ test("whatever of the stack could write to a workload's volume is stopped and re
   expect(exclusive[0]).toBe("POST /containers/released/stop");
   expect(engine.volumes).toContainEqual(expect.objectContaining({ name: "db-1-logs", labels }));
 });
+
+test.for(["running", "restarting"] as const)(
+  "a %s container that has a workload's port is stopped",
+  async (state) => {
+    const engine = new FakeEngine();
+    engine.addContainer("holder", { labels, state, udpPorts: [53] });
+    engine.addContainer("other", { labels, state, udpPorts: [54] });
+    const claims = { member: "dns-1", ports: ["53/udp"] };
+    const input = { labels, volumes: [], volumeLabels: {}, displaces: [], claims, generation: "1" };
+    await prepareMember(engine, input, (_, work) => work());
+    expect(engine.containers.map((container) => container.state)).toEqual(["exited", state]);
+  },
+);
