@@ -140,7 +140,7 @@ export function testPulumiContract(
     const { deployment } = JSON.parse(await pulumi("stack", "export")) as {
       readonly deployment: { readonly resources: readonly ExportedResource[] };
     };
-    for (const wanted of [dependentUrn, urn(part, "late")]) {
+    for (const wanted of [dependentUrn, urn(part, "awaiting")]) {
       const dependent = deployment.resources.find((resource) => resource.urn === wanted);
       expect(dependent?.dependencies, wanted).toEqual([sourceUrn]);
     }

@@ -40,7 +40,7 @@ const provider = new docker.Provider("provider", {
 const source = new pulumi.Stash("source", { input: 1 }, { deleteBeforeReplace: true });
 const id = source.id.apply(() => "id");
 new Part("dependent", { dependsOn: [internals.sourcesOf(id)] });
-new Part("late", { dependsOn: [internals.promised(Promise.resolve([source]))] });
+new Part("awaiting", { dependsOn: [internals.promised(Promise.resolve([source]))] });
 
 const plain = new Part("plain");
 const renamed = new Part("renamed", {
