@@ -101,8 +101,12 @@ test("when all containers restart, each waits for the previous link, and says so
     async () => expect(await ready()).toContain("waits for db at port 8000"),
     60_000,
   );
+  // One member that answers ends the wait for its group, and the page tries only one address.
+  await docker(["stop", "--time=0", named("mid-2")], 120_000);
   await docker(["start", db]);
   await vi.waitFor(async () => expect(await page()).toBe("web3 mid3 db3"), 90_000);
+  await docker(["start", named("mid-2")]);
+  await vi.waitFor(async () => expect(await pageOf(named("mid-2"))).toBe("mid3 db3"), 60_000);
 });
 
 test("a destroy stops each link before the previous one", async () => {
