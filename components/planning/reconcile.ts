@@ -3,7 +3,7 @@
  * makes them, while it holds the backend's lock. A preview lists them, and a refresh does nothing.
  */
 import * as pulumi from "@pulumi/pulumi";
-import { withCrashLoopsDown } from "../../lib/cluster/observe/crashLoops.ts";
+import { withCrashLoopsDown } from "../../lib/cluster/containers/crashLoops.ts";
 import { describeObjects, removeObjects } from "../../lib/cluster/observe/leftovers.ts";
 import { retryUnstarted, findUnstarted } from "../../lib/cluster/containers/lifecycle.ts";
 import { readUsedAddresses, reserve } from "../../lib/cluster/observe/taken.ts";

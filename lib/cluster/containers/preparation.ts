@@ -6,7 +6,7 @@ import { isSameFolder } from "../../docker/mounts.ts";
 import { createVolume, stopContainer } from "../../docker/requests.ts";
 import { isAppRole, type Labels, roleLabel, specLabel } from "../../naming/labels.ts";
 import { prepareVolumeFiles, type VolumeFiles } from "../files/volumeFiles.ts";
-import { markCrashLoops } from "../observe/crashLoops.ts";
+import { markCrashLoops } from "./crashLoops.ts";
 import type { LabelledVolume } from "../../naming/volumes.ts";
 import { removeContainers } from "./lifecycle.ts";
 import { copyAnonymousVolumes, anonymousVolumesOf } from "../../migrations/anonymousVolumes.ts";

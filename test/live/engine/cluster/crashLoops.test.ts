@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { prepareMember } from "../../../../lib/cluster/containers/preparation.ts";
-import { withCrashLoopsDown } from "../../../../lib/cluster/observe/crashLoops.ts";
+import { withCrashLoopsDown } from "../../../../lib/cluster/containers/crashLoops.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { inspect, readInventories } from "../../../../lib/docker/inventory.ts";
 import { labelsOf, roleLabel } from "../../../../lib/naming/labels.ts";
