@@ -34,6 +34,9 @@ const timeouts = (minutes: number) => ({
   hookTimeout: minutes * 60_000,
 });
 
+/** With vitest's default of one second, a poll would fail only because other files keep the machine busy. */
+const expect = { poll: { timeout: 15_000 } };
+
 const environment = "test/support/environment.ts";
 const globalSetup = "test/live/support/run/globalSetup.ts";
 
@@ -76,6 +79,6 @@ export default defineConfig({
     // Live tests wait for containers much of the time, so there is one worker more than cores. More than six would
     // exhaust the engine's address pools and the kernel's neighbour table.
     maxWorkers: Math.min(availableParallelism() + 1, 6),
-    projects: projects.map((test) => ({ test: { setupFiles: environment, ...test } })),
+    projects: projects.map((test) => ({ test: { setupFiles: environment, expect, ...test } })),
   },
 });

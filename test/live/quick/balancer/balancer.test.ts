@@ -102,9 +102,10 @@ test("an instance gets requests as soon as its health check passes, and not befo
   await expect(waiting).rejects.toThrow(
     `${bed.address(103)} of web is down: answered 404 Not Found`,
   );
-  const load = new Load(url);
+  // Few connections, so that the load itself does not delay the health check.
+  const load = new Load(url, 3);
   try {
-    await expect.poll(() => load.requests).toBeGreaterThan(100);
+    await load.reach(100);
     expect([...load.answers.keys()].sort()).toEqual(["site-1", "site-2"]);
     await docker(["exec", container, "touch", "/tmp/www/up"]);
     const ready = Date.now();

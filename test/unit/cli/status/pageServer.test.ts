@@ -1,6 +1,6 @@
 import { get, type IncomingMessage, request } from "node:http";
 import { text } from "node:stream/consumers";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, test } from "vitest";
 import { PageServer, pageState } from "../../../../cli/status/pageServer.ts";
 
 let page: PageServer;
@@ -64,29 +64,29 @@ test("a subscriber gets the latest state, then each update", async () => {
     response.on("data", (chunk: Buffer) => (seen += chunk.toString()));
   });
   watcher.on("error", () => undefined);
-  await vi.waitFor(() => expect(seen).toContain('"title":"one is not up"'));
+  await expect.poll(() => seen).toContain('"title":"one is not up"');
   expect(page.isWatched).toBe(true);
   page.publish(stateOf("two"));
-  await vi.waitFor(() => expect(seen).toContain('"title":"two is not up"'));
+  await expect.poll(() => seen).toContain('"title":"two is not up"');
   watcher.destroy();
-  await vi.waitFor(() => expect(page.isWatched).toBe(false));
+  await expect.poll(() => page.isWatched).toBe(false);
 });
 
 test("a subscriber does not get the state that the previous one has left behind", async () => {
   const publish = (title: string) =>
     page.publish({ ...pageState("dev", "serf-", new Error(title), false), events: [] });
   const first = get(new URL("/state", page.url)).on("error", () => undefined);
-  await vi.waitFor(() => expect(page.isWatched).toBe(true));
+  await expect.poll(() => page.isWatched).toBe(true);
   publish("old");
   first.destroy();
-  await vi.waitFor(() => expect(page.isWatched).toBe(false));
+  await expect.poll(() => page.isWatched).toBe(false);
 
   page.onViewer = () => publish("new");
   let seen = "";
   get(new URL("/state", page.url), (response) => {
     response.on("data", (chunk: Buffer) => (seen += chunk.toString())).on("error", () => undefined);
   });
-  await vi.waitFor(() => expect(seen).toContain('"title":"new"'));
+  await expect.poll(() => seen).toContain('"title":"new"');
   expect(seen).not.toContain('"title":"old"');
 });
 

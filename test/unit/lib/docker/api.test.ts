@@ -183,7 +183,7 @@ describe("containerStream", () => {
       ["handshake", { Version: 1 }],
       ["auth", { AuthKey: "secret" }],
     ]);
-    await vi.waitFor(() => expect(agent.connections).toBe(0));
+    await expect.poll(() => agent.connections).toBe(0);
     agent.stop();
   });
 
@@ -237,7 +237,10 @@ test("the image list is read again if a concurrent removal breaks it, but not in
   await expect(list()).rejects.toThrow(message);
   const before = fake.asked.length;
   const images = list();
-  await vi.waitFor(() => expect(fake.asked.length).toBeGreaterThan(before), { interval: 5 });
+  await vi.waitFor(() => expect(fake.asked.length).toBeGreaterThan(before), {
+    interval: 5,
+    timeout: 15_000,
+  });
   fake.answers = { "GET /v1.41/images/json": { body: "[]" } };
   expect(await images).toEqual([]);
 });

@@ -60,7 +60,7 @@ test("closes the connection when the token is refused", async () => {
   await expect(open({ token: "no" })).rejects.toThrow(
     "The agent of a refused: Invalid authentication token.",
   );
-  await vi.waitFor(() => expect(agent.connections).toBe(0));
+  await expect.poll(() => agent.connections).toBe(0);
 });
 
 test("matches answers with requests, in any order", async () => {
@@ -193,7 +193,7 @@ test("streams events until it is closed", async () => {
   }
   expect(names).toEqual(["one"]);
   expect(agent.requests.at(-1)!.body).toEqual({ Type: "*" });
-  await vi.waitFor(() => expect(agent.connections).toBe(0));
+  await expect.poll(() => agent.connections).toBe(0);
 });
 
 test("a stream yields everything received before the connection was lost, and then fails", async () => {
@@ -237,7 +237,7 @@ test("an abort closes the connection", async () => {
   await expect(rpc.event("x", payload, true)).rejects.toThrow(
     "The connection to the agent of a was closed.",
   );
-  await vi.waitFor(() => expect(agent.connections).toBe(0));
+  await expect.poll(() => agent.connections).toBe(0);
   await expect(open({ signal: controller.signal })).rejects.toThrow("was closed");
 });
 

@@ -1,4 +1,4 @@
-import { beforeEach, expect, test, vi } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { balancerConfigFile } from "../../../../../lib/apps/balancer/config.ts";
 import { deliverConfig } from "../../../../../lib/apps/balancer/deliver.ts";
 import { certificateFile } from "../../../../../lib/apps/balancer/frontends.ts";
@@ -63,7 +63,7 @@ test.each([
   const undo = await deliver();
   const decision = Promise.withResolvers<boolean>();
   const undone = undo(decision.promise);
-  await vi.waitFor(() => expect(writerCount()).toBe(1));
+  await expect.poll(() => writerCount()).toBe(1);
   expect(config()).toBe("new");
   decision.resolve(isNeeded);
   await undone;

@@ -33,13 +33,13 @@ test("a view is queried with the agent's token, over one connection", async () =
 test("a restarted agent is queried over a new connection", async () => {
   await membersSeenBy(view);
   agent.disconnect();
-  await vi.waitFor(async () => expect(await membersSeenBy(view)).toHaveLength(2));
+  await vi.waitFor(async () => expect(await membersSeenBy(view)).toHaveLength(2), 15_000);
   expect(agent.commands.filter((command) => command === "handshake")).toHaveLength(2);
 });
 
 test("two concurrent queries leave one connection", async () => {
   await Promise.all([membersSeenBy(view), membersSeenBy(view)]);
-  await vi.waitFor(() => expect(agent.connections).toBe(1));
+  await expect.poll(() => agent.connections).toBe(1);
   expect(await membersSeenBy(view)).toHaveLength(2);
 });
 
