@@ -2,6 +2,8 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -84,6 +86,14 @@ func TestADaemonThatAHandlerStartsBesideAWorkloadKeepsRunning(t *testing.T) {
 	m.sendEvent("restart")
 	m.sendEvent("next")
 	m.awaitLog("\ndaemon with 3 CPUs\n")
+}
+
+func TestOnlyTheAgentsTimersMayBeLate(t *testing.T) {
+	inSandbox(t)
+	m := newMember(t, "seed", nil).withHandler("slack", "query:slack", 30, "#!/bin/sh\ncat /proc/self/timerslack_ns").start()
+	ofAgent, _ := os.ReadFile(fmt.Sprintf("/proc/%d/timerslack_ns", m.agentID()))
+	expect.Equal(t, "the agent's slack", string(ofAgent), "2000000\n")
+	expect.Equal(t, "the handler's slack", m.query("slack"), "50000\n")
 }
 
 func TestTheBuiltInHandlersRunWithoutAShell(t *testing.T) {

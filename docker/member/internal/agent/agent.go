@@ -73,6 +73,9 @@ func (a *Agent) StartBesideWorkload(output *os.File, port int, hasReadyTag bool)
 	return serfrpc.OpenGate(a.Exited, a.Joined)
 }
 
+// After each packet, a thread of Go's runtime would otherwise wake every 20 µs, which takes a quarter of Serf's CPU time.
+const timerSlack = 2 * time.Millisecond
+
 // Start runs Serf with additional environment variables.
 func (a *Agent) Start(output *os.File, variables ...string) (err error) {
 	prepareDataFolder()
@@ -113,7 +116,7 @@ func (a *Agent) Start(output *os.File, variables ...string) (err error) {
 	command := exec.Command(container.SerfPath, append(common, a.arguments...)...)
 	command.Stdout, command.Stderr = output, output
 	command.Env = append(os.Environ(), variables...)
-	a.Process, err = proc.Start(command)
+	a.Process, err = proc.StartWithSlack(command, timerSlack)
 	return err
 }
 

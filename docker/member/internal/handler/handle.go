@@ -120,7 +120,8 @@ func startHandler(path string, input *os.File) (run handlerRun, err error) {
 		command.Stdin, command.Stdout, command.Stderr = input, run.stdout.Writer, run.stderr.Writer
 		command.Env = handlerEnvironment()
 		command.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-		return proc.Start(command)
+		// Not the agent's, which a daemon of the handler would keep.
+		return proc.StartWithSlack(command, proc.DefaultSlack)
 	}
 	run.Process, err = start(path)
 	// Serf itself runs a script without a #! line in the shell.
