@@ -55,7 +55,7 @@ export function parsePulumiArguments(args: readonly string[]): PulumiCommand {
 /** False only if the command certainly leaves out the resource with this name. */
 export function mayBeTargeted({ targets }: PulumiCommand, name: string): boolean {
   const lastParts = targets?.map((pattern) => pattern.split("::").at(-1)!);
-  return lastParts?.some((part) => part === name || part.includes("*")) ?? true;
+  return lastParts?.some((part) => part.includes("**") || matchesUrn(part, name)) ?? true;
 }
 
 /**

@@ -68,6 +68,9 @@ test.for([
   [`up --target ${urn}`, true],
   ["up --target **:Container::*", true],
   ["up --target **::joiner-1", false],
+  ["up --target **::joiner-*", false],
+  ["up --target **::se*", true],
+  ["up --target **Seed**", true],
   ["up --target **::joiner-1 --replace **::seed", true],
   ["up --target **::joiner-1 --target-dependents", true],
 ] as const)("%s may change the seed: %s", ([line, expected]) => {
