@@ -191,7 +191,7 @@ test("on several engines, the hosts do not wait for the workloads that wait for 
     rpcPort: "auto",
   });
   const { declared } = await deploy({ config });
-  const steps = ["roster", "agents-convergence", "mid-1", "convergence"];
+  const steps = ["agents-convergence", "mid-1", "convergence"];
   expect(orderOf(declared, steps)).toEqual(steps);
 });
 

@@ -1,11 +1,8 @@
 /** Finds foreign containers that use a stack's network or volumes. */
 import type { Engine } from "../../docker/engine.ts";
-import type { NamedEngine } from "../../docker/host.ts";
-import { enginesFrom, removedEngines } from "../../docker/storedEngines.ts";
 import { hasLabels, type Labels, roleLabel } from "../../naming/labels.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { findContainers } from "../../docker/inventory.ts";
-import { agentContainersOn } from "./lifecycle.ts";
 
 /** The foreign containers on a network. Stopped containers are not attached, so they are not listed. */
 export async function foreignContainersOnNetwork(
@@ -72,27 +69,4 @@ export async function blockingContainerErrors(
   ...removal: Parameters<typeof findBlockingContainers>
 ): Promise<string[]> {
   return (await findBlockingContainers(...removal)).map(({ advice }) => advice);
-}
-
-export interface RemovedEnginesInput {
-  readonly engines: readonly NamedEngine[];
-  readonly labels: Labels;
-}
-
-export interface RemovedEnginesResult {
-  readonly engines: readonly NamedEngine[];
-  /** The members on engines that were removed from the setting `engines`. */
-  readonly leaving: readonly string[];
-}
-
-/** @param previous the previous result; a state of an early format has only the engines. */
-export async function findLeavingMembers(
-  engine: Engine,
-  { engines, labels }: RemovedEnginesInput,
-  previous: RemovedEnginesResult | readonly NamedEngine[],
-): Promise<RemovedEnginesResult> {
-  const recorded = "engines" in previous ? previous.engines : previous;
-  const removed = removedEngines(recorded, enginesFrom(engines, engine));
-  const agents = await agentContainersOn(removed, labels);
-  return { engines, leaving: agents.map(({ name }) => name) };
 }

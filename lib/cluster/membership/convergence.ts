@@ -1,8 +1,7 @@
 /** The convergence check for members in containers: an `up` finishes when they have formed a cluster. */
 import type { Engine, Engines } from "../../docker/engine.ts";
-import { runningAgentContainers } from "../../docker/found.ts";
+import { type FoundContainer, runningAgentContainers } from "../../docker/found.ts";
 import type { NamedEngine } from "../../docker/host.ts";
-import { enginesFrom, type Stored } from "../../docker/storedEngines.ts";
 import { assignment, byUsage } from "../../output/advice.ts";
 import { atMostEvery, poll } from "../../system/poll.ts";
 import { formatTable } from "../../output/table.ts";
@@ -16,6 +15,7 @@ import {
   adviceOnUnexpected,
   adviceOnWrongTags,
   announceReturn,
+  byName,
   expelContainers,
   forgetFailedMembers,
   hasFormed,
@@ -24,15 +24,16 @@ import {
   viewStateOf,
 } from "./compare.ts";
 import { reloadHostAgent } from "./hostReload.ts";
-import { asListed, guestPatternsOf } from "./own.ts";
+import { asListed, guestPatternsOf, memberNameOf } from "./own.ts";
 import { ownAddressAdvice } from "./peers.ts";
 import {
-  withAgent,
+  connectEarly,
   containerView,
+  joinFew,
+  membersSeenBy,
   repairInterval,
   synchronize,
   type View,
-  viewFrom,
 } from "./views.ts";
 
 export interface ConvergenceInput {
@@ -41,8 +42,8 @@ export interface ConvergenceInput {
   readonly views: readonly View[];
   /** The folder of a previous host agent process that is no longer declared. Default: there was none. */
   readonly formerHostDir?: string;
-  /** The members on engines that are not listed any more. Default: none. */
-  readonly leaving?: readonly string[] | undefined;
+  /** The engines that are not listed any more, whose members Pulumi deletes last. Default: none. */
+  readonly removed?: readonly Engine[];
   /** The cluster's network; other containers that have become members are disconnected from it. */
   readonly network: string;
   readonly engines: Engines;
@@ -54,22 +55,14 @@ export interface ConvergenceInput {
   readonly timeout: number;
   /** Default: there are no workloads. */
   readonly readyTimeouts?: ReadyTimeouts;
-  /** Not used: a change makes Pulumi wait again. */
-  readonly revisions: readonly string[];
 }
 
-/** The state has `engines` only for a stack with that setting. */
-export type StoredConvergenceInput = Stored<Omit<ConvergenceInput, "engines">> & {
+/** What the state keeps of a check. */
+export interface ConvergenceRecord extends Omit<ConvergenceInput, "views" | "engines" | "removed"> {
+  /** Those of the setting `engines`. */
   readonly engines?: readonly NamedEngine[];
-};
-
-/** @param only as for {@link enginesFrom}. */
-export function convergenceInputFrom(
-  stored: StoredConvergenceInput,
-  only: Engine,
-): ConvergenceInput {
-  const views = stored.views.map((view) => viewFrom(view, only));
-  return { ...stored, views, engines: enginesFrom(stored.engines, only) };
+  /** The result; undefined if the check has not run. */
+  readonly members?: readonly Member[];
 }
 
 /** Milliseconds between two checks. */
@@ -92,15 +85,14 @@ const fewMembers = 10;
  * @throws Error at the deadline, with what each view is missing and the tails of logs.
  */
 export async function waitForCluster(input: ConvergenceInput): Promise<readonly Member[]> {
-  const { engines, expected, formerHostDir, leaving = [] } = input;
+  const { engines, expected, formerHostDir, removed = [] } = input;
   let { views } = input;
-  // The first connection to an agent is the slowest, so it is opened in the background.
-  for (const view of views) void withAgent(view, () => Promise.resolve()).catch(() => undefined);
+  for (const view of views) connectEarly(view);
   const previousHost = formerHostDir === undefined ? [] : [agentIn(engines[0], formerHostDir)];
-  const agents = await agentContainersOn(engines, input.labels);
+  const agents = await agentContainersOn([...engines, ...removed], input.labels);
   const isExpected = (name: string) => expected.some((member) => member.name === name);
   const presentNames = [...agents, ...previousHost].map(({ name }) => name);
-  const undeclared = [...presentNames, ...leaving].filter((name) => !isExpected(name));
+  const undeclared = presentNames.filter((name) => !isExpected(name));
   // First, because the joins below would bring a member into the cluster before its workload has started.
   const workloads = agents.filter((agent) => hasWorkload(agent) && isExpected(agent.name));
   await awaitWorkloads(workloads, input.readyTimeouts ?? {});
@@ -111,9 +103,13 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
   );
   let viewTimeout = shortestTimeout;
   const [seed] = views as [View];
-  const synchronizeSeed = async (sufficient: "all" | "some") => {
-    const running = await runningMembers(input);
+  const synchronizeSeed = async (
+    sufficient: "all" | "some",
+    listed?: readonly FoundContainer[],
+  ) => {
+    const running = await runningMembers(input, listed);
     const others = running.filter(({ name }) => name !== seed.name);
+    await meetNewMembers(seed, others);
     const answers = await synchronize(seed, others, deadline - Date.now());
     if (running.length < expected.length) return false;
     const isDone = answers === "all" || answers === sufficient;
@@ -121,7 +117,7 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
     if (isDone && expected.length <= fewMembers) views = await allViews(input);
     return isDone;
   };
-  let isSynchronized = await synchronizeSeed("all");
+  let isSynchronized = await synchronizeSeed("all", workloads.length === 0 ? agents : undefined);
   const isDone = (states: readonly ViewState[]) => hasFormed(states) && isSynchronized;
   const states = await poll(
     () => Promise.all(views.map((view) => viewStateOf(view, expected, viewTimeout, guests))),
@@ -153,12 +149,33 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
   return state.members.filter(({ status }) => status === "alive").map(asListed);
 }
 
+/** Waits briefly for members that the seed has never heard of. After them, all others would have to be synchronized again. */
+async function meetNewMembers(seed: View, members: readonly ExpectedMember[]): Promise<void> {
+  const findNew = async () => {
+    const known = byName(await membersSeenBy(seed, shortestTimeout));
+    return members.filter((member) => !known.has(memberNameOf(member)));
+  };
+  await poll(findNew, {
+    until: (unknown) => unknown.length === 0,
+    between: (unknown) => joinFew(seed, unknown),
+    timeout: repairInterval,
+    interval: 50,
+  }).catch(() => undefined);
+}
+
 /**
  * The expected members that are running. An agent that is asked to join a stopped member keeps trying for seconds, and
  * joins no other member meanwhile, even in the next `up`.
+ *
+ * @param listed the containers, if they have just been listed.
  */
-async function runningMembers(input: ConvergenceInput): Promise<ExpectedMember[]> {
-  const running = runningAgentContainers(await agentContainersOn(input.engines, input.labels));
+async function runningMembers(
+  input: ConvergenceInput,
+  listed?: readonly FoundContainer[],
+): Promise<ExpectedMember[]> {
+  const running = runningAgentContainers(
+    listed ?? (await agentContainersOn(input.engines, input.labels)),
+  );
   // A host agent process has no container.
   const processes = input.views.filter(({ kind }) => kind === "host");
   const names = new Set([...running, ...processes].map(({ name }) => name));

@@ -1,6 +1,7 @@
 import { beforeAll, expect, test } from "vitest";
-import type { StoredConvergenceInput } from "../../../lib/cluster/membership/convergence.ts";
-import { run } from "../../../lib/system/run.ts";
+import { waitForCluster } from "../../../lib/cluster/membership/convergence.ts";
+import { closeViews, containerView } from "../../../lib/cluster/membership/views.ts";
+import { clientEngine } from "../../../lib/docker/engine.ts";
 import { docker } from "../../support/docker.ts";
 import { expectFormed, memberNames } from "../support/formed.ts";
 import { hostAgentOf } from "../support/hostAgent.ts";
@@ -75,23 +76,33 @@ test("in the state the joiners and the host agent depend on the seed's container
   expect(dependents).toEqual(expect.arrayContaining([...joiners, "Command::joiners", ofHost]));
 });
 
+test("in the state the convergence check depends on every member", async () => {
+  const exported = await project.succeed("pulumi", "stack", "export", "--stack", stack);
+  const { resources } = (JSON.parse(exported) as { deployment: { resources: ExportedResource[] } })
+    .deployment;
+  const { dependencies = [] } = resources.find(({ urn }) => urn.endsWith(":Command::convergence"))!;
+  const names = dependencies.map((urn) => urn.split("::").at(-1));
+  expect(names).toEqual(
+    expect.arrayContaining(["seed", "joiner-1", "joiner-2", "joiner-3", "host"]),
+  );
+});
+
 test("the convergence check reports on timeout which members are missing from which view", async () => {
   const alive = (await membersIn(seed)).map(({ name, address, tags }) => ({ name, address, tags }));
   const ghost = { name: "serf-e2e-ghost", address: "172.31.250.99", tags: {} };
-  const input: StoredConvergenceInput = {
+  const engine = clientEngine();
+  const formed = waitForCluster({
     expected: [...alive, ghost],
-    views: [{ kind: "container", name: seed, engine: undefined }],
+    views: [containerView({ name: seed, engine })],
+    engines: [engine],
     profile: "lan",
     timeout: 1,
-    revisions: [],
     network: `serf-${stack}`,
     labels: { "serf.project": "serf", "serf.stack": stack },
-  };
-  const options = { input: JSON.stringify(input), timeout: 20_000 };
-  const gate = run(process.execPath, ["programs/converge.ts", "form"], options);
+  });
   const missing =
     /cluster of 6 has not formed within 1 s .*\n.*PROBLEM\nserf-e2e-seed +serf-e2e-ghost +172\.31\.250\.99 +missing\s*$/;
-  await expect(gate).rejects.toHaveProperty("stdout", expect.stringMatching(missing));
+  await expect(formed.finally(closeViews)).rejects.toThrow(missing);
 });
 
 test("a second start changes nothing", async () => {

@@ -107,7 +107,7 @@ export class ClusterBed {
     const { profile, convergenceTimeout: timeout } = settings;
     const place = { network: names.network, engines: [engine], labels } as const;
     // An open view is a process in its container.
-    const input = { ...place, expected, views, profile, timeout, revisions: [] };
+    const input = { ...place, expected, views, profile, timeout };
     await waitForCluster({ ...input, readyTimeouts: readyTimeouts(settings) }).finally(closeViews);
   }
 

@@ -166,7 +166,6 @@ function clusterWith(checks: number) {
     profile: "lan",
     timeout: 20,
     readyTimeouts: { web: 20 },
-    revisions: [],
   });
   return { agent, formed };
 }

@@ -1,5 +1,8 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { waitForCluster } from "../../../../../../lib/cluster/membership/convergence.ts";
+import {
+  type ConvergenceInput,
+  waitForCluster,
+} from "../../../../../../lib/cluster/membership/convergence.ts";
 import { closeViews, containerView } from "../../../../../../lib/cluster/membership/views.ts";
 import type { Member } from "../../../../../../lib/serf/members.ts";
 import { labels } from "../../../../support/cluster.ts";
@@ -38,20 +41,36 @@ afterEach(async () => {
   vi.restoreAllMocks();
 });
 
-const wait = () =>
+const wait = (members = [seed, joiner], more: Partial<ConvergenceInput> = {}) =>
   waitForCluster({
-    expected: [seed, joiner].map(memberIn),
+    expected: members.map(memberIn),
     views: [containerView({ name: "seed", engine: a })],
     engines: [a, b],
     network,
     labels,
     profile: "lan",
     timeout: 20,
-    revisions: [],
+    ...more,
   });
 
 test("a cluster has formed when all members see each other", async () => {
   expect(await wait()).toMatchObject([{ name: "joiner" }, { name: "seed" }]);
+});
+
+test("the seed joins the others only once if it has not yet heard of a member", async () => {
+  const late = addMember(a, "host", "10.9.0.4");
+  const joined = () => agent.requests.flatMap(({ body }) => (body["Existing"] ?? []) as string[]);
+  const isKnown = () => joined().includes("10.9.0.4:7946");
+  const agent = runAgent(seed, () => [seed, joiner, ...(isKnown() ? [late] : [])].map(memberIn));
+  expect(await wait([seed, joiner, late])).toHaveLength(3);
+  expect(joined().filter((address) => address.startsWith("10.9.0.3"))).toHaveLength(1);
+});
+
+test("a member on an engine that is being removed is allowed for, but no other", async () => {
+  expect(await wait([seed], { engines: [a], removed: [b] })).toMatchObject([{ name: "seed" }]);
+  await expect(wait([seed], { engines: [a] })).rejects.toThrow(
+    /seed +joiner +10\.9\.0\.3 +unexpected/,
+  );
 });
 
 test("a cluster has not formed while a member on another engine does not see the seed", async () => {
