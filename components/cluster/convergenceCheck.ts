@@ -40,10 +40,12 @@ export function declareCheck(
   const [record = {}] = commandInputs(recorded.resources, new RegExp(`:Command::${id}$`));
   const { members: seenBefore, ...previous } = record as Partial<ConvergenceRecord>;
   const slot = change.slotOf(task);
-  const result = slot.ready.then(async () => {
+  const result = slot.ready.then(async (): Promise<ConvergenceRecord["members"]> => {
     const text = await knownValue(toJson(wanted));
     if (seenBefore !== undefined && text === JSON.stringify(previous)) return seenBefore;
     if (text === undefined || isReadOnlyRun() || !mayBeTargeted(pulumiCommand(), name)) return;
+    // As a status, since Pulumi shows no resource at work meanwhile.
+    void pulumi.log.info("Checking that the members see each other.", resource, undefined, true);
     const removed = removedEngines(recorded.engineHosts, engines);
     return await waitForCluster({ ...args, views, engines, removed }).catch((error: unknown) => {
       throw runError((error as Error).message);
