@@ -9,9 +9,11 @@ import {
 } from "../../lib/cluster/events/record.ts";
 import type { MemberEventsInput } from "../../lib/cluster/events/send.ts";
 import { memberEventsType } from "../../lib/naming/resourceTypes.ts";
+import { mayBeTargeted } from "../../lib/pulumi/pulumiCommand.ts";
 import { isReviewed, recordFact } from "../../lib/review/facts.ts";
 import { eventNote } from "../../lib/review/effects.ts";
 import { knownValue } from "../runtime/outputValues.ts";
+import { pulumiCommand } from "../runtime/pulumiInternals.ts";
 import { isRefreshOrDestroy } from "../runtime/runMode.ts";
 import { type ScriptInput, ScriptComponent } from "../runtime/runScript.ts";
 import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
@@ -35,7 +37,8 @@ export function declareEvents(
   const { sent, generation } = readEventsState(recorded);
   const known = { generation, events: recordedEvents(events) };
   const hash = pulumi.output(membership).apply(hashOf);
-  if (pulumi.runtime.isDryRun() && !isRefreshOrDestroy())
+  const mayBeSent = !isRefreshOrDestroy() && mayBeTargeted(pulumiCommand(), nameOf("events"));
+  if (pulumi.runtime.isDryRun() && mayBeSent)
     void knownValue(hash).then((members = "unknown") => announce(sent, { ...known, members }));
   const record = hash.apply((members) => ({ ...known, members }));
   const input: ScriptInput<MemberEventsInput> = { events, sender, members, record };
