@@ -46,7 +46,7 @@ const outputs = {
   members: {
     type: "array",
     items: reference("Member"),
-    description: "The members that the cluster reported at the end of the last `up`.",
+    description: "The members that the cluster reported at the end of the last successful `up`.",
   },
   groups: {
     type: "object",

@@ -48,7 +48,7 @@ type Outputs = Pick<SerfCluster, "members" | "groups" | "seed" | "network" | "ap
 
 /** A HashiCorp Serf cluster on a Docker engine. It exists when all members see each other. */
 export class SerfCluster extends pulumi.ComponentResource<Outputs> {
-  /** The members, as the cluster saw them at the end of the last `up`. */
+  /** The members, as the cluster saw them at the end of the last successful `up`. */
   readonly members: pulumi.Output<readonly SerfMember[]>;
   /** The same members by group; `seed`, `joiner`, `balancer` and `host` are groups as well. */
   readonly groups: pulumi.Output<Readonly<Record<string, readonly SerfMember[]>>>;

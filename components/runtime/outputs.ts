@@ -45,7 +45,7 @@ export interface StackOutputs {
   readonly joiners: pulumi.Input<readonly MemberOutput[]>;
   /** The host agent (of the first engine, if there are several). Null if the hosts do not join. */
   readonly host: pulumi.Input<MemberAddress> | null;
-  /** The members as the cluster saw them at the end of the last `up`. */
+  /** The members as the cluster saw them at the end of the last successful `up`. */
   readonly members: pulumi.Output<readonly Member[]>;
   /** The name of the cluster's network; resolves once the network exists. */
   readonly network: pulumi.Output<string>;
