@@ -1,5 +1,6 @@
 import { type ChildProcessWithoutNullStreams as Child, spawn } from "node:child_process";
-import { globSync, readFileSync, readlinkSync } from "node:fs";
+import { globSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { createInterface } from "node:readline";
 import { beforeAll, expect, test, vi } from "vitest";
 import { pause } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
@@ -44,7 +45,10 @@ const locks = () => globSync(`${backend}/.pulumi/locks/**/*.json`);
 
 /** The names of the processes that work in the project's folder, as npm, Pulumi and its plugins do. */
 function processes(): string[] {
-  return globSync("/proc/[0-9]*").flatMap((folder) => {
+  // No glob, which can come back empty if any process exits meanwhile.
+  const ids = readdirSync("/proc").filter((name) => /^\d+$/.test(name));
+  return ids.flatMap((id) => {
+    const folder = `/proc/${id}`;
     try {
       const isOwn = readlinkSync(`${folder}/cwd`).startsWith(project.dir);
       return isOwn ? readFileSync(`${folder}/comm`, "utf8") : [];
@@ -59,7 +63,7 @@ async function dockerEvent(kind: string, pattern: RegExp): Promise<void> {
   const filters = [`event=${kind}`, `label=serf.stack=${stack}`].map((text) => `--filter=${text}`);
   const format = "--format={{.Actor.Attributes.name}} {{.Actor.Attributes.signal}}";
   const events = spawn("docker", ["events", `--since=${Date.now() / 1000}`, format, ...filters]);
-  for await (const text of events.stdout) if (pattern.test(String(text))) break;
+  for await (const line of createInterface(events.stdout)) if (pattern.test(line)) break;
   events.kill();
 }
 
