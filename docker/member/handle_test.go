@@ -2,8 +2,6 @@ package main
 
 import (
 	"encoding/json"
-	"fmt"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -90,9 +88,12 @@ func TestADaemonThatAHandlerStartsBesideAWorkloadKeepsRunning(t *testing.T) {
 
 func TestOnlyTheAgentsTimersMayBeLate(t *testing.T) {
 	inSandbox(t)
-	m := newMember(t, "seed", nil).withHandler("slack", "query:slack", 30, "#!/bin/sh\ncat /proc/self/timerslack_ns").start()
-	ofAgent, _ := os.ReadFile(fmt.Sprintf("/proc/%d/timerslack_ns", m.agentID()))
-	expect.Equal(t, "the agent's slack", string(ofAgent), "2000000\n")
+	const show = "cat /proc/self/timerslack_ns"
+	m := newMember(t, "seed", nil)
+	// Reading another process's slack needs privileges. A command that Serf runs itself inherits the agent's.
+	m.config["event_handlers"] = []string{"query:direct=" + show}
+	m.withHandler("slack", "query:slack", 30, "#!/bin/sh\n"+show).start()
+	expect.Equal(t, "the agent's slack", m.query("direct"), "2000000\n")
 	expect.Equal(t, "the handler's slack", m.query("slack"), "50000\n")
 }
 
