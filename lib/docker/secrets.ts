@@ -15,12 +15,16 @@ export function secretPath(name: string): string {
 /** The variable of a container that lists, with spaces, the variables from env files whose values are masked. */
 export const maskedVariables = "SERF_SECRET_VARIABLES";
 
+/** A list that is too long for one variable continues in others, whose names end with `_2`, `_3` and so on. */
+export const isMaskList = (name: string): boolean => name.startsWith(maskedVariables);
+
 /** @param variables a container's, as `NAME=value`. */
 export function maskedValues(variables: readonly string[]): string[] {
   const values = new Map(
     variables.map((variable) => variable.split(/=(.*)/s, 2) as [string, string]),
   );
-  return (values.get(maskedVariables)?.split(" ") ?? []).flatMap((name) => values.get(name) ?? []);
+  const names = [...values].flatMap(([name, list]) => (isMaskList(name) ? list.split(" ") : []));
+  return names.flatMap((name) => values.get(name) ?? []);
 }
 
 /** Has the gossip keys and the RPC token in a member's container, where a workload or a handler may print them. */

@@ -2,7 +2,7 @@
  * In state format 8, an app's spec covers the values of its env files, and its variables lack the list of those to mask.
  * Such a container or service keeps running, with that spec and those variables, until something else replaces it.
  */
-import { maskedVariables } from "../docker/secrets.ts";
+import { isMaskList } from "../docker/secrets.ts";
 import { unknownString } from "../naming/resourceTypes.ts";
 import type { Program } from "../settings/program/program.ts";
 
@@ -26,8 +26,8 @@ export function withKeptVariables<App extends Variables>(app: App, spec: string)
 }
 
 function withoutMaskList<App extends Variables>(app: App): App {
-  if (!app.fileVariables?.includes(maskedVariables)) return app;
-  const isOther = (name: string) => name !== maskedVariables;
+  if (!app.fileVariables?.some(isMaskList)) return app;
+  const isOther = (name: string) => !isMaskList(name);
   const entries = Object.entries(app.environment).filter(([name]) => isOther(name));
   return {
     ...app,

@@ -6,11 +6,12 @@ import type { Report } from "../values/reader.ts";
 import { type Assignment, EnvFormatError, parseEnvFile } from "./envFormat.ts";
 import { expand } from "./expansion.ts";
 import {
+  execBytes,
+  execRoom,
   type GroupProgram,
   maxExecBytes,
   type Program,
   type ProgramGroup,
-  type ProgramKind,
   programsOf,
 } from "./program.ts";
 import { isNamedSecret } from "./secretNames.ts";
@@ -21,11 +22,13 @@ type TextReader = (path: string) => string | undefined;
 
 type Secrets = Readonly<Record<string, string>>;
 
-/** In MB. Linux passes no more to a program with the default stack size; see execve(2). */
+/** In MB. Linux passes no more to a program. */
 const maxFileSize = 2;
 
 /** Pulumi's preview of many more takes minutes. */
 const maxVariables = 10_000;
+
+const sizeAdvice = "pass large data with files";
 
 /** A file that is meant for a shell may have an error in every line. */
 const maxErrors = 5;
@@ -44,7 +47,7 @@ export function withEnvFiles<Group extends ProgramGroup>(
   return groups.map((group) =>
     programsOf([group]).reduce((result, found) => {
       const variables = readVariables(found, { secrets, deployed }, readText, report);
-      return { ...result, [found.kind]: withVariables(found.program, variables, report) };
+      return { ...result, [found.kind]: withVariables(found.program, variables, secrets, report) };
     }, group),
   );
 }
@@ -53,7 +56,11 @@ export function withEnvFiles<Group extends ProgramGroup>(
 interface FileVariable {
   /** The beginning of a message about its file. */
   readonly subject: string;
-  /** Undefined if there is an error. */
+  readonly line: number;
+  /**
+   * Undefined if there is an error. Node.js copies the parts of a joined string only when it is read, so nothing may read
+   * all values before {@link sizeError} has accepted them: a small file can expand to gigabytes.
+   */
   readonly value?: string;
   /** It counts only if no setting overrides the variable. */
   readonly error?: string;
@@ -67,20 +74,57 @@ interface Context extends Pick<Program, "environment" | "secretEnvironment"> {
 function withVariables(
   program: Program,
   variables: ReadonlyMap<string, FileVariable>,
+  secrets: Secrets,
   report: Report,
 ): Program {
   const plain = [...variables].filter(([name]) => !Object.hasOwn(program.secretEnvironment, name));
   const effective = plain.filter(([name]) => !Object.hasOwn(program.environment, name));
   const errors = new Set(effective.flatMap(([, { error }]) => error ?? []));
   for (const error of [...errors].slice(0, maxErrors)) report(error);
+  const tooLarge = sizeError(effective, execRoom(program, secrets));
+  if (tooLarge !== undefined) {
+    report(tooLarge);
+    return program;
+  }
   const masked = effective.filter(([name, { value = "" }]) => isMasked(name, value));
-  const list = masked.length > 0 && { [maskedVariables]: masked.map(([name]) => name).join(" ") };
+  const list = maskLists(masked.map(([name]) => name));
   const values = Object.fromEntries(plain.map(([name, { value = "" }]) => [name, value]));
   return {
     ...program,
     environment: { ...values, ...program.environment, ...list },
     fileVariables: [...effective.map(([name]) => name), ...Object.keys(list)],
   };
+}
+
+/** Names the first line that a container cannot be started with. */
+function sizeError(variables: readonly [string, FileVariable][], room: number): string | undefined {
+  const inFileOrder = variables.toSorted(([, a], [, b]) => a.line - b.line);
+  for (const [name, { subject, line, value = "" }] of inFileOrder) {
+    const start = `${subject}, in which line ${line}`;
+    if (Buffer.byteLength(`${name}=${value}`) > maxExecBytes) return tooLong(start, name);
+    // The name may be in a mask list too.
+    room -= execBytes(`${name}=${value} ${name}`);
+    if (room < 0)
+      return `${start} brings the expanded variables above the limit of 1.8 MB; ${sizeAdvice}`;
+  }
+  return undefined;
+}
+
+const tooLong = (start: string, name: string): string =>
+  `${start} sets ${shown(name)}, which must be smaller than 128 kB; ${sizeAdvice}`;
+
+/** The variables that list these names. Each is filled up, because another split would replace running containers. */
+function maskLists(names: readonly string[]): Record<string, string> {
+  const lists: Record<string, string> = {};
+  let [key, bytes] = [maskedVariables, 0];
+  for (const name of names) {
+    const size = Buffer.byteLength(name) + 1;
+    if (key.length + bytes + size > maxExecBytes)
+      [key, bytes] = [`${maskedVariables}_${Object.keys(lists).length + 1}`, 0];
+    lists[key] = bytes === 0 ? name : `${lists[key]!} ${name}`;
+    bytes += size;
+  }
+  return lists;
 }
 
 /** Short words, short numbers and versions. Masking `production`, `3000` or `1.2.3` would garble every log. */
@@ -101,7 +145,7 @@ function readVariables(
   const names: string[] = [];
   for (const path of program.envFile) {
     const subject = `${setting}.envFile has ${path}`;
-    const assignments = readEnvFile(path, kind, readText);
+    const assignments = readEnvFile(path, readText);
     if (typeof assignments === "string") {
       report(`${subject}, ${assignments}`);
       continue;
@@ -132,12 +176,12 @@ function evaluate(
   const start = `${subject}, in which line ${line}`;
   if (template === undefined) {
     const error = `${start} has a name without a value, and nothing is taken from the shell; write NAME=value, or remove the line`;
-    return { subject, error };
+    return { subject, line, error };
   }
   // A password would lose a character, and lock its program out.
   if (!isInSingleQuotes && template.includes("$$") && deployed?.has(`${name}=${template}`)) {
     const error = `${start} would give ${shown(name)} one $ where it runs with $$; put the value that you mean in single quotes`;
-    return { subject, error };
+    return { subject, line, error };
   }
   let error =
     `${start} sets ${shown(name)} with a $ that names no variable of an earlier line, and nothing is taken from the shell; set ` +
@@ -156,13 +200,9 @@ function evaluate(
     length += found?.length ?? 0;
     return length > maxExecBytes ? "" : found;
   });
-  if (value === undefined) return { subject, error };
-  if (Math.max(length, Buffer.byteLength(`${name}=${value}`)) <= maxExecBytes)
-    return { subject, value };
-  return {
-    subject,
-    error: `${start} sets ${shown(name)}, which must be smaller than 128 kB; pass large data with files`,
-  };
+  if (value === undefined) return { subject, line, error };
+  if (Math.max(length, value.length) <= maxExecBytes) return { subject, line, value };
+  return { subject, line, error: tooLong(start, name) };
 }
 
 /** Whether a secret gives a variable another value than the file does. */
@@ -176,20 +216,19 @@ function isOverridden(
 }
 
 /** Returns the file's lines, or the end of an error message. */
-function readEnvFile(path: string, kind: ProgramKind, readText: TextReader): Assignment[] | string {
+function readEnvFile(path: string, readText: TextReader): Assignment[] | string {
   const text = readText(path);
   if (text === undefined)
     return "but that file is missing or is not in UTF-8; correct the path, or save it in UTF-8";
-  const advice = `give the ${kind} large data with files`;
   const megabytes = Buffer.byteLength(text) / 2 ** 20;
   if (megabytes > maxFileSize) {
-    return `which has ${Math.ceil(megabytes)} MB, but must have at most ${maxFileSize} MB; ${advice}`;
+    return `which has ${Math.ceil(megabytes)} MB, but must have at most ${maxFileSize} MB; ${sizeAdvice}`;
   }
   try {
     const assignments = parseEnvFile(text);
     const { size } = new Set(assignments.map(({ name }) => name));
     return size > maxVariables
-      ? `which has ${size} variables, but must have at most ${maxVariables}; ${advice}`
+      ? `which has ${size} variables, but must have at most ${maxVariables}; ${sizeAdvice}`
       : assignments;
   } catch (error) {
     if (error instanceof EnvFormatError) return `in which ${error.message}`;

@@ -217,13 +217,21 @@ type Commands = Partial<Record<(typeof commandKeys)[number], readonly string[]>>
 /** The longest argument, or variable with its name. Source: MAX_ARG_STRLEN in `man 2 execve` */
 export const maxExecBytes = 128 * 1024 - 1;
 
-/** Errors for arguments and variables that Linux passes to no program. They omit the values, which may be secret. */
-function execErrors(
-  setting: string,
-  program: Program & Commands,
-  secrets: ProgramContext["secrets"],
-): string[] {
-  const strings = [
+/** All arguments and variables share a quarter of the default stack size. Those of the image and of Serf get 32 kB of it. */
+const maxTotalBytes = 2 ** 21 - 2 ** 15;
+
+/** What a string takes of that, with its null character and the pointer to it. */
+export const execBytes = (text: string): number => Buffer.byteLength(text) + 9;
+
+/** The bytes that are left for further variables. */
+export function execRoom(program: Program, secrets: ProgramContext["secrets"]): number {
+  const strings = execStrings(program, secrets);
+  return strings.reduce((room, [, text]) => room - execBytes(text), maxTotalBytes);
+}
+
+/** The arguments and variables, each with its key. */
+function execStrings(program: Program & Commands, secrets: ProgramContext["secrets"]) {
+  return [
     ...commandKeys.flatMap((key) =>
       (program[key] ?? []).map((text, index) => [`${key}[${index}]`, text] as const),
     ),
@@ -235,7 +243,17 @@ function execErrors(
         [`secretEnvironment.${name}`, `${name}=${secrets[secret] ?? ""}`] as const,
     ),
   ];
-  return strings.flatMap(([key, text]) => {
+}
+
+/** Errors for arguments and variables that Linux passes to no program. They omit the values, which may be secret. */
+function execErrors(
+  setting: string,
+  program: Program & Commands,
+  secrets: ProgramContext["secrets"],
+): string[] {
+  if (execRoom(program, secrets) < 0)
+    return [`${setting} has more than 1.8 MB of variables and arguments; use files for large data`];
+  return execStrings(program, secrets).flatMap(([key, text]) => {
     const bytes = Buffer.byteLength(text);
     if (bytes > maxExecBytes) {
       return `${setting}.${key} takes ${bytes} bytes, but an argument or a variable can have at most ${maxExecBytes}; shorten it, or use a file`;

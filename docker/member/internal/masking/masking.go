@@ -35,8 +35,12 @@ func Secrets() []string {
 		secrets = append(secrets, string(content))
 	}
 	// Those from env files; see lib/docker/secrets.ts.
-	for name := range strings.FieldsSeq(os.Getenv("SERF_SECRET_VARIABLES")) {
-		secrets = append(secrets, os.Getenv(name))
+	for _, variable := range os.Environ() {
+		if key, list, _ := strings.Cut(variable, "="); strings.HasPrefix(key, "SERF_SECRET_VARIABLES") {
+			for name := range strings.FieldsSeq(list) {
+				secrets = append(secrets, os.Getenv(name))
+			}
+		}
 	}
 	return secrets
 }

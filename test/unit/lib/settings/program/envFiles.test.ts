@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { parseEnv } from "node:util";
 import { expect, test } from "vitest";
 import { overriddenWarnings } from "../../../../../lib/settings/program/envFiles.ts";
@@ -8,6 +9,7 @@ import {
 import { maskedValues } from "../../../../../lib/docker/secrets.ts";
 import { programsOf } from "../../../../../lib/settings/program/program.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
+import { randomNumbers } from "../../../../support/random.ts";
 import { place, settingsErrorsOf } from "../../../support/settings.ts";
 
 const valuesOf = (app: object = {}) => ({
@@ -85,6 +87,68 @@ test("a reference is refused if a secret has replaced its value", () => {
 test("references cannot blow a small file up", () => {
   const lines = ["A=12345678", ...Array.from({ length: 40 }, () => "A=$A$A$A$A")];
   expect(errorsWith(lines.join("\n"))).toEqual([expect.stringContaining("128 kB")]);
+});
+
+const repeated = (count: number, line: (index: number) => string) =>
+  Array.from({ length: count }, (_, index) => line(index + 1)).join("\n");
+
+test.each([30, 9000])("%i references to a large value are refused, and not copied", (count) => {
+  const text = `V0=${"a".repeat(100_000)}\n${repeated(count, (n) => `V${n}=\${V0}${n}`)}`;
+  const before = process.memoryUsage().heapUsed;
+  expect(errorsWith(text)).toEqual([
+    expect.stringMatching(/envFile has .env, in which line 21 .*limit of 1.8 MB.*files/),
+  ]);
+  expect(process.memoryUsage().heapUsed - before).toBeLessThan(200e6);
+});
+
+test("lines that later ones replace take no room", () => {
+  const text = `A=${"é".repeat(60_000)}\n${repeated(20_000, (n) => `B=\${A}${n}`)}`;
+  expect(groupWith(text).app!.environment["B"]).toMatch(/é20000$/);
+});
+
+test("secrets share the room with the files", () => {
+  const errorsFor = (count: number, text: string) => {
+    const names = Array.from({ length: count }, (_, index) => [`S${index}`, "big"] as const);
+    const values = valuesOf({ secretEnvironment: Object.fromEntries(names) });
+    return settingsErrorsOf(
+      { ...values, secrets: JSON.stringify({ big: "s".repeat(100_000) }) },
+      { readText: () => text, isSecret: (key: string) => key === "secrets" },
+    );
+  };
+  expect(errorsFor(20, "A=1")).toEqual([]);
+  expect(errorsFor(20, `A=${"a".repeat(100_000)}`)).toEqual([expect.stringContaining("line 1")]);
+  expect(errorsFor(21, "")).toEqual([expect.stringMatching(/^groups.web.app has more than 1.8/)]);
+});
+
+test("a list of masked names that fits one variable stays in one, as running containers have it", () => {
+  const listsFor = (last: string) => {
+    const text = `${"A".repeat(100_000)}=a/b\n${last}=c/d`;
+    return Object.keys(groupWith(text).app!.environment).slice(2);
+  };
+  const room = 2 ** 17 - 1 - "SERF_SECRET_VARIABLES= ".length - 100_000;
+  expect(listsFor("B".repeat(room))).toEqual(["SERF_SECRET_VARIABLES"]);
+  expect(listsFor("B".repeat(room + 1))).toHaveLength(2);
+});
+
+test("what is below the stated limit is accepted, and what is accepted starts a process and is masked", () => {
+  const random = randomNumbers(1);
+  const outcomes = new Set<boolean>();
+  for (let round = 0; round < 12; round++) {
+    const count = [20, 500, 5000][round % 3]!;
+    const size = ((1.6 + 0.5 * random()) * 2 ** 20) / count;
+    const name = "N".repeat(1 + Math.floor(random() * size * 0.3));
+    const base = "é".repeat((size - 2 * name.length) / 2);
+    const text = `BASE=${base}\n${repeated(count - 1, (n) => `${name}${n}=\${BASE}/${n}`)}`;
+    const lines = text.replaceAll("${BASE}", base).replaceAll(/^\w+/gm, "$&$&");
+    const isAccepted = errorsWith(text).length === 0;
+    outcomes.add(isAccepted);
+    if (Buffer.byteLength(lines) <= 1.8 * 2 ** 20) expect(isAccepted).toBe(true);
+    if (!isAccepted) continue;
+    const { environment: env } = groupWith(text).app!;
+    expect(maskedValues(assignments(env))).toHaveLength(count);
+    if (process.platform === "linux") expect(spawnSync("/bin/true", { env }).error).toBeUndefined();
+  }
+  expect(outcomes.size).toBe(2);
 });
 
 test("all values of a file are secrets, and all but plain words and numbers are masked", () => {
