@@ -11,6 +11,7 @@ import { unrecorded } from "./drift/inspect.ts";
 import { peerRows, plannedChanges, templateRows } from "./drift/rows.ts";
 import { topologyOf } from "./drift/topology.ts";
 import { command, type CommandStack } from "./stack/arguments.ts";
+import { refuseLargeConfig } from "./stack/settings.ts";
 import { notUpError } from "./stack/state.ts";
 import { refreshOptions } from "./start/up.ts";
 
@@ -29,6 +30,7 @@ async function findDrift(selected: CommandStack) {
   const { stack, engine, resources } = selected;
   // Check first: installing the base images would start a Docker engine, which this command must not do.
   await requireEngine(engine);
+  await refuseLargeConfig(stack, selected.env);
   const target = await selected.withTools();
   const { rows, others, kept } = await unrecorded(target);
   // On standard error, since another program may read the differences.

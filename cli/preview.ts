@@ -26,7 +26,7 @@ import { type Arguments, command, type CommandStack } from "./stack/arguments.ts
 import { pulumiEnvironment } from "./stack/engineOfStack.ts";
 import { requirePassphrase } from "./stack/passphrase.ts";
 import { announceNewStack } from "./stack/selection.ts";
-import { scratchBackend } from "./stack/settings.ts";
+import { refuseLargeConfig, scratchBackend } from "./stack/settings.ts";
 import { pulumi } from "./stack/stack.ts";
 import { planRefreshOptions } from "./start/up.ts";
 
@@ -59,6 +59,7 @@ async function preview(
   const tools = await (offline ? pulumiTools() : pulumiWithImages(invocation.engine));
   const env = pulumiEnvironment(tools.env, invocation);
   if (!exists) requirePassphrase(env);
+  await refuseLargeConfig(stack, env);
   // A stack that does not exist is previewed in a scratch backend, so that it is not created.
   const backend = exists ? env : await scratchBackend(stack, env);
   const variables = policyEnvironment({

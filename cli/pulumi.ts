@@ -10,6 +10,7 @@ import {
   secretArgumentWarnings,
   takesValueFromInput,
   createToConfigure,
+  refuseLarge,
   refuseMisplaced,
   refuseUnprotected,
   removeForeignSalts,
@@ -43,6 +44,7 @@ await main(async () => {
   const args = process.argv.slice(2);
   await refuseUnprotected(args, env);
   await refuseMisplaced(args, env);
+  await refuseLarge(args, env);
   for (const warning of secretArgumentWarnings(args)) printNote(`warning: ${warning}`);
   const { created, "copy-config-from": source } = parseArguments(args);
   // The workflows create a stack this way, and then save a plan.

@@ -20,6 +20,7 @@ import { serfCommands } from "./commandLines/cluster.ts";
 import { hasPendingKeyChange } from "./rotateKey/otherChanges.ts";
 import { command } from "./stack/arguments.ts";
 import { recover } from "./stack/recovery.ts";
+import { refuseLargeConfig } from "./stack/settings.ts";
 import { runPulumi } from "./stack/stack.ts";
 import { notUpError, ownerOf, readState, refuseUnusable, type Stack } from "./stack/state.ts";
 import { bringUp } from "./start/up.ts";
@@ -32,6 +33,7 @@ await command(serfCommands.rotateKey, async (initial) => {
     throw new UserError("encryptGossip is false, so the stack has no key to rotate.");
   }
   const target = await initial.withTools();
+  await refuseLargeConfig(stack, target.env);
   await recover(target);
   // The members have to agree on a key before the next rotation.
   if (await hasPendingKeyChange(target)) {

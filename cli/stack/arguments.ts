@@ -20,7 +20,7 @@ import { findCluster } from "./clusters.ts";
 import { enginesOf, imageNeeds, namesEngineOrImages, pulumiEnvironment } from "./engineOfStack.ts";
 import { refuseEmptyPassphrase } from "./passphrase.ts";
 import { defaultStack, followSelection, knownStacksHint } from "./selection.ts";
-import { stackSettings } from "./settings.ts";
+import { refuseLargeConfig, stackSettings } from "./settings.ts";
 import {
   noState,
   readProgramState,
@@ -104,6 +104,7 @@ export function command<const Own extends Options>(
       const isSocket = target.engine.address.host.startsWith("unix:");
       if (isSocket && !holds(line.isOffline, parsed)) await refusePodman(target.engine);
       if (line.state === "usable") refuseUnusable(target);
+      if (line.bringsUp) await refuseLargeConfig(target.stack, target.env);
       const invocation = { ...parsed, ...target };
       return await explainingFailure(line, parsed, target, () => work(invocation));
     } catch (error) {

@@ -14,6 +14,7 @@ import { passphraseSource, refuseEmptyPassphrase } from "./passphrase.ts";
 import { parseArguments } from "./pulumiArguments.ts";
 import { hasForeignSalt, removeSalt } from "./salt.ts";
 import { createStack } from "./selection.ts";
+import { mayBeTooLarge, refuseLargeConfig } from "./settings.ts";
 import { isNoStack, runPulumi } from "./stack.ts";
 
 /** Plain Pulumi reads and rewrites a stack's file when it creates the stack, before the program can check anything. */
@@ -65,6 +66,14 @@ export async function refuseMisplaced(
   const file = stackFileOf(await stackOf(args, env));
   const errors = stackFileErrors(file, overwrittenSetting(args));
   if (errors.length > 0) throw new SettingsError(errors);
+}
+
+/** Refuses to run the program with a configuration that is too large. All other commands work, and can shrink it. */
+export async function refuseLarge(args: readonly string[], env: NodeJS.ProcessEnv): Promise<void> {
+  const { command, help, "config-file": otherFile, cwd } = parseArguments(args);
+  const runsProgram = /^(up|preview) /.test(command) && (help ?? otherFile ?? cwd) === undefined;
+  if (runsProgram && configFiles().some(mayBeTooLarge))
+    await refuseLargeConfig(await stackOf(args, env), env);
 }
 
 /** Refuses, on a CI runner, to create or use a stack with an empty passphrase. Giving it another secrets provider is the way out. */

@@ -1,4 +1,5 @@
 /** A stack's configuration, as Pulumi reads it: the stack's file, with the defaults of Pulumi.yaml. */
+import { statSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -7,6 +8,8 @@ import { project } from "../../lib/naming/names.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { ownFolder } from "../../lib/pulumi/ownFolder.ts";
 import { stackFileOf } from "../../lib/pulumi/projectFiles.ts";
+import { configSizeError } from "../../lib/settings/configSize.ts";
+import { maxExecBytes } from "../../lib/settings/program/program.ts";
 import { providerEngine, providerEngineKeys } from "../../lib/settings/providerEngine.ts";
 import { SettingsError, readConfigured } from "../../lib/settings/settings.ts";
 import { stackFileErrors } from "../../lib/settings/stackFile.ts";
@@ -65,6 +68,21 @@ export async function readSettings(stack: string, env: NodeJS.ProcessEnv): Promi
   const values = await readConfig(stack, env);
   const hasRequiredSecret = requiredKeys.some((key) => values[key]?.secret);
   return stackSettings(hasRequiredSecret ? await readConfig(stack, env, "--show-secrets") : values);
+}
+
+/** Refuses a configuration with which Pulumi cannot start the program. */
+export async function refuseLargeConfig(stack: string, env: NodeJS.ProcessEnv): Promise<void> {
+  if (!mayBeTooLarge(stackFileOf(stack))) return;
+  const values = Object.entries(await readConfig(stack, env, "--show-secrets"));
+  const error = configSizeError(
+    Object.fromEntries(values.map(([key, { value = "" }]) => [key, value])),
+  );
+  if (error !== undefined) throw new UserError(error);
+}
+
+/** Spares most stacks a run of Pulumi. Escapes make a value at most seven times as long as it is in the file. */
+export function mayBeTooLarge(file: string): boolean {
+  return (statSync(file, { throwIfNoEntry: false })?.size ?? 0) > maxExecBytes / 8;
 }
 
 async function readConfig(

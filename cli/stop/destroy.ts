@@ -24,6 +24,7 @@ import { unlabelledData } from "../stack/data.ts";
 import { refuseGuests } from "./destroyChecks.ts";
 import { keepAppData, printDeletedData, printKeptVolumes } from "./keptData.ts";
 import { mayRemove, unidentified } from "./lostState.ts";
+import { refuseLargeConfig } from "../stack/settings.ts";
 import { deploy } from "../stack/stack.ts";
 import {
   editDeployment,
@@ -79,6 +80,7 @@ export async function destroy(
   // Objects that Pulumi wrongly considers deleted are looked up on the Docker engine afterwards.
   const flags = await refreshOptions(engine, resources);
   if (mustRunProgram) flags.push("--run-program");
+  if (flags.includes("--run-program")) await refuseLargeConfig(stack, env);
   const code = await deploy("destroy", stack, variables, ...flags);
   if (code !== 0) return code;
   // Pulumi also exits with 0 if a signal that only it has received cuts the destroy short.

@@ -1,16 +1,23 @@
 import { expect, test } from "vitest";
-import { configSizeWarning } from "../../../../lib/settings/configSize.ts";
+import { configSizeError, configSizeWarning } from "../../../../lib/settings/configSize.ts";
 
 const withSecrets = (text: string) => ({ "serf:joiners": "3", "serf:secrets": text });
 
-test.each([
+/** The most that `secrets` can have beside `joiners`. */
+const room =
+  128 * 1024 - 'PULUMI_CONFIG={"serf:config:joiners":"3","serf:config:secrets":""}\0'.length;
+
+test.runIf(process.platform === "linux").each([
   ["x", 1],
   ["é", 2],
   ['"', 2],
   ["<", 6],
-])("%s counts as %i bytes", (character, bytes) => {
-  const secrets = character.repeat((120 * 1024) / bytes);
-  expect(configSizeWarning(withSecrets(secrets))).toContain("takes 121 kB");
+])("the limit is exact for %s, which takes %i bytes", (character, bytes) => {
+  const count = Math.floor(room / bytes);
+  expect(configSizeError(withSecrets(character.repeat(count)))).toBeUndefined();
+  expect(configSizeError(withSecrets(character.repeat(count + 1)))).toMatch(
+    /^The stack's configuration takes 12[89] kB \(its largest setting is secrets\), but on Linux Pulumi can pass at most 128 kB/,
+  );
 });
 
 test("a configuration near the limit gets a warning", () => {
