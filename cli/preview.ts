@@ -27,7 +27,7 @@ import { pulumiEnvironment } from "./stack/engineOfStack.ts";
 import { requirePassphrase } from "./stack/passphrase.ts";
 import { announceNewStack } from "./stack/selection.ts";
 import { refuseLargeConfig, scratchBackend } from "./stack/settings.ts";
-import { pulumi } from "./stack/stack.ts";
+import { pulumi } from "./pulumi/run.ts";
 import { planRefreshOptions } from "./start/up.ts";
 
 let isReviewed = false;

@@ -14,10 +14,10 @@ import {
   refuseMisplaced,
   refuseUnprotected,
   removeForeignSalts,
-} from "./stack/configuring.ts";
-import { pulumi, withInput } from "./stack/stack.ts";
+} from "./pulumi/configuring.ts";
+import { pulumi, withInput } from "./pulumi/run.ts";
 import { printNote } from "../lib/output/printable.ts";
-import { parseArguments } from "./stack/pulumiArguments.ts";
+import { parseArguments } from "./pulumi/arguments.ts";
 import { keepingStackFile } from "./stack/salt.ts";
 
 /** Pulumi's options that change what a command does, and whether each takes a value. */

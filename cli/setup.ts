@@ -22,7 +22,7 @@ await main(async () => {
   const { tools, env } = await (options["no-engine"] ? pulumiTools() : toolchain(clientEngine()));
   if (options.env) {
     // Imported lazily, because it loads all settings.
-    const { prepareForPlainPulumi } = await import("./stack/configuring.ts");
+    const { prepareForPlainPulumi } = await import("./pulumi/configuring.ts");
     await prepareForPlainPulumi(env);
     print(shellExports(env, process.env));
     return 0;

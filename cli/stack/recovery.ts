@@ -1,51 +1,104 @@
 /** Cleans up after an interrupted run, so that the next one can work. */
 import { existsSync, readFileSync } from "node:fs";
-import { readdir, readFile, rm } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { project } from "../../lib/naming/names.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { ownCommand } from "../../lib/output/advice.ts";
-import { print } from "../../lib/output/printable.ts";
+import { print, printNote } from "../../lib/output/printable.ts";
 import { hasOrganizations } from "../../lib/pulumi/backend.ts";
+import { parseStackName } from "../../lib/pulumi/organization.ts";
+import { readText } from "../../lib/system/localFiles.ts";
 import { ownFolder } from "../../lib/pulumi/ownFolder.ts";
 import { pause } from "../../lib/system/run.ts";
 import { startTimeOf } from "../../lib/system/startTime.mjs";
-import { concurrencyGroup, jobTag, parseJobTag } from "./jobTag.ts";
+import { concurrencyGroup, type PulumiProcess, readJobTag } from "./jobTag.ts";
 import { selectedStack } from "./selection.ts";
-import { isLockedBy, readHistory, runPulumi } from "./stack.ts";
-import { editDeployment, type Stack } from "./state.ts";
+import { readHistory, runPulumi } from "./stack.ts";
+import { editDeployment, readState, type Stack } from "./state.ts";
 import { hasEmbeddedBackend, removeCopies } from "./stateFiles.ts";
 
 /**
  * Releases the lock of a run that died, and clears its pending operations: the program detects leftovers itself, and
- * Pulumi would warn in every later run. In a shared backend, only a GitHub job can know that a run has died.
+ * Pulumi would warn in every later run. For the other backends, see {@link releaseLeftLock}.
  */
 export async function recover(target: Stack): Promise<void> {
   const { stack, env, exists, isInterrupted } = target;
   if (!exists) return;
   if (hasEmbeddedBackend(env)) await removeStaleLocks(stack);
-  else if (await isLockedByEndedJob(target)) {
-    announceRelease(stack);
-    await runPulumi(["cancel", "--yes", "--stack", stack], env);
-  } else return;
-  if (isInterrupted) await editDeployment(target, () => ({ pending_operations: [] }));
+  else if (!(await cancelEndedJob(stack, env))) return;
+  if (isInterrupted) await clearPendingOperations(stack, env);
 }
 
-/** Whether an earlier job of this job's concurrency group has left the stack locked; see jobTag.ts. */
-async function isLockedByEndedJob({ stack, env }: Stack): Promise<boolean> {
-  const group = concurrencyGroup(env);
-  if (group === undefined) return false;
-  const list = await runPulumi(["stack", "tag", "ls", "--json", "--stack", stack], env);
-  const job = parseJobTag((JSON.parse(list) as Record<string, string> | null)?.[jobTag] ?? "");
-  if (job.group !== group) return false;
-  const [last] = hasOrganizations(env) ? await readHistory(stack, env) : [];
-  const isLocked = hasOrganizations(env)
-    ? last?.result === "in-progress" && last.environment?.["ci.build.id"] === job.runId
-    : await isLockedBy(job.host, job.pid, stack, env);
+/** In Pulumi Cloud, cancels the update that an earlier job has left in progress. Returns whether there was one. */
+async function cancelEndedJob(stack: string, env: NodeJS.ProcessEnv): Promise<boolean> {
+  if (!hasOrganizations(env) || concurrencyGroup(env) === undefined) return false;
+  const job = await readJobTag(stack, env);
+  if (job === undefined) return false;
+  const [last] = await readHistory(stack, env);
+  const isLeft = last?.result === "in-progress" && last.environment?.["ci.build.id"] === job.runId;
+  if (isLeft) await cancel(stack, env, job);
+  return isLeft;
+}
+
+const killedRunFile = (stack: string): string =>
+  join(ownFolder, `killed-${parseStackName(stack).name}`);
+
+/** After a signal has killed Pulumi, which may have held the lock. Only the embedded backend shows whether it did. */
+export async function recordKilledRun(
+  stack: string,
+  env: NodeJS.ProcessEnv,
+  pid: number,
+): Promise<void> {
+  // It fails if another run holds the lock, which the killed one then has not taken.
+  if (hasEmbeddedBackend(env)) await removeStaleLocks(stack).catch(() => undefined);
+  else if (!hasOrganizations(env)) {
+    await mkdir(ownFolder, { recursive: true });
+    await writeFile(killedRunFile(stack), String(pid));
+    printNote(`If Pulumi has left stack ${stack} locked, your next command releases that lock.`);
+  }
+}
+
+/** The last run of this concurrency group or this folder, if it may have left its lock in a bucket or a folder of the user's. */
+export async function findEndedRun(
+  stack: string,
+  env: NodeJS.ProcessEnv,
+): Promise<PulumiProcess | undefined> {
+  if (hasOrganizations(env)) return undefined;
+  if (concurrencyGroup(env) !== undefined) return await readJobTag(stack, env);
+  const pid = readText(killedRunFile(stack));
+  await rm(killedRunFile(stack), { force: true });
+  return pid === undefined ? undefined : { host: hostname(), pid: Number(pid) };
+}
+
+/**
+ * Releases the lock if the ended run alone holds it, and returns whether it did. No command lists the locks without being
+ * able to write, so only the error of the update that needs the lock is read.
+ * Source: `checkForLock` in https://github.com/pulumi/pulumi/tree/v3.281.0/pkg/backend/diy
+ */
+export async function releaseLeftLock(
+  stack: string,
+  env: NodeJS.ProcessEnv,
+  ended: PulumiProcess,
+  errors: string,
+): Promise<boolean> {
+  if (!errors.includes("locked by 1 lock") || !errors.includes(`@${ended.host} (pid ${ended.pid})`))
+    return false;
+  await cancel(stack, env, ended);
+  if ((await readState(stack, env, false)).isInterrupted) await clearPendingOperations(stack, env);
+  return true;
+}
+
+async function cancel(stack: string, env: NodeJS.ProcessEnv, holder: PulumiProcess): Promise<void> {
   // A process can outlive its job if a self-hosted runner crashes. Without a lock the pid says nothing: GitHub's runners share host names.
-  if (isLocked && job.host === hostname()) refuseRunning(job.pid, stack);
-  return isLocked;
+  if (holder.host === hostname()) refuseRunning(holder.pid, stack);
+  announceRelease(stack);
+  await runPulumi(["cancel", "--yes", "--stack", stack], env);
+}
+
+function clearPendingOperations(stack: string, env: NodeJS.ProcessEnv): Promise<void> {
+  return editDeployment({ stack, env }, () => ({ pending_operations: [] }));
 }
 
 /**

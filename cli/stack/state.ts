@@ -196,7 +196,7 @@ export async function stillHasResources({ stack, env }: ConfiguredStack): Promis
 
 /** Edits a stack's state. Pulumi locks the backend for the import. */
 export async function editDeployment(
-  { stack, env }: Stack,
+  { stack, env }: Pick<Stack, "stack" | "env">,
   edit: (deployment: Deployment) => Deployment,
 ): Promise<void> {
   const printed = await runPulumi(["stack", "export", "--stack", stack], env);

@@ -17,8 +17,8 @@ import { stackFileOf } from "../../lib/pulumi/projectFiles.ts";
 import { planVariable } from "../../lib/pulumi/pulumiCommand.ts";
 import { proposedChange } from "../../lib/review/preview.ts";
 import { withUnknownSecrets } from "./planSecrets.ts";
-import { interruptibleUp } from "../stack/interruptibleUp.ts";
-import { parallelism } from "../stack/stack.ts";
+import { interruptibleUp } from "../pulumi/interruptibleUp.ts";
+import { parallelism } from "../pulumi/deploy.ts";
 import type { Stack } from "../stack/state.ts";
 import { hasEmbeddedBackend } from "../stack/stateFiles.ts";
 
@@ -140,12 +140,15 @@ const messagesWithoutValues = [
   /no plan for resource (urn:pulumi:\S+)/,
 ];
 
+/** Pulumi's answer to a signal. */
+const cancellation = /received; cancelling\b/;
+
 /** The line on which Pulumi's second phase begins; the first one only previews. */
 const secondPhase = /^Updating \(/;
 
 /**
- * Filters Pulumi's output, hiding everything from the first message with values on. After an unrelated failure, Pulumi
- * also reports the operations it never reached as violations; those are ignored.
+ * Filters Pulumi's output, hiding everything from the first message with values on. After an unrelated failure or a signal,
+ * Pulumi also reports the operations it never reached as violations; those are ignored.
  */
 export class PlanOutput {
   #isUpdating = false;
@@ -163,7 +166,7 @@ export class PlanOutput {
     if (match && !this.#hasFailed) {
       this.#isViolated = true;
       this.#resource ??= match[1]?.split("::").at(-1);
-    } else if (/\berror: /.test(line)) {
+    } else if (/\berror: /.test(line) || cancellation.test(line)) {
       this.#hasFailed = true;
     }
     this.#isHidden = secret !== null;
@@ -192,9 +195,11 @@ export async function applyPlan(
   file: string,
   options: readonly string[] = [],
 ): Promise<number> {
-  const output = new PlanOutput();
+  let output = new PlanOutput();
   const forwarding: Promise<void>[] = [];
   const started = ({ stdout, stderr }: ChildProcess) => {
+    // Only the last attempt counts: an earlier one has failed on a lock.
+    output = new PlanOutput();
     forwarding.push(
       forwardLines(stdout!, process.stdout, output),
       forwardLines(stderr!, process.stderr, output),

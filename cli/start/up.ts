@@ -16,8 +16,8 @@ import {
 } from "../../lib/naming/resourceTypes.ts";
 import { afterUp, type UpListener } from "./afterUp.ts";
 import { applyPlan } from "./plan.ts";
-import { interruptibleUp } from "../stack/interruptibleUp.ts";
-import { deploy, deployArguments } from "../stack/stack.ts";
+import { interruptibleUp } from "../pulumi/interruptibleUp.ts";
+import { deploy, deployArguments } from "../pulumi/deploy.ts";
 import { editDeployment, type Stack } from "../stack/state.ts";
 
 /** @param plan the file of a saved plan that constrains the update. */

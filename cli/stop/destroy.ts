@@ -25,7 +25,7 @@ import { refuseGuests } from "./destroyChecks.ts";
 import { keepAppData, printDeletedData, printKeptVolumes } from "./keptData.ts";
 import { mayRemove, unidentified } from "./lostState.ts";
 import { refuseLargeConfig } from "../stack/settings.ts";
-import { deploy } from "../stack/stack.ts";
+import { deploy } from "../pulumi/deploy.ts";
 import {
   editDeployment,
   keptVolumes,

@@ -2,10 +2,12 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { invoke } from "../../support/invoke.ts";
 import "../../../cli/start.ts";
 import { removeEmptyStack } from "../../../cli/stack/recovery.ts";
-import { deploy, runPulumi } from "../../../cli/stack/stack.ts";
+import { deploy } from "../../../cli/pulumi/deploy.ts";
+import { runPulumi } from "../../../cli/stack/stack.ts";
 import { resources } from "../support/deployed.ts";
 import { FakeEngine } from "../support/fakeEngine.ts";
 
+vi.mock(import("../../../cli/pulumi/deploy.ts"));
 vi.mock(import("../../../cli/stack/selection.ts"));
 vi.mock(import("../../../cli/stack/recovery.ts"));
 vi.mock(import("../../../cli/stack/stack.ts"));

@@ -7,7 +7,7 @@ import {
   pulumiEnvironment,
 } from "../../../../cli/stack/engineOfStack.ts";
 import { stackSettings } from "../../../../cli/stack/settings.ts";
-import { parallelism } from "../../../../cli/stack/stack.ts";
+import { parallelism } from "../../../../cli/pulumi/deploy.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 /** The options and the environment with which Pulumi deploys a stack with these settings. */

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { removeEmptyStack, recover } from "../../../../cli/stack/recovery.ts";
-import { runPulumi } from "../../../../cli/stack/stack.ts";
+import { readHistory, runPulumi } from "../../../../cli/stack/stack.ts";
 import { stackWith } from "../../../support/invoke.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
@@ -17,7 +17,7 @@ vi.mock(import("../../../../cli/stack/stack.ts"));
 
 beforeEach(() => {
   own.ownFolder = temporaryFolder();
-  vi.mocked(runPulumi).mockClear();
+  vi.mocked(runPulumi).mockReset();
   vi.spyOn(console, "log").mockReturnValue();
 });
 
@@ -77,6 +77,38 @@ test("in a backend of the user's, no run is cancelled and no stack is removed", 
   await recover(stack);
   expect(await removeEmptyStack(stack)).toBe(false);
   expect(runPulumi).not.toHaveBeenCalled();
+});
+
+/** Recovers in a job of the group `deploy`, with a stack in Pulumi Cloud. Returns whether its last update was cancelled. */
+async function isCancelled(tag: string | undefined, result: string, runId: string | undefined) {
+  const stack = stackIn("https://api.pulumi.com");
+  const job = {
+    GITHUB_REPOSITORY: "acme/site",
+    SERF_CONCURRENCY_GROUP: "deploy",
+    GITHUB_RUN_ID: "2",
+  };
+  const environment = runId === undefined ? null : { "ci.build.id": runId };
+  vi.mocked(runPulumi).mockResolvedValue(JSON.stringify({ "serf:job": tag }));
+  vi.mocked(readHistory).mockResolvedValue([{ kind: "update", result, environment }]);
+  await recover({ ...stack, env: { ...stack.env, ...job } });
+  return vi.mocked(runPulumi).mock.calls.some(([[command]]) => command === "cancel");
+}
+
+const previousJob = "acme/site/deploy 1 runner 7";
+
+test("in Pulumi Cloud, a job cancels the update that the previous job has left in progress", async () => {
+  expect(await isCancelled(previousJob, "in-progress", "1")).toBe(true);
+});
+
+test.each([
+  ["of another run", previousJob, "in-progress", "77"],
+  ["of a person", previousJob, "in-progress", undefined],
+  ["of a person, on a stack that no job has tagged", undefined, "in-progress", undefined],
+  ["of another concurrency group", "acme/site/other 1 runner 7", "in-progress", "1"],
+  ["of another repository", "acme/blog/deploy 1 runner 7", "in-progress", "1"],
+  ["that has ended", previousJob, "failed", "1"],
+])("in Pulumi Cloud, a job cancels no update %s", async (_, tag, result, runId) => {
+  expect(await isCancelled(tag, result, runId)).toBe(false);
 });
 
 test("a stack that is removed from the embedded backend keeps its configuration file", async () => {

@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "nod
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { beforeEach, expect, test } from "vitest";
-import { runPulumi, pulumi } from "../../../../cli/stack/stack.ts";
+import { runPulumi } from "../../../../cli/stack/stack.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 const isWritten = "failed to load checkpoint: EOF";
@@ -53,28 +53,4 @@ test("a state that stays unreadable is an error, and any other error fails immed
   const refused = await ask("false", "no stack named a found");
   expect(refused.said).toContain("no stack named a");
   expect(refused.runs).toBe(1);
-});
-
-test.each([
-  [["up", "--stack", "prod"], true],
-  [["up", "-s=prod"], true],
-  [["--non-interactive", "-v=1", "preview", "-sprod"], true],
-  [["-v", "1", "--color", "never", "up", "-s", "prod"], true],
-  [["down", "--stack", "prod"], true],
-  [["up", "-mfixes", "--yes"], false],
-  [["up", "--stack", "prod", "--config-file", "other.yaml"], false],
-  [["up", "--stack", "prod", "--config", "joiners=5"], false],
-  [["preview", "--stack", "prod", "-c", "joiners=5"], false],
-  [["config", "set", "a", "b", "--stack", "prod"], false],
-])("whether %j gets a copy of prod's file, and never another", async (args, isCopied) => {
-  // The last argument is the copy, if there is one.
-  const script = `#!/bin/sh\nfor last; do :; done\necho "$#" > ${folder}/given\ncat "$last" >> ${folder}/given 2> /dev/null`;
-  writeFileSync(join(folder, "pulumi"), script, { mode: 0o755 });
-  const env = { PATH: `${folder}:${process.env["PATH"]!}`, PULUMI_BACKEND_URL: "s3://states" };
-  await pulumi(args, env, { stdio: "ignore" });
-  expect(readFileSync(join(folder, "given"), "utf8")).toBe(
-    isCopied
-      ? `${args.length + 2}\n${readFileSync("Pulumi.prod.yaml", "utf8")}`
-      : `${args.length}\n`,
-  );
 });

@@ -9,9 +9,12 @@ import { FakeEngine } from "../../support/fakeEngine.ts";
 /** The state in the backend. */
 const backend = vi.hoisted((): { text: string } => ({ text: "" }));
 
-vi.mock("../../../../cli/stack/stack.ts", async (original) => ({
+vi.mock("../../../../cli/pulumi/run.ts", async (original) => ({
   ...(await original<object>()),
   pulumi: () => Promise.resolve(255),
+}));
+vi.mock("../../../../cli/stack/stack.ts", async (original) => ({
+  ...(await original<object>()),
   runPulumi: (args: readonly string[], _: unknown, { input = "" } = {}) => {
     if (args[1] === "import") backend.text = input;
     return Promise.resolve(backend.text);

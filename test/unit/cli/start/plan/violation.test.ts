@@ -20,6 +20,14 @@ test.each([
       `    error: expected resource operations for ${urn} but none were seen`,
     ],
   ],
+  [
+    "what Pulumi did not come to after Ctrl-C",
+    [
+      "Previewing update (dev):",
+      "^C received; cancelling. If you would like to terminate immediately, press ^C again.",
+      `    error: expected resource operations for ${urn} but none were seen`,
+    ],
+  ],
 ])("%s is printed, and is not a violation", (_, lines) => {
   expect(printed(lines)).toEqual({ lines, violation: undefined });
 });

@@ -9,9 +9,11 @@ import { FakeEngine } from "../../../support/fakeEngine.ts";
 import { stateOf, types } from "../../../support/mocks.ts";
 import { stackWith } from "../../../../support/invoke.ts";
 
+vi.mock("../../../../../cli/pulumi/deploy.ts", () => ({
+  deploy: () => Promise.resolve(0),
+}));
 vi.mock(import("../../../../../cli/stack/stack.ts"), async (original) => ({
   ...(await original()),
-  deploy: () => Promise.resolve(0),
   runPulumi: vi.fn(),
 }));
 

@@ -16,9 +16,11 @@ vi.mock("../../../../../lib/migrations/anonymousData.ts", () => ({
     return Promise.resolve();
   },
 }));
+vi.mock("../../../../../cli/pulumi/deploy.ts", () => ({
+  deploy: () => Promise.resolve(running.clone!.destroy()),
+}));
 vi.mock("../../../../../cli/stack/stack.ts", async (original) => ({
   ...(await original<object>()),
-  deploy: () => Promise.resolve(running.clone!.destroy()),
   runPulumi: (args: readonly string[], _: unknown, { input = "" } = {}) => {
     const state = running.clone!.state!;
     if (args[1] === "import") {

@@ -11,12 +11,14 @@ vi.mock("@pulumi/pulumi", () => ({
   runtime: { isDryRun: () => false, getMonitor: () => undefined },
   log: { info: () => Promise.resolve() },
 }));
-vi.mock("../../../../../../cli/stack/stack.ts", async (original) => ({
-  ...(await original<object>()),
+vi.mock("../../../../../../cli/pulumi/deploy.ts", () => ({
   deploy: async (_: string, __: string, env: NodeJS.ProcessEnv) => {
     if (env[destroyVariable]) await running.clone!.clear();
     return running.clone!.destroy();
   },
+}));
+vi.mock("../../../../../../cli/stack/stack.ts", async (original) => ({
+  ...(await original<object>()),
   runPulumi: (args: readonly string[], _: unknown, { input = "" } = {}) => {
     const state = running.clone!.state!;
     if (args[1] === "import") Object.assign(state, (JSON.parse(input) as Exported).deployment);

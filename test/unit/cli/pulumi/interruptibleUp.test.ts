@@ -1,14 +1,14 @@
 import { existsSync } from "node:fs";
 import { afterEach, expect, test, vi } from "vitest";
-import { interruptibleUp } from "../../../../cli/stack/interruptibleUp.ts";
-import { pulumi } from "../../../../cli/stack/stack.ts";
+import { interruptibleUp } from "../../../../cli/pulumi/interruptibleUp.ts";
+import { pulumi } from "../../../../cli/pulumi/run.ts";
 import {
   interruptionVariable,
   isInterruptionRequested,
   recordUnderWay,
 } from "../../../../lib/system/interruption.ts";
 
-vi.mock(import("../../../../cli/stack/stack.ts"));
+vi.mock(import("../../../../cli/pulumi/run.ts"));
 
 afterEach(() => {
   vi.unstubAllEnvs();

@@ -4,8 +4,8 @@ import {
   overwrittenSetting,
   secretArgumentWarnings,
   takesValueFromInput,
-} from "../../../../cli/stack/configuring.ts";
-import { parseArguments } from "../../../../cli/stack/pulumiArguments.ts";
+} from "../../../../cli/pulumi/configuring.ts";
+import { parseArguments } from "../../../../cli/pulumi/arguments.ts";
 import { errorsIn } from "../../../../lib/settings/stackFile.ts";
 
 test.each([

@@ -2,7 +2,7 @@ import { interruptionVariable, requestInterruption } from "../../lib/system/inte
 import { printNote } from "../../lib/output/printable.ts";
 import { summarizeNames } from "../../lib/serf/members.ts";
 import { withTemporaryFolder } from "../../lib/system/writtenFiles.ts";
-import { defaultOutput, type PulumiOutput, pulumi } from "./stack.ts";
+import { defaultOutput, type PulumiOutput, pulumi } from "./run.ts";
 
 /**
  * Runs an `up` in which the first signal finishes the members that are under way. Pulumi must not read from the terminal

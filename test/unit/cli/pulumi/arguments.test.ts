@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseArguments } from "../../../../cli/stack/pulumiArguments.ts";
+import { parseArguments } from "../../../../cli/pulumi/arguments.ts";
 
 test.each([
   ["stack init prod", "prod"],

@@ -10,12 +10,12 @@ import { decodedText } from "../../lib/system/localFiles.ts";
 import { stackFileOf, configFiles } from "../../lib/pulumi/projectFiles.ts";
 import { SettingsError } from "../../lib/settings/settings.ts";
 import { respellingsIn, stackFileErrors } from "../../lib/settings/stackFile.ts";
-import { passphraseSource, refuseEmptyPassphrase } from "./passphrase.ts";
-import { parseArguments } from "./pulumiArguments.ts";
-import { hasForeignSalt, removeSalt } from "./salt.ts";
-import { createStack } from "./selection.ts";
-import { mayBeTooLarge, refuseLargeConfig } from "./settings.ts";
-import { isNoStack, runPulumi } from "./stack.ts";
+import { passphraseSource, refuseEmptyPassphrase } from "../stack/passphrase.ts";
+import { parseArguments } from "./arguments.ts";
+import { hasForeignSalt, removeSalt } from "../stack/salt.ts";
+import { createStack } from "../stack/selection.ts";
+import { mayBeTooLarge, refuseLargeConfig } from "../stack/settings.ts";
+import { isNoStack, runPulumi } from "../stack/stack.ts";
 
 /** Plain Pulumi reads and rewrites a stack's file when it creates the stack, before the program can check anything. */
 export async function prepareForPlainPulumi(env: NodeJS.ProcessEnv): Promise<void> {
