@@ -13,7 +13,7 @@ const commandLine = {
 await program(commandLine, async ({ values: { stacks: file, label } }) => {
   const rows = parseJson(await readOptionFile("--stacks", file));
   if (!Array.isArray(rows) || !rows.every(isMap)) {
-    throw new UserError(`${file} is not what \`npm run --silent stacks -- --json\` prints.`);
+    throw new UserError(`${file} is not what \`stacks --json\` prints.`);
   }
   // A stack like `pr-12` without a `ttl` is a user's own.
   const withStacks = rows

@@ -41,7 +41,7 @@ function planError(file: string, merged: ProposedChange | undefined): string | u
   if (!lstatSync(file, { throwIfNoEntry: false })?.isFile()) return "is not a regular file";
   const plan = parseJson(readFileSync(file, "utf8"));
   const origin = isMap(plan) ? plan["serf"] : undefined;
-  if (!isMap(origin)) return "is not a plan that `npm run preview` has saved";
+  if (!isMap(origin)) return "is not a plan that `preview --save-plan` has saved";
   if (merged === undefined) return undefined;
   const { pullRequest, commit = "an unknown commit" } = (origin["change"] ??
     {}) as Partial<ProposedChange>;

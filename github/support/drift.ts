@@ -1,6 +1,7 @@
 /** The issue about a stack's drift. */
 import { UserError } from "../../lib/system/errors.ts";
 import { parseJson } from "../../lib/system/json.ts";
+import { ownCommand } from "../../lib/output/advice.ts";
 import { markdownTable } from "../../lib/output/table.ts";
 
 const columns = ["what", "declared", "found", "side"] as const;
@@ -20,7 +21,7 @@ export function parseDrift(text: string, file: string): DriftRow[] {
   const rows = parseJson(text);
   if (!Array.isArray(rows) || !rows.every(isRow)) {
     throw new UserError(
-      `${file} is not what \`npm run --silent drift -- --stack NAME --json\` prints, so nobody knows what has drifted; ` +
+      `${file} is not what \`drift --json\` prints, so nobody knows what has drifted; ` +
         "the issue is left as it is.",
     );
   }
@@ -53,7 +54,7 @@ export function driftBody(stack: string, rows: readonly DriftRow[], runUrl?: str
       `Stack \`${stack}\` differs from what is declared in ${rows.length} ${rows.length === 1 ? "place" : "places"}.`,
       ...(shown > 0 ? [markdownTable([columns, ...cells.slice(0, shown)])] : []),
       ...(hidden > 0 ? [`… and ${hidden} more.`] : []),
-      `\`npm run drift -- --stack ${stack}\` lists the differences, \`npm start -- --stack ${stack}\` removes them. This ` +
+      `${ownCommand("drift", `--stack ${stack}`)} lists the differences, ${ownCommand("start", `--stack ${stack}`)} removes them. This ` +
         "issue is updated while they change, and closed when they are gone.",
       ...(runUrl === undefined ? [] : [`${runLinkPrefix}${runUrl}).`]),
     ].join("\n\n");

@@ -138,9 +138,7 @@ export function parseReview(text: string, file: string): Review {
     /^### (Stack|Images of stack) `([^`]*)`$/.exec(lines[0] ?? "") ?? [];
   const [, verdict] = /^\*\*(.+)\*\*$/.exec(lines[2] ?? "") ?? [];
   if (!isStackName(stack) || verdict === undefined) {
-    throw new UserError(
-      `${file} is no review; \`npm run preview -- --stack NAME --markdown FILE\` writes one.`,
-    );
+    throw new UserError(`${file} is no review; \`preview --markdown FILE\` writes one.`);
   }
   const fold = lines.indexOf("<details><summary>All changes</summary>", 3);
   const lead = lines.slice(3, fold === -1 ? undefined : fold);

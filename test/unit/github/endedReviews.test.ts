@@ -32,8 +32,6 @@ test("stacks that no workflow has brought up are not in the list", async () => {
 test.each(["", "The engine has no stacks.", "{}", "[null]"])(
   "input that is not the list is rejected: %s",
   async (text) => {
-    expect(complaint(await run(text))).toContain(
-      "is not what `npm run --silent stacks -- --json` prints",
-    );
+    expect(complaint(await run(text))).toContain("is not what `stacks --json` prints");
   },
 );

@@ -102,7 +102,7 @@ test.each([
     `belongs to pull request 7 at ${"c".repeat(40)}`,
   ],
   ["none", plan(), "belongs to no pull request"],
-  ["nothing", "{}", "is not a plan that `npm run preview` has saved"],
+  ["nothing", "{}", "is not a plan that `preview --save-plan` has saved"],
 ])("a plan of %s is rejected before the engine's key is available", async (_, text, sentence) => {
   pack("plan-prod.json", text);
   const { applied, log } = await rollOut();

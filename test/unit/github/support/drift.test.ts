@@ -1,4 +1,4 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import {
   driftBody,
   isSameDrift,
@@ -15,9 +15,7 @@ test.each([
   '[{"what":"a","declared":"b","found":3,"side":"engine"}]',
   '[{"what":"a","declared":"b","found":"c","side":"elsewhere"}]',
 ])("%j is not what the drift command prints", (text) => {
-  expect(() => parseDrift(text, "d.json")).toThrow(
-    "d.json is not what `npm run --silent drift -- --stack NAME --json` prints",
-  );
+  expect(() => parseDrift(text, "d.json")).toThrow("d.json is not what `drift --json` prints");
 });
 
 describe("the issue's text", () => {
@@ -34,6 +32,17 @@ Stack \`dev\` differs from what is declared in 1 place.
 \`npm run drift -- --stack dev\` lists the differences, \`npm start -- --stack dev\` removes them. This issue is updated while they change, and closed when they are gone.
 
 Found by [this run](https://github.com/acme/serf/actions/runs/1).`);
+  });
+
+  test("names the package's commands where it is installed, since npm's scripts are the user's there", async () => {
+    vi.resetModules();
+    vi.doMock("../../../../lib/pulumi/packageFolder.ts", () => ({ isInstalled: true }));
+    onTestFinished(() => vi.doUnmock("../../../../lib/pulumi/packageFolder.ts"));
+    const installed = await import("../../../../github/support/drift.ts");
+    expect(installed.driftBody("prod", [row]).match(/`np.*?`/g)).toEqual([
+      "`npx serf-cluster drift --stack prod`",
+      "`npx serf-cluster start --stack prod`",
+    ]);
   });
 
   test("contains nothing that mentions users or breaks the table", () => {

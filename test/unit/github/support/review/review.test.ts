@@ -43,7 +43,7 @@ test.each([
   "### Stack `dev` `prod`\n\n**No member is touched.**\n",
 ])("%j is not a review, and is not echoed", (text) => {
   expect(() => parseReview(text, "x.md")).toThrow(
-    /^x\.md is no review; `npm run preview -- --stack NAME --markdown FILE` writes one\.$/,
+    /^x\.md is no review; `preview --markdown FILE` writes one\.$/,
   );
 });
 
