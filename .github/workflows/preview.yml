@@ -120,12 +120,17 @@ jobs:
         with:
           ref: ${{ github.event.pull_request.base.sha }}
           persist-credentials: false
+      # The pull request may be the one that adds the workflows, or the stack. Then all of the stack is new.
+      - id: base
+        run: if [ -e .github/actions/serf-cluster/action.yml ]; then echo installs=true >>"$GITHUB_OUTPUT"; fi
       - uses: ./.github/actions/serf-cluster
-      - name: Use the runner's engine
-        run: sed -i '/^ *serf:docker\(Host\|CertPath\):/d' "$SERF_PROJECT/Pulumi.dev.yaml"
-      - name: Bring the base up
-        if: needs.stacks.outputs.encrypted != 'true'
-        run: serf-cluster start --stack dev
+        if: steps.base.outputs.installs == 'true'
+      - name: Bring the base up, on the runner's engine
+        if: steps.base.outputs.installs == 'true' && needs.stacks.outputs.encrypted != 'true'
+        run: |
+          [ -e "$SERF_PROJECT/Pulumi.dev.yaml" ] || exit 0
+          sed -i '/^ *serf:docker\(Host\|CertPath\):/d' "$SERF_PROJECT/Pulumi.dev.yaml"
+          serf-cluster start --stack dev
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           # The state stays.

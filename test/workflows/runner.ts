@@ -189,7 +189,8 @@ async function runSteps(
 function stepsOf({ folder }: Run, step: Step): readonly Step[] {
   if (!step.uses?.startsWith("./")) return [step];
   const text = readFileSync(join(folder, step.uses, "action.yml"), "utf8");
-  return (parse(text) as { readonly runs: { readonly steps: Step[] } }).runs.steps;
+  const { steps } = (parse(text) as { readonly runs: { readonly steps: Step[] } }).runs;
+  return steps.map((inner) => ({ ...inner, ...(step.if !== undefined && { if: step.if }) }));
 }
 
 function contextsOf({ trigger, setup, id }: Run): Contexts {

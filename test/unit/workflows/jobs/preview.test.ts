@@ -123,6 +123,21 @@ describe("preview.yml", () => {
     expect(jobs).toEqual(["stacks", "fork", "build (dev)", "comment"]);
   });
 
+  test.each([
+    ["has", { installs: "true" }, 2],
+    ["lacks", {}, 1],
+  ])("uses a base only if it has the action, and this one %s it", async (_, outputs, installs) => {
+    const steps = { ...concerned("dev"), "installs=true": { isDone: true, outputs } };
+    const { done } = await run("preview.yml", pullRequest(true), { steps });
+    const scripts = done.filter(({ job }) => job.name === "fork").map(({ step }) => step.run ?? "");
+    const countOf = (part: string) => scripts.filter((script) => script.includes(part)).length;
+    expect(["prepare-job", "cluster start", "cluster preview"].map(countOf)).toEqual([
+      installs,
+      installs - 1,
+      1,
+    ]);
+  });
+
   test("previews nothing if no stack is affected, and updates the comment", async () => {
     const { jobs } = await run("preview.yml", pullRequest(false), { steps: concerned() });
     expect(jobs).toEqual(["stacks", "comment"]);
