@@ -11,7 +11,7 @@ const extraUnitFiles = [
   "test/unit/{examples,interface}.test.ts",
   "test/unit/lib/review/{effects,reasons}.test.ts",
   "test/unit/lib/cluster/observe/leftovers/walk.test.ts",
-  "test/unit/cli/setup/run.test.ts",
+  "test/unit/cli/{init,setup/run}.test.ts",
   "test/unit/cli/development/test*.test.ts",
   "test/unit/{bench,github,live,workflows}/**/*.test.ts",
 ];

@@ -4,10 +4,12 @@ import { join, relative } from "node:path";
 import { parseDocument } from "yaml";
 import { packageFolder } from "../../lib/pulumi/packageFolder.ts";
 import { UserError } from "../../lib/system/errors.ts";
+import { readText } from "../../lib/system/localFiles.ts";
 import { findUpwards, packageManager } from "../../lib/system/packageManager.ts";
 import { run } from "../../lib/system/run.ts";
 import { installedFolder } from "./installation.ts";
 import { repositoryRoot } from "./newProject.ts";
+import { pinCheck } from "./pin.ts";
 
 const workflows = [
   ...["preview", "preview-comment", "deploy", "deploy-stack", "drift"],
@@ -15,6 +17,8 @@ const workflows = [
 ].map((name) => `.github/workflows/${name}.yml`);
 
 const actionFile = ".github/actions/serf-cluster/action.yml";
+
+const installStep = ["runs", "steps", 1];
 
 const readOwn = (file: string): string => readFileSync(join(packageFolder, file), "utf8");
 
@@ -24,14 +28,29 @@ export function workflowFiles(): Record<string, string> {
   const { name, install } = packageManager();
   const installed = installedFolder("serf-cluster")!;
   if (name !== "npm") refuseGitSource(name);
+  refuseOtherProject(root);
   const action = parseDocument(readOwn(actionFile));
-  const step = ["runs", "steps", 1];
-  action.setIn([...step, "working-directory"], relative(root, ".") || ".");
-  action.setIn([...step, "run"], `${install}\n${installed}/.ci/prepare-job\n`);
+  action.setIn([...installStep, "working-directory"], relative(root, ".") || ".");
+  action.setIn([...installStep, "run"], `${pinCheck()}${install}\n${installed}/.ci/prepare-job\n`);
   return {
     ...Object.fromEntries(workflows.map((file) => [join(root, file), readOwn(file)])),
     [join(root, actionFile)]: action.toString({ lineWidth: 0 }),
   };
+}
+
+/** The workflows follow a project that has moved, but one that is still there would never be deployed again. */
+function refuseOtherProject(root: string): void {
+  const file = join(root, actionFile);
+  // The user may have added steps.
+  const folders = (readText(file) ?? "").matchAll(/^ *working-directory: ["']?(.*?)["']?\r?$/gm);
+  const other = [...folders]
+    .map(([, folder]) => relative(".", join(root, folder!)))
+    .find((folder) => folder !== "" && existsSync(join(folder, "Pulumi.yaml")));
+  if (other === undefined) return;
+  throw new UserError(
+    `A repository's workflows serve one project, and these serve the one in ${other}, so nothing was written. ` +
+      `Add your stacks to that project, or delete ${file} if it should no longer be deployed.`,
+  );
 }
 
 /** A job compiles a package from Git without install scripts only for npm; see github/buildFromGit.mjs. */
@@ -52,10 +71,11 @@ export function outdatedFiles(files: Readonly<Record<string, string>>): string[]
 
 /** @throws UserError unless Git has the files as they are, since overwriting them would then lose a user's edits. */
 export async function requireCommitted(files: readonly string[]): Promise<void> {
-  const changes = await run("git", ["status", "--porcelain", "--ignored", "--", ...files]).catch(
-    String,
+  // `git status` is silent about ignored files, and about others with certain settings.
+  const committed = await run("git", ["rev-parse", ...files.map((file) => `HEAD:./${file}`)]).catch(
+    () => undefined,
   );
-  if (changes === "") return;
+  if (committed && committed === (await run("git", ["hash-object", "--", ...files]))) return;
   throw new UserError(
     `Git does not have all of ${files.join(", ")} as they are, so nothing was written; commit or delete them first.`,
   );

@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -36,10 +37,35 @@ test.each([
   ["yarn.lock", "\n__metadata:\n", "corepack yarn install --immutable --mode=skip-build"],
 ])("the action installs from the nearest lock file, %s %j", (name, text, install) => {
   const files = { ...installed, "pnpm-lock.yaml": "", [`infra/${name}`]: text };
-  expect(installStep(files)).toMatchObject({
+  const step = installStep(files);
+  expect(step).toMatchObject({
     "working-directory": "infra",
-    run: `${install}\nnode_modules/serf-cluster/.ci/prepare-job\n`,
   });
+  expect(step.run!.split("\n").slice(-3)).toEqual([
+    install,
+    "node_modules/serf-cluster/.ci/prepare-job",
+    "",
+  ]);
+});
+
+const berryLock = { "yarn.lock": "__metadata:\n" };
+
+test.each([
+  [berryLock, "yarn@4.9.2+sha512.abc", true],
+  [berryLock, undefined, false],
+  [berryLock, "yarn@1.22.22", false],
+  [{ "yarn.lock": "" }, "yarn@1.22.22", true],
+  [{ "yarn.lock": "" }, "yarn@4.9.2", false],
+  [{ "pnpm-lock.yaml": "" }, "pnpm@10.1.0", true],
+  [{ "pnpm-lock.yaml": "" }, undefined, false],
+  [{ "pnpm-lock.yaml": "" }, "npm@11.0.0", false],
+])("with %j and the packageManager %s, a job installs: %s", (lock, packageManager, installs) => {
+  const manifest = JSON.stringify({ packageManager }, null, 2);
+  const { run = "" } = installStep({ ...installed, ...lock, "package.json": manifest });
+  const script = `corepack() { echo installs; exit; }\n${run}`;
+  const { stdout, status } = spawnSync("bash", ["-ec", script], { encoding: "utf8" });
+  expect(stdout).toMatch(installs ? /^installs/ : /^::error::packageManager/);
+  expect(status).toBe(installs ? 0 : 1);
 });
 
 test("the action finds a package that a workspace has hoisted", () => {

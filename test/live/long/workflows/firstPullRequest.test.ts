@@ -1,0 +1,62 @@
+import { cpSync, existsSync, readFileSync, renameSync } from "node:fs";
+import { join } from "node:path";
+import { beforeAll, expect, test } from "vitest";
+import { run } from "../../../../lib/system/run.ts";
+import { packedPackage } from "../../support/installedProgram.ts";
+import { temporaryFolder } from "../../support/stack.ts";
+import {
+  expectDone,
+  github,
+  operateIn,
+  origin,
+  outcome,
+  pullRequest,
+  runFile,
+  stack,
+  startApi,
+} from "./runs.ts";
+
+// A repository with Yarn 4 and no `packageManager` adds the workflows, before it has a backend. The tests run in order.
+
+const tools = temporaryFolder();
+const mark = join(tools, "script-has-run");
+const settings = { variables: {}, environments: {} };
+const path = (name: string) => join(origin.folder, name);
+const type = (commands: string) =>
+  operateIn(origin.folder, "bash", "-ec", `PATH=${tools}/node_modules/.bin:$PATH\n${commands}`);
+
+beforeAll(async () => {
+  await operateIn(tools, "npm", "install", "--prefix=.", "@yarnpkg/cli-dist@4");
+  const registry = (await run("npm", ["config", "get", "registry"])).trim();
+  await origin.begin({
+    Dockerfile: 'ARG RUNTIME_IMAGE=busybox:1.37\nFROM ${RUNTIME_IMAGE}\nCMD ["httpd", "-f"]\n',
+    ".gitignore": ".yarn\n",
+    ".yarnrc.yml": `nodeLinker: node-modules\nenableScripts: true\nnpmRegistryServer: ${registry}\n`,
+    "package.json": JSON.stringify({ scripts: { postinstall: `touch ${mark}` } }),
+  });
+}, 900_000);
+
+test("the pull request that adds the workflows passes, and runs no install script", async () => {
+  cpSync(await packedPackage(), path("serf-cluster.tgz"));
+  await type("yarn add --mode=skip-build ./serf-cluster.tgz @pulumi/pulumi");
+  await type("npx --no-install serf-cluster init --github");
+  renameSync(path("Pulumi.dev.yaml"), path(`Pulumi.${stack}.yaml`));
+  origin.renameDev();
+  const change = await origin.propose({});
+  await startApi(1, change.head);
+  const results = await runFile("preview.yml", pullRequest(1, change), settings);
+  expectDone(results, "stacks", "fork", `build (${stack})`, "comment");
+  expect(github.commentsOf(1)[0]!.body).toMatch(/\d members join/);
+  expect(existsSync(mark)).toBe(false);
+  await origin.git("merge", "--quiet", "--ff-only", change.merge);
+}, 1_200_000);
+
+test("one that removes the pinned version fails before it installs anything", async () => {
+  const manifest = JSON.parse(readFileSync(path("package.json"), "utf8")) as object;
+  const unpinned = JSON.stringify({ ...manifest, packageManager: undefined });
+  const change = await origin.propose({ "package.json": unpinned });
+  const results = await runFile("preview.yml", pullRequest(2, change), settings);
+  expect(outcome(results)).toEqual({ stacks: "failure", previews: "failure" });
+  expect(results["stacks"]!.log).toMatch(/^::error::packageManager/m);
+  expect(existsSync(mark)).toBe(false);
+});
