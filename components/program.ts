@@ -14,6 +14,7 @@ import {
 } from "./cluster/topology.ts";
 import { allOrNothing } from "./rollout/allOrNothing.ts";
 import { type Cluster, stackCluster, withTransformation } from "./runtime/cluster.ts";
+import { withExclusionCheck } from "./planning/checks/exclusions.ts";
 import { explicitAddress, linkEngine } from "./planning/engine/engineLink.ts";
 import { resolveOwner, readClusterState } from "./runtime/identity.ts";
 import { runError } from "./runtime/inputError.ts";
@@ -58,7 +59,7 @@ export function stackProgram<Plan extends StackPlan>(
       ? serviceTopology(layer.declareOnServices)
       : containerTopology(settings, declareMembers, layer.declareOnContainers);
   const declare: DeclareCluster<Plan> = async (cluster) => {
-    const atomic = allOrNothing(withTransformation(cluster, checkParent));
+    const atomic = allOrNothing(withTransformation(await withExclusionCheck(cluster), checkParent));
     const lock = new UpLock();
     try {
       const { plan, topology } = await planStack(

@@ -1,15 +1,28 @@
-/** `leave` lets one member leave. `dissolve`, which only state formats 1 and 2 use, lets all members leave at once. */
-import { prepareDestroy } from "../lib/apps/teardown.ts";
-import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
-import { leaveWithPermit } from "../lib/cluster/rollout/leave.ts";
+/**
+ * Waits until the cluster has formed, and prints the members as the seed sees them. `leave` lets one member
+ * leave. `dissolve`, which only state formats 1 and 2 use, lets all members leave at once.
+ */
 import {
-  removeAllAgents,
-  type StoredTeardownInput,
-  teardownInputFrom,
-} from "../lib/cluster/teardown/teardown.ts";
+  convergenceInputFrom,
+  type StoredConvergenceInput,
+  waitForCluster,
+} from "../lib/cluster/membership/convergence.ts";
+import type { LeaveInput } from "../lib/cluster/rollout/leaveOrder.ts";
+import type { StoredTeardownInput } from "../lib/cluster/teardown/teardown.ts";
+import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 
 await runWithStdinInput({
-  leave: leaveWithPermit,
-  dissolve: (engine, input: StoredTeardownInput) =>
-    removeAllAgents(teardownInputFrom(input, engine), prepareDestroy),
+  form: (engine, input: StoredConvergenceInput) =>
+    waitForCluster(convergenceInputFrom(input, engine)),
+  // Loaded here, because every `up` waits for this script.
+  leave: async (engine, input: LeaveInput) => {
+    const { leaveWithPermit } = await import("../lib/cluster/rollout/leave.ts");
+    await leaveWithPermit(engine, input);
+  },
+  dissolve: async (engine, input: StoredTeardownInput) => {
+    const { prepareDestroy } = await import("../lib/apps/teardown.ts");
+    const { removeAllAgents, teardownInputFrom } =
+      await import("../lib/cluster/teardown/teardown.ts");
+    await removeAllAgents(teardownInputFrom(input, engine), prepareDestroy);
+  },
 });

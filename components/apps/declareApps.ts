@@ -65,7 +65,7 @@ export function declareApps(
   const verify = async () => {
     const results = await Promise.allSettled(releases.map(({ verified }) => verified));
     // An app may be unhealthy until a workload is ready.
-    await knownValue(formed.members);
+    await knownValue(formed.presence);
     const commands = releases.map(({ release }) => release.command);
     if (results.every(({ status }) => status === "fulfilled"))
       await verifyHealth(engines, commands);

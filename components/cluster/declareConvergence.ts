@@ -2,24 +2,26 @@ import * as pulumi from "@pulumi/pulumi";
 import { hostNetwork } from "../../lib/cluster/containers/description.ts";
 import { readyTimeouts } from "../../lib/cluster/containers/readiness.ts";
 import type { HandlingMember } from "../../lib/cluster/events/send.ts";
+import type { StoredConvergenceInput } from "../../lib/cluster/membership/convergence.ts";
 import { guestPatternsOf } from "../../lib/cluster/membership/own.ts";
+import type { Presence } from "../../lib/cluster/membership/presence.ts";
 import { type Agents, withJoiners } from "../../lib/cluster/plan/agents.ts";
 import { agentsCheck, finalCheck, hasStartOrder } from "../../lib/cluster/rollout/plan.ts";
+import { commandInputs } from "../../lib/cluster/state/recorded.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
-import { storedEngine } from "../../lib/docker/storedEngines.ts";
+import { removedEngines, storedEngine } from "../../lib/docker/storedEngines.ts";
 import { gossipPort, rpcPort } from "../../lib/serf/config.ts";
-import type { Member } from "../../lib/serf/members.ts";
 import type { StackPlan } from "../planning/model/stackPlan.ts";
 import type { StackEngines } from "./engines.ts";
 import type { MemberContainer, Members } from "./clusterBase.ts";
-import { declareCheck } from "./convergenceCheck.ts";
+import { ConvergenceCheck } from "./convergenceCheck.ts";
 import { declareEvents } from "./memberEvents.ts";
 
 export interface FormedCluster {
   /** Completes when the whole cluster has formed. */
   readonly whole: pulumi.Resource;
-  /** The members as the seed saw them then. */
-  readonly members: pulumi.Output<readonly Member[]>;
+  /** The members at the end of this run. */
+  readonly presence: pulumi.Output<Presence>;
   /** Completes when the members have, apart from the workloads that follow them. Without those it is the same check. */
   readonly agents: pulumi.Resource;
   /** The convergence checks, and the events. */
@@ -50,13 +52,15 @@ export function declareConvergence(
 
   // A host agent process from a previous configuration may still be a member.
   const mayHaveOldProcess = host === undefined && plan.cluster.mayHaveProcess;
-  const check = (name: string, checked: Checked, task: string) =>
-    declareCheck(plan, name, {
+  const check = (name: string, checked: Checked, task: string) => {
+    const args = {
       task,
       dependsOn: checked.resources,
       expected: checked.agents.expected,
       views: checked.agents.views,
       ...(mayHaveOldProcess && { formerHostDir: names.hostAgentDir }),
+      engines: plan.engines,
+      leaving: membersOnRemovedEngines(plan),
       guests: checked.guests,
       readyTimeouts: checked.containers.some(({ hasWorkload }) => hasWorkload)
         ? readyTimeouts(settings)
@@ -70,17 +74,28 @@ export function declareConvergence(
         ...(host?.revision === undefined ? [] : [host.revision]),
         ...engines.map(({ storage }) => storage.files.generation),
       ]),
-    });
-  const early =
-    first === all ? undefined : check("agents-convergence", first, agentsCheck).resource;
-  const { resource: whole, members } = check("convergence", all, early ? finalCheck : agentsCheck);
+    };
+    return new ConvergenceCheck(plan.nameOf(name), args, plan);
+  };
+  const early = first === all ? undefined : check("agents-convergence", first, agentsCheck);
+  const whole = check("convergence", all, early ? finalCheck : agentsCheck);
   const membership = [
     agents.expected,
     containers.map(({ resource }) => resource.id),
     host?.revision,
   ];
   const events = declareEvents(plan, { ...eventRoute(plan), membership }, whole);
-  return { whole, members, agents: early ?? whole, resources: [early, whole, events] };
+  const presence = whole.presence();
+  return { whole, presence, agents: early ?? whole, resources: [early, whole, events] };
+}
+
+/** They stay in the check's input after Pulumi has deleted them, or the next preview would show a change. */
+function membersOnRemovedEngines({ recorded, engines }: StackPlan): readonly string[] | undefined {
+  const removed = removedEngines(recorded.engineHosts, engines).map(({ name }) => name);
+  const names = [...recorded.engines].filter(([, { name }]) => removed.includes(name));
+  const [previous] = commandInputs(recorded.resources, /:Command::convergence$/);
+  if (names.length === 0) return (previous as StoredConvergenceInput | undefined)?.leaving;
+  return names.map(([name]) => name).sort();
 }
 
 /** The workloads count as guests, which may be members or not. */

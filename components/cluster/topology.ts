@@ -1,5 +1,5 @@
 /** Members as containers: on one Docker engine, or on those in the setting `engines`. */
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import { checkNeighbourTable } from "../../lib/cluster/neighbourTable/check.ts";
 import { withJoiners } from "../../lib/cluster/plan/agents.ts";
 import {
@@ -18,11 +18,13 @@ import {
   type DeclaredLayer,
   hostOutput,
   joinerOutput,
+  onlyPresent,
   seedOutput,
   type StackOutputs,
   withOwnOutputs,
 } from "../runtime/outputs.ts";
 import { knownValue } from "../runtime/outputValues.ts";
+import { isPartialRun } from "../runtime/runMode.ts";
 import { warnOfPeers } from "../planning/checks/peerWarnings.ts";
 import { refuse, warn } from "../planning/checks/preflight.ts";
 import { restartAfterPowerLoss } from "../planning/reconcile.ts";
@@ -137,13 +139,16 @@ function completeCluster<Plan extends StackPlan>(
   ]);
 
   const [hostAgent] = agents.hosts;
+  const memberOutputs = {
+    seed: { name: seed.memberName, ip: seed.ip, endpoint: seed.endpoint },
+    joiners: agents.joiners.map(joinerOutput),
+    host: hostAgent ? hostOutput(hostAgent) : null,
+  };
   const outputs = withOwnOutputs<StackOutputs>(
     {
       image: images.main.id,
-      seed: { name: seed.memberName, ip: seed.ip, endpoint: seed.endpoint },
-      joiners: agents.joiners.map(joinerOutput),
-      host: hostAgent ? hostOutput(hostAgent) : null,
-      members: formed.members,
+      ...(isPartialRun() ? onlyPresent(memberOutputs, formed.presence) : memberOutputs),
+      members: formed.presence.apply(({ members }) => members ?? (pulumi.unknown as never)),
       network: base.network,
     },
     own,

@@ -23,8 +23,7 @@ import {
 import { workloadSummary } from "../../lib/review/workloads.ts";
 import { noKey } from "../../lib/serf/keyring.ts";
 import { warn } from "./checks/preflight.ts";
-import { pulumiCommand } from "../runtime/pulumiInternals.ts";
-import { isRefreshOrDestroy } from "../runtime/runMode.ts";
+import { isPartialRun, isRefreshOrDestroy } from "../runtime/runMode.ts";
 import type { StackPlan } from "./model/stackPlan.ts";
 
 /** Undefined for a cluster in another program: it has no review, and Pulumi shows how its arguments change. */
@@ -32,7 +31,7 @@ export function settingsToRecord({ cluster, recorded }: StackPlan): SettingsReco
   if (cluster.resourcePrefix !== "") return undefined;
   const { values, ownValues, isSecret } = cluster.configuration;
   // Such a run does not apply all settings, but Pulumi records the outputs of every component.
-  return isRefreshOrDestroy() || pulumiCommand().isTargeted
+  return isPartialRun()
     ? recordedSettings(recorded.resources)
     : settingsRecord(values, isSecret, ownValues);
 }

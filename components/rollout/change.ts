@@ -1,7 +1,6 @@
 /** Connects the declared resources to `lib/cluster/rollout`. Pulumi decides what changes, and the rollout decides when. */
 import * as pulumi from "@pulumi/pulumi";
 import { limitProcesses } from "../../lib/cluster/containers/processLimit.ts";
-import { closeViews, connectEarly, type View } from "../../lib/cluster/membership/views.ts";
 import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
 import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
 import { drive } from "../../lib/cluster/rollout/driver.ts";
@@ -122,7 +121,6 @@ export class Change {
           await this.#removeLeaving(graph);
       } finally {
         await this.#lock.release();
-        await closeViews();
       }
     });
   }
@@ -193,12 +191,7 @@ export class Change {
     const isReplaced = await this.slotOf(name).open();
     if (isReplaced || (generations.lacksProcessLimit(name) && !isSkipped))
       this.#limits.push(this.#limitProcesses(this.#members.get(name)!));
-    if (isReplaced) {
-      const isAffected = (view: View) => [agents.seed.name, name].includes(view.name);
-      // For the convergence check.
-      for (const view of agents.views.filter(isAffected)) connectEarly(view);
-      return "replaced";
-    }
+    if (isReplaced) return "replaced";
     const { group, engine } = this.#members.get(name)!;
     const templates = agents.joinerGroups.find((config) => config.group === group)?.templates;
     if (templates === undefined || isSkipped) return "unchanged";

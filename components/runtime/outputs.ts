@@ -1,4 +1,5 @@
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
+import type { Presence } from "../../lib/cluster/membership/presence.ts";
 import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
 import type { Member } from "../../lib/serf/members.ts";
 import { advertisedEndpoint } from "../../lib/serf/start.ts";
@@ -36,19 +37,41 @@ export function seedOutput(seed: MemberAddress, endpoint: string) {
   return { ...memberOutput(seed), endpoint };
 }
 
+type Seed = pulumi.Input<Readonly<Record<"name" | "ip" | "endpoint", pulumi.Input<string>>>>;
+
 /** The outputs of a stack, wherever its members run. docs/reference/pulumi.md describes them for users. */
 export interface StackOutputs {
   /** The ID of the image on the engine that built it. */
   readonly image: pulumi.Output<string>;
-  readonly seed: pulumi.Input<Readonly<Record<"name" | "ip" | "endpoint", pulumi.Input<string>>>>;
+  /** Null only after a partial run that has not created it. */
+  readonly seed: Seed | pulumi.Output<pulumi.Unwrap<Seed> | null>;
   /** In index order. */
   readonly joiners: pulumi.Input<readonly MemberOutput[]>;
   /** The host agent (of the first engine, if there are several). Null if the hosts do not join. */
-  readonly host: pulumi.Input<MemberAddress> | null;
+  readonly host: pulumi.Input<MemberAddress | null>;
   /** The members as the cluster saw them at the end of the last successful `up`. */
   readonly members: pulumi.Output<readonly Member[]>;
   /** The name of the cluster's network; resolves once the network exists. */
   readonly network: pulumi.Output<string>;
+}
+
+type MemberOutputs = Pick<StackOutputs, "seed" | "joiners" | "host">;
+
+/** The same outputs without the members that a partial run has not created. */
+export function onlyPresent(
+  outputs: MemberOutputs,
+  presence: pulumi.Output<Presence>,
+): MemberOutputs {
+  const { seed, joiners, host } = pulumi.all([outputs, presence]).apply(([planned, { names }]) => {
+    const exists = (member: { name: string } | null) =>
+      member !== null && names.includes(member.name);
+    return {
+      seed: exists(planned.seed) ? planned.seed : null,
+      joiners: planned.joiners.filter(exists),
+      host: exists(planned.host) ? planned.host : null,
+    };
+  });
+  return { seed, joiners, host };
 }
 
 /** Adds the outputs of an edited `index.ts`. The scripts read the cluster's outputs, so none of those may be replaced. */
@@ -67,7 +90,7 @@ export function withOwnOutputs<Outputs extends object>(
 export interface DeclaredCluster {
   readonly outputs: StackOutputs;
   /** The output `seed` without a dependency on a container, whose replacement would replace what uses the output. */
-  readonly stableSeed: StackOutputs["seed"];
+  readonly stableSeed: Seed;
   /** Resolves when the rollout holds back no resource of the cluster any more. */
   readonly isDone?: Promise<unknown>;
 }

@@ -15,10 +15,8 @@ import { isPulumiProgram, isStartedByPulumi } from "../../lib/pulumi/packageFold
 import { retry } from "../../lib/system/poll.ts";
 import {
   parsePulumiArguments,
-  planVariable,
   type PulumiCommand,
-  replaceVariables,
-  targetVariables,
+  variableOf,
 } from "../../lib/pulumi/pulumiCommand.ts";
 import type { RecordedResource } from "../../lib/naming/resourceTypes.ts";
 
@@ -263,20 +261,13 @@ export function pulumiCommand(): PulumiCommand {
   const ancestor = isStartedByPulumi() && findAncestor("pulumi", maxAncestors);
   if (ancestor === undefined) {
     void pulumi.log.warn(
-      "Pulumi's command line cannot be read, so this run counts as a plain `up` or preview. For `--replace` and `--plan` " +
-        `to be checked, set ${replaceVariables[0]!} and ${planVariable} instead, and do not use \`--run-program\`.`,
+      "Pulumi's command line cannot be read, so this run counts as a plain `up` or preview. For `--replace`, `--plan`, " +
+        `\`--target\` and \`--exclude\` to be checked, set variables such as ${variableOf("--replace")} instead, and do not use \`--run-program\`.`,
     );
   }
   const { args = [], folder = "." } = ancestor || {};
-  const { planFile = process.env[planVariable], replaced, ...others } = parsePulumiArguments(args);
-  const isTargeted = targetVariables.some((name) => process.env[name]);
-  const fromVariables = replaceVariables.flatMap((name) => process.env[name]?.split(",") ?? []);
-  return (command = {
-    ...others,
-    ...(isTargeted && { isTargeted }),
-    planFile: planFile ? resolve(folder, planFile) : undefined,
-    replaced: [...replaced, ...fromVariables],
-  });
+  const { planFile, ...others } = parsePulumiArguments(args, process.env);
+  return (command = { ...others, planFile: planFile ? resolve(folder, planFile) : undefined });
 }
 
 /**

@@ -26,6 +26,11 @@ export function isRefreshOrDestroy(): boolean {
   return pulumiCommand().operation !== undefined;
 }
 
+/** Whether the run may leave out some of what the program declares. */
+export function isPartialRun(): boolean {
+  return isRefreshOrDestroy() || pulumiCommand().isTargeted === true;
+}
+
 /** The content of the saved plan that this run applies; undefined without one. */
 export function savedPlan(): unknown {
   const { planFile } = pulumiCommand();

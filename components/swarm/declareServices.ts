@@ -184,7 +184,7 @@ function tasksOf(
 function outputsOf(
   { members, view }: pulumi.Output<SwarmFormationResult>,
   images: Images,
-): Omit<StackOutputs, "network"> {
+): Omit<StackOutputs, "network"> & { readonly seed: DeclaredCluster["stableSeed"] } {
   return {
     image: images.main.id,
     seed: members.apply((all) => {

@@ -11,18 +11,18 @@ export interface PulumiCommand {
   readonly isTargeted?: boolean;
   /** The URNs and patterns of all resources that it may change. Default: any may change. */
   readonly targets?: readonly string[];
+  /** The URNs and patterns of `--exclude`. Default: none. */
+  readonly excluded?: readonly string[];
+  /** Whether what depends on the targeted or excluded resources is so too. Default: false. */
+  readonly hasDependents?: boolean;
 }
 
-/** Pulumi's own variable for the option `--plan`. */
-export const planVariable = "PULUMI_OPTION_PLAN";
+/** Pulumi's own variable for an option. That of a list has commas. */
+export function variableOf(option: string): string {
+  return `PULUMI_OPTION_${option.slice(2).toUpperCase().replaceAll("-", "_")}`;
+}
 
-/** Pulumi's own variables for `--replace` and `--target-replace`, each a list with commas. */
-export const replaceVariables = ["PULUMI_OPTION_REPLACE", "PULUMI_OPTION_TARGET_REPLACE"];
-
-/** Pulumi's own variables for the options that leave resources out. */
-export const targetVariables = ["TARGET", "TARGET_REPLACE", "EXCLUDE"].map(
-  (option) => `PULUMI_OPTION_${option}`,
-);
+export const planVariable = variableOf("--plan");
 
 export const destroyCommands = ["destroy", "down", "dn"];
 
@@ -30,25 +30,36 @@ export const destroyCommands = ["destroy", "down", "dn"];
  * An option's value can look like a command, as in `pulumi -s destroy up`. Ambiguous arguments count as `up`, which has
  * the most checks.
  */
-export function parsePulumiArguments(args: readonly string[]): PulumiCommand {
+export function parsePulumiArguments(
+  args: readonly string[],
+  env: NodeJS.ProcessEnv = {},
+): PulumiCommand {
   const mayBeUp = args.some((word) => ["up", "update", "watch", "preview"].includes(word));
   const commands = args.map((word) => (destroyCommands.includes(word) ? "destroy" : word));
   const operation = commands.find((word) => word === "refresh" || word === "destroy");
-  const valuesOf = (option: string) =>
+  const given = (option: string) =>
     args.flatMap((word, index) => {
       if (word === option) return args.slice(index + 1, index + 2);
       return word.startsWith(`${option}=`) ? word.slice(option.length + 1) : [];
     });
-  const replaced = [...valuesOf("--replace"), ...valuesOf("--target-replace")];
-  const targets = ["-t", "--target", "--target-replace"].flatMap(valuesOf);
-  const isTargeted = targets.length + valuesOf("--exclude").length > 0;
-  const hasDependents = args.some((word) => word.startsWith("--target-dependents"));
+  const valuesOf = (...options: string[]) =>
+    options
+      .flatMap((option) => [...given(option), ...(env[variableOf(option)]?.split(",") ?? [])])
+      .filter(Boolean);
+  const isOn = (flag: string) =>
+    args.includes(flag) || valuesOf(flag).some((value) => /^(1|true)$/i.test(value));
+  const replaced = valuesOf("--replace", "--target-replace");
+  const targets = [...given("-t"), ...valuesOf("--target", "--target-replace")];
+  const excluded = [...given("-x"), ...valuesOf("--exclude")];
+  const hasDependents = isOn(excluded.length > 0 ? "--exclude-dependents" : "--target-dependents");
   return {
     operation: mayBeUp ? undefined : operation,
-    planFile: valuesOf("--plan").at(-1),
+    planFile: given("--plan").at(-1) ?? env[planVariable],
     replaced,
-    ...(isTargeted && { isTargeted }),
+    ...(targets.length + excluded.length > 0 && { isTargeted: true }),
     ...(targets.length > 0 && !hasDependents && { targets: [...targets, ...replaced] }),
+    ...(excluded.length > 0 && { excluded }),
+    ...(hasDependents && { hasDependents }),
   };
 }
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { type Declared, labelsIn, ofType, stateOf, told, types } from "./support/mocks.ts";
-import { convergenceCheck, deploy, names } from "./support/program.ts";
+import { deploy, names } from "./support/program.ts";
 
 const engines = ["a", "b"].map((name) => ({ name, host: `tcp://${name}.example:2375` }));
 const config = {
@@ -121,14 +121,13 @@ test("a renamed engine is refused before any Docker object is declared", async (
 
 test("the convergence check queries members on more than one engine", async () => {
   const { declared } = await onEngines();
-  const [{ views, engines: asked, expected }] = convergenceCheck.mock.lastCall!;
+  const { views, engines: asked, expected } = told(declared, "convergence");
   expect(views).toMatchObject([
     { name: "serf-test-seed", engine: { name: "a" } },
     { name: "serf-test-joiner-3", engine: { name: "a" } },
     { name: "serf-test-host-b", engine: { name: "b" } },
   ]);
-  expect(asked.map(({ name }) => name)).toEqual(["a", "b"]);
-  expect(told(declared, "convergence")).toMatchObject({ engines });
+  expect(asked).toEqual(engines);
   expect(expected).toHaveLength(6);
 });
 

@@ -11,7 +11,7 @@ import {
   types,
 } from "./support/mocks.ts";
 
-import { convergenceCheck, deploy, joinersIn, names } from "./support/program.ts";
+import { deploy, joinersIn, names } from "./support/program.ts";
 
 describe.each([{ preview: false }, { preview: true }])("the program, $preview", ({ preview }) => {
   test("declares one image, one network, a seed before three joiners, the host agent and the convergence check", async () => {
@@ -140,7 +140,11 @@ test("a preview knows what does not depend on the engine", async () => {
 
 test("the convergence check expects every member in the views of the seed, the last joiner and the host", async () => {
   const { declared } = await deploy({ config: { joiners: "2" } });
-  const [input] = convergenceCheck.mock.lastCall!;
+  const input = told(declared, "convergence") as unknown as {
+    expected: { name: string }[];
+    views: { name: string }[];
+    revisions: string[];
+  };
   expect(input.expected.map(({ name }) => name)).toEqual([
     "serf-test-seed",
     "serf-test-joiner-1",
@@ -153,13 +157,7 @@ test("the convergence check expects every member in the views of the seed, the l
     "serf-test-host",
   ]);
   // Besides the containers: the generations of the host's process and of what all members share.
-  expect(told(declared, "convergence")["revisions"]).toEqual([
-    "seed-id",
-    "joiner-1-id",
-    "joiner-2-id",
-    "1",
-    "1",
-  ]);
+  expect(input.revisions).toEqual(["seed-id", "joiner-1-id", "joiner-2-id", "1", "1"]);
 });
 
 test("deleting one command makes all agents leave, and deleting the convergence check does not", async () => {

@@ -2,6 +2,7 @@
 import type { Engine, Engines } from "../../docker/engine.ts";
 import { type FoundContainer, runningAgentContainers } from "../../docker/found.ts";
 import type { NamedEngine } from "../../docker/host.ts";
+import { enginesFrom, type Stored } from "../../docker/storedEngines.ts";
 import { assignment, byUsage } from "../../output/advice.ts";
 import { atMostEvery, poll } from "../../system/poll.ts";
 import { formatTable } from "../../output/table.ts";
@@ -27,13 +28,14 @@ import { reloadHostAgent } from "./hostReload.ts";
 import { asListed, guestPatternsOf, memberNameOf } from "./own.ts";
 import { ownAddressAdvice } from "./peers.ts";
 import {
-  connectEarly,
   containerView,
   joinFew,
   membersSeenBy,
   repairInterval,
   synchronize,
   type View,
+  viewFrom,
+  withAgent,
 } from "./views.ts";
 
 export interface ConvergenceInput {
@@ -42,8 +44,8 @@ export interface ConvergenceInput {
   readonly views: readonly View[];
   /** The folder of a previous host agent process that is no longer declared. Default: there was none. */
   readonly formerHostDir?: string;
-  /** The engines that are not listed any more, whose members Pulumi deletes last. Default: none. */
-  readonly removed?: readonly Engine[];
+  /** The members on engines that are not listed any more, which Pulumi deletes last. Default: none. */
+  readonly leaving?: readonly string[] | undefined;
   /** The cluster's network; other containers that have become members are disconnected from it. */
   readonly network: string;
   readonly engines: Engines;
@@ -57,12 +59,18 @@ export interface ConvergenceInput {
   readonly readyTimeouts?: ReadyTimeouts;
 }
 
-/** What the state keeps of a check. */
-export interface ConvergenceRecord extends Omit<ConvergenceInput, "views" | "engines" | "removed"> {
-  /** Those of the setting `engines`. */
+/** Up to state format 8, only a stack with the setting `engines` has that key. */
+export type StoredConvergenceInput = Stored<Omit<ConvergenceInput, "engines">> & {
   readonly engines?: readonly NamedEngine[];
-  /** The result; undefined if the check has not run. */
-  readonly members?: readonly Member[];
+};
+
+/** @param only as for {@link enginesFrom}. */
+export function convergenceInputFrom(
+  stored: StoredConvergenceInput,
+  only: Engine,
+): ConvergenceInput {
+  const views = stored.views.map((view) => viewFrom(view, only));
+  return { ...stored, views, engines: enginesFrom(stored.engines, only) };
 }
 
 /** Milliseconds between two checks. */
@@ -85,14 +93,15 @@ const fewMembers = 10;
  * @throws Error at the deadline, with what each view is missing and the tails of logs.
  */
 export async function waitForCluster(input: ConvergenceInput): Promise<readonly Member[]> {
-  const { engines, expected, formerHostDir, removed = [] } = input;
+  const { engines, expected, formerHostDir, leaving = [] } = input;
   let { views } = input;
-  for (const view of views) connectEarly(view);
+  // The first connection to an agent is the slowest, so it is opened in the background.
+  for (const view of views) void withAgent(view, () => Promise.resolve()).catch(() => undefined);
   const previousHost = formerHostDir === undefined ? [] : [agentIn(engines[0], formerHostDir)];
-  const agents = await agentContainersOn([...engines, ...removed], input.labels);
+  const agents = await agentContainersOn(engines, input.labels);
   const isExpected = (name: string) => expected.some((member) => member.name === name);
   const presentNames = [...agents, ...previousHost].map(({ name }) => name);
-  const undeclared = presentNames.filter((name) => !isExpected(name));
+  const undeclared = [...presentNames, ...leaving].filter((name) => !isExpected(name));
   // First, because the joins below would bring a member into the cluster before its workload has started.
   const workloads = agents.filter((agent) => hasWorkload(agent) && isExpected(agent.name));
   await awaitWorkloads(workloads, input.readyTimeouts ?? {});

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { Engine } from "../../docker/engine.ts";
-import { type Stored, storedEngine } from "../../docker/storedEngines.ts";
+import { engineFrom, type Stored, storedEngine } from "../../docker/storedEngines.ts";
 import type { Member } from "../../serf/members.ts";
 import { agentFiles } from "../../serf/process.ts";
 import { gossipEndpoint } from "../../serf/start.ts";
@@ -36,6 +36,11 @@ export function storedView(view: View): Stored<View> {
   return view.kind === "host" ? view : { ...view, engine: storedEngine(view.engine) };
 }
 
+/** @param only as for {@link engineFrom}. */
+export function viewFrom(view: Stored<View>, only: Engine): View {
+  return view.kind === "host" ? view : { ...view, engine: engineFrom(view.engine, only) };
+}
+
 /** The view of a stack's host agent, if the agent runs as a process. */
 export function hostView({ host, hostAgentDir }: Names, rpcPort: number): HostView {
   return { kind: "host", name: host, dir: hostAgentDir, rpcPort };
@@ -60,11 +65,6 @@ export async function withAgent<T>(
 /** The members in a view. Throws the same errors as {@link withAgent}. */
 export function membersSeenBy(view: View, timeout?: number): Promise<Member[]> {
   return withAgent(view, (agent) => agent.members({}, timeout), timeout);
-}
-
-/** Connects in the background, which on a busy engine takes longer than all requests. A failure is left to the first of those. */
-export function connectEarly(view: View): void {
-  getConnection(view).catch(() => undefined);
 }
 
 export async function closeViews(): Promise<void> {

@@ -22,7 +22,7 @@ import type { ExpectedContainer } from "../containers/edits.ts";
 import type { HostAgentInput } from "../hostAgent/hostAgent.ts";
 import type { ConfigurationsInput, Secrets } from "../configuration/configurations.ts";
 import { configurationsIn } from "../configuration/configurationVariables.ts";
-import type { ConvergenceRecord } from "../membership/convergence.ts";
+import type { StoredConvergenceInput } from "../membership/convergence.ts";
 import { decodeSecret } from "./secrets.ts";
 
 export type DeclaredState = Readonly<ReturnType<typeof declaredIn>>;
@@ -45,7 +45,7 @@ export function declaredIn(resources: readonly RecordedResource[]) {
     ...container,
     role: labelIn(container.inputs, roleLabel),
   }));
-  const convergence = stdinOf("convergence") as ConvergenceRecord | undefined;
+  const convergence = stdinOf("convergence") as StoredConvergenceInput | undefined;
   // All Docker engines have the same files, so only those of the first are compared.
   const [firstEngine] = convergence?.engines ?? [];
   const storageConfig = configurations(perEngineName({ name: firstEngine?.name }, "storage"));

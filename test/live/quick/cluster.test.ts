@@ -1,7 +1,6 @@
 import { beforeAll, expect, test } from "vitest";
-import { waitForCluster } from "../../../lib/cluster/membership/convergence.ts";
-import { closeViews, containerView } from "../../../lib/cluster/membership/views.ts";
-import { clientEngine } from "../../../lib/docker/engine.ts";
+import type { StoredConvergenceInput } from "../../../lib/cluster/membership/convergence.ts";
+import { run } from "../../../lib/system/run.ts";
 import { docker } from "../../support/docker.ts";
 import { expectFormed, memberNames } from "../support/formed.ts";
 import { hostAgentOf } from "../support/hostAgent.ts";
@@ -90,19 +89,19 @@ test("in the state the convergence check depends on every member", async () => {
 test("the convergence check reports on timeout which members are missing from which view", async () => {
   const alive = (await membersIn(seed)).map(({ name, address, tags }) => ({ name, address, tags }));
   const ghost = { name: "serf-e2e-ghost", address: "172.31.250.99", tags: {} };
-  const engine = clientEngine();
-  const formed = waitForCluster({
+  const input: StoredConvergenceInput = {
     expected: [...alive, ghost],
-    views: [containerView({ name: seed, engine })],
-    engines: [engine],
+    views: [{ kind: "container", name: seed, engine: undefined }],
     profile: "lan",
     timeout: 1,
     network: `serf-${stack}`,
     labels: { "serf.project": "serf", "serf.stack": stack },
-  });
+  };
+  const options = { input: JSON.stringify(input), timeout: 20_000 };
+  const gate = run(process.execPath, ["programs/converge.ts", "form"], options);
   const missing =
     /cluster of 6 has not formed within 1 s .*\n.*PROBLEM\nserf-e2e-seed +serf-e2e-ghost +172\.31\.250\.99 +missing\s*$/;
-  await expect(formed.finally(closeViews)).rejects.toThrow(missing);
+  await expect(gate).rejects.toHaveProperty("stdout", expect.stringMatching(missing));
 });
 
 test("a second start changes nothing", async () => {

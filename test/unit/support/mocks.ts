@@ -31,6 +31,7 @@ export interface Declared {
 
 /** The outputs of the commands' programs. */
 const printed: Readonly<Record<string, string>> = {
+  convergence: '[{"name":"a","tags":{"role":"seed"}}]',
   formation: JSON.stringify({
     members: [
       { name: "serf-test-host.n1.t1", address: "10.5.0.4", tags: { role: "host" } },

@@ -4,11 +4,10 @@ import { hostname } from "node:os";
 import { afterEach, vi } from "vitest";
 import type { Program } from "../../../components/program.ts";
 import type { Cluster } from "../../../components/runtime/cluster.ts";
-import { waitForCluster } from "../../../lib/cluster/membership/convergence.ts";
+import { knownValue } from "../../../components/runtime/outputValues.ts";
 import type { Engine, Engines } from "../../../lib/docker/engine.ts";
 import type * as engineInfo from "../../../lib/docker/engineInfo.ts";
 import { labelList } from "../../../lib/naming/labels.ts";
-import type { Member } from "../../../lib/serf/members.ts";
 import type * as settings from "../../../lib/settings/settings.ts";
 import { labels as stackLabels } from "./cluster.ts";
 import { type FakeContainer, FakeEngine, startable } from "./fakeEngine.ts";
@@ -38,14 +37,6 @@ vi.mock(import("../../../lib/settings/settings.ts"), async (original) => {
   };
 });
 
-// The members that Pulumi's mocks create have no agents.
-vi.mock(import("../../../lib/cluster/membership/convergence.ts"), async (original) => ({
-  ...(await original()),
-  waitForCluster: vi.fn(() =>
-    Promise.resolve([{ name: "a", tags: { role: "seed" } } as unknown as Member]),
-  ),
-}));
-
 // The health check at the end of an `up` waits for containers and tasks, which Pulumi's mocks do not create.
 vi.mock(import("../../../lib/apps/siteHealth.ts"), () => ({
   findUnhealthy: () => Promise.resolve([]),
@@ -54,13 +45,7 @@ vi.mock(import("../../../lib/apps/serviceTraffic.ts"), () => ({
   findServiceFailure: () => Promise.resolve(undefined),
 }));
 
-/** The convergence check, which always passes. */
-export const convergenceCheck = vi.mocked(waitForCluster);
-
-afterEach(() => {
-  vi.unstubAllEnvs();
-  convergenceCheck.mockReset();
-});
+afterEach(() => vi.unstubAllEnvs());
 
 /** The settings of Pulumi.dev.yaml that would otherwise be chosen automatically. */
 const addresses = { subnet: "172.30.0.0/24", gossipPort: "7946", rpcPort: "7373" };
@@ -110,6 +95,8 @@ function run(
     const engines = withFakes(cluster.engines, deployment);
     const { outputs, isDone } = await (other ?? stack).declare({ ...cluster, engines, options });
     await isDone;
+    // As Pulumi does before it ends the program.
+    await knownValue(outputs.members);
     return outputs;
   };
   return declare(

@@ -8,8 +8,6 @@
 import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, vi } from "vitest";
 import { toolchain } from "../../../../cli/setup/toolchain.ts";
-import type * as convergence from "../../../../lib/cluster/membership/convergence.ts";
-import { closeViews, containerView } from "../../../../lib/cluster/membership/views.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { buildImage, type ImageBuild } from "../../../../lib/docker/images/build.ts";
 import { createVolume, removeIfExists, stopContainer } from "../../../../lib/docker/requests.ts";
@@ -33,7 +31,7 @@ export function group(script: string, app: object = {}, count = 1) {
 type Groups = Readonly<Record<string, { readonly count: number; readonly app: object }>>;
 
 /** The helper scripts that a release needs, and the release itself. */
-const scripts = /\/(imageBuild|configurations|release)\.ts/;
+const scripts = /\/(imageBuild|configurations|converge|release)\.ts/;
 
 export class ReleaseBed extends RunningApps {
   /** The address of the balancer, for a configuration with {@link balancer}. */
@@ -159,7 +157,6 @@ export class ReleaseBed extends RunningApps {
   async #create({ type, name, inputs }: Declared): Promise<string> {
     const labels = Object.fromEntries(labelsIn(inputs["labels"]));
     const engine = clientEngine();
-    if (type === types.command && name.endsWith("convergence")) return await awaitMembers(inputs);
     if (type === types.command) return await this.#run(name, inputs);
     if (type === types.container) await this.#createContainer(name, inputs as never);
     if (type === types.volume) await createVolume(engine, inputs["name"] as string, labels);
@@ -210,18 +207,6 @@ export class ReleaseBed extends RunningApps {
     }
     await Promise.all(this.#replaced.splice(0).map(remove));
   }
-}
-
-/** The program's harness has replaced the convergence check, so it runs here from its record. */
-async function awaitMembers({ stdin }: Declared["inputs"]): Promise<""> {
-  const { waitForCluster } = await vi.importActual<typeof convergence>(
-    "../../../../lib/cluster/membership/convergence.ts",
-  );
-  const record = JSON.parse(stdin as string) as convergence.ConvergenceRecord;
-  const engine = clientEngine();
-  const seed = containerView({ name: record.expected[0]!.name, engine });
-  await waitForCluster({ ...record, engines: [engine], views: [seed] }).finally(closeViews);
-  return "";
 }
 
 /** In the SDK's wire format, as for `revealSecret`. */

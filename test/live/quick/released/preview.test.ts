@@ -284,7 +284,7 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
  * command, for example, would generate a new key.
  */
 const again = [
-  /^update convergence \(create, delete, stdin\)$/,
+  /^update convergence \(delete(, stdin)?\)$/,
   /^create ([\w-]+-departure|departure(-[ab])?|packages) \(\)$/,
   // Steps of a destroy, which run nothing now.
   /^create (host-)?cleanup \(\)$/,
@@ -299,24 +299,21 @@ const again = [
 
 /** These commands get their input in another form than up to 0.5.0, and run once more. */
 const reformatted = [
-  /^update (formation|events) \(stdin\)$/,
+  /^update ((agents-)?convergence|formation|events) \(stdin\)$/,
   /^update (storage|joiners|hosts?-config)(-[ab])? \(environment.SERF_CONFIGURATIONS, environment.SERF_GROUPS\)$/,
   // Up to format 8 there is no roster.
   /^update storage(-[ab])? \(environment.SERF_CONFIGURATIONS, (environment.SERF_GROUPS, )?environment.SERF_ROSTER\)$/,
 ];
 
 /** Up to format 8, scripts do this work of the program. Deleting their commands runs nothing. */
-const formerScripts = [
-  /^delete (process-limits(-[ab])?|roster) \(\)$/,
-  /^update (agents-)?convergence \(create, stdin\)$/,
-];
+const formerScripts = /^delete (process-limits(-[ab])?|roster) \(\)$/;
 
 test.concurrent.for(recordedStacks)("%s changes only as listed", async (stack, { expect }) => {
   const upgrade = upgrades[stack];
   const preview = await (upgrade ? since030 : before030).preview(stack);
   const steps = changesOf(preview);
   expect(steps.length).toBeGreaterThan(10);
-  const allowed = [...reformatted, ...formerScripts, ...(upgrade ? [] : again)];
+  const allowed = [...reformatted, formerScripts, ...(upgrade ? [] : again)];
   const changes = steps
     .filter((step) => step !== "same" && !allowed.some((known) => known.test(step)))
     .toSorted();

@@ -1,111 +1,96 @@
-import * as pulumi from "@pulumi/pulumi";
-import { expect, test, vi } from "vitest";
-import { addMember, convergenceCheck, deploy } from "../../support/program.ts";
+import { afterEach, expect, test, vi } from "vitest";
+import { addMember, deploy, downEngine } from "../../support/program.ts";
 import { pulumiCommand } from "../../../../components/runtime/pulumiInternals.ts";
 import { parsePulumiArguments } from "../../../../lib/pulumi/pulumiCommand.ts";
-import { pause } from "../../../../lib/system/run.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 import { type Declared, ofType, stateOf, told, types } from "../../support/mocks.ts";
 
 vi.mock(import("../../../../components/runtime/pulumiInternals.ts"), { spy: true });
 
-const config = { joiners: "2", hostAgent: "false" };
-const seen = [{ name: "earlier", address: "172.30.0.2", status: "alive", tags: {} }];
+afterEach(() => vi.mocked(pulumiCommand).mockRestore());
 
-/** A state whose check has passed for {@link config}, and has seen these members. */
-async function checkedState(members: object | undefined) {
-  const { declared } = await deploy({ config });
-  convergenceCheck.mockClear();
-  const stdin = JSON.stringify({ ...told(declared, "convergence"), members });
-  return { stdin, state: stateOf([[types.command, "convergence", { stdin }]]) };
+const config = { joiners: "2", hostAgent: "false" };
+const earlier = [{ name: "serf-test-joiner-9", address: "172.30.0.9", status: "alive", tags: {} }];
+
+const runAs = (line: string) =>
+  vi.mocked(pulumiCommand).mockReturnValue(parsePulumiArguments(line.split(" ")));
+
+/** What Pulumi answers for a check that it leaves out. */
+const withSkippedCheck = ({ name }: Declared) =>
+  name === "convergence" ? ({ stdin: "{}", stdout: JSON.stringify(earlier) } as object) : undefined;
+
+/** A cluster that has the seed, the first of its two joiners, and a third that is no longer declared. */
+function incompleteCluster() {
+  const engine = new FakeEngine();
+  const state = stateOf([
+    addMember(engine, "seed", "seed", "172.30.0.2"),
+    addMember(engine, "joiner", "joiner-1", "172.30.0.3"),
+    addMember(engine, "joiner", "joiner-3", "172.30.0.5"),
+  ]);
+  return { config, state, engines: [engine], outputsOf: withSkippedCheck };
 }
 
-const commandIn = (declared: Declared[]) => ofType(declared, types.command)["convergence"];
+const namesIn = (output: unknown) => (output as { name: string }[]).map(({ name }) => name).sort();
 
-test("the check follows the containers, and its result is recorded and is the stack's output", async () => {
-  const declared: Declared[] = [];
-  let before: string[] = [];
-  convergenceCheck.mockImplementation(() => {
-    before = Object.keys(ofType(declared, types.container)).sort();
-    return Promise.resolve(seen as never);
-  });
-  const { outputs } = await deploy({ config }, declared);
-  expect(before).toEqual(["joiner-1", "joiner-2", "seed"]);
-  expect([told(declared, "convergence")["members"], outputs["members"]]).toEqual([seen, seen]);
-  expect(commandIn(declared)!.inputs).not.toHaveProperty("create");
-});
-
-test("without a change nothing is checked, and the output stays", async () => {
-  const { stdin, state } = await checkedState(seen);
-  const { declared, outputs } = await deploy({ config, state });
-  expect(convergenceCheck).not.toHaveBeenCalled();
-  expect(commandIn(declared)!.inputs["stdin"]).toBe(stdin);
-  expect(outputs["members"]).toEqual(seen);
+test("the check is a command, whose result is the stack's output", async () => {
+  const { declared, outputs } = await deploy({ config });
+  const { create } = ofType(declared, types.command)["convergence"]!.inputs;
+  expect(create).toMatch(/converge\.ts form$/);
+  expect(namesIn(outputs["members"])).toEqual(["a"]);
 });
 
 test.each([
-  ["a member is added", seen, { joiners: "3" }],
-  ["the tags change", seen, { tags: '{"zone":"east"}' }],
-  ["the guests change", seen, { guests: '["laptop"]' }],
-  ["the record has no result", undefined, {}],
-])("the check is repeated if %s", async (_, members, change) => {
-  const { state } = await checkedState(members);
-  const { outputs } = await deploy({ config: { ...config, ...change }, state });
-  expect(convergenceCheck).toHaveBeenCalledOnce();
-  expect(outputs["members"]).toMatchObject([{ name: "a" }]);
+  "up --target **::joiner-1",
+  "up --exclude **::joiner-2 --exclude-dependents",
+  "refresh --run-program",
+])("after `%s` the outputs name the declared members that exist", async (line) => {
+  runAs(line);
+  const { outputs } = await deploy(incompleteCluster());
+  expect(namesIn(outputs["members"])).toEqual(["serf-test-joiner-1", "serf-test-seed"]);
+  expect(namesIn(outputs["joiners"])).toEqual(["serf-test-joiner-1"]);
+  expect(outputs["seed"]).toMatchObject({ name: "serf-test-seed" });
 });
 
-test("a preview leaves the record unknown, so that a saved plan accepts any result", async () => {
-  // As after a first `up` that failed the check: everything else is known.
-  const { declared: created } = await deploy({ config });
-  convergenceCheck.mockClear();
-  const others = created.filter(({ name }) => name !== "convergence");
-  const state = stateOf(others.map(({ type, name, inputs }) => [type, name, inputs]));
-  const { declared } = await deploy({ config, state, preview: true });
-  expect(convergenceCheck).not.toHaveBeenCalled();
-  expect(pulumi.isUnknown(commandIn(declared)!.inputs["stdin"])).toBe(true);
+test("the result of a check that Pulumi has left out is not used, even if the command line is unknown", async () => {
+  const { outputs } = await deploy(incompleteCluster());
+  expect(namesIn(outputs["members"])).toEqual(["serf-test-joiner-1", "serf-test-seed"]);
 });
 
-test("a run that targets other resources checks nothing, and records no result", async () => {
-  const { state } = await checkedState(seen);
-  vi.mocked(pulumiCommand).mockReturnValue(parsePulumiArguments(["up", "-t", "**::joiner-*"]));
-  const { declared, outputs } = await deploy({
-    config: { ...config, joiners: "3" },
-    state,
-  }).finally(() => vi.mocked(pulumiCommand).mockRestore());
-  expect(convergenceCheck).not.toHaveBeenCalled();
-  expect(told(declared, "convergence")).not.toHaveProperty("members");
-  expect(outputs["members"]).toEqual(seen);
+test("a first `up` that creates no member names none", async () => {
+  runAs("up --target **::network");
+  const { outputs } = await deploy({ config: { joiners: "2" }, outputsOf: withSkippedCheck });
+  expect(outputs).toMatchObject({ seed: null, joiners: [], host: null, members: [] });
 });
 
-test("the program connects to the seed before the check begins", async () => {
-  const engine = new FakeEngine();
-  const state = stateOf([addMember(engine, "seed", "seed", "172.30.0.2")]);
-  const serve = vi.spyOn(engine.containers[0]!, "serve");
-  const outputsOf = ({ name }: Declared) => {
-    // The planning has connected too.
-    if (name === "seed") serve.mockClear();
-    return undefined;
+test("the preview of a partial run does not know the members", async () => {
+  runAs("preview --target **::joiner-1");
+  const { outputs } = await deploy({ ...incompleteCluster(), preview: true });
+  expect([outputs["members"], outputs["joiners"]]).toEqual([undefined, undefined]);
+});
+
+test("the check allows for the members of a removed engine, and keeps its input once they are gone", async () => {
+  const [a, b] = ["a", "b"].map((name) => ({ name, host: `tcp://${name}.example:2375` }));
+  const registry = "registry.example:5000/serf";
+  const onA = {
+    config: { engines: JSON.stringify([a]), registry, gossipPort: "auto", rpcPort: "auto" },
   };
-  convergenceCheck.mockImplementation(async () => {
-    await vi.waitFor(() => expect(serve).toHaveBeenCalledOnce(), 15_000);
-    return [];
+  const labels = [{ label: "serf.engine", value: "b" }];
+  // So that the preview knows the IDs of the other members.
+  const others = (await deploy(onA)).declared.filter(({ name }) => name !== "convergence");
+  const state = stateOf([
+    ...others.map(({ type, name, inputs }) => [type, name, inputs] as const),
+    [types.provider, "engine-b", b!],
+    [types.container, "host-b", { name: "serf-test-host-b", labels }],
+  ]);
+  const offline = {
+    ...onA,
+    preview: true,
+    engines: [downEngine()],
+  };
+  const removal = told((await deploy({ ...offline, state })).declared, "convergence");
+  expect(removal["leaving"]).toEqual(["serf-test-host-b"]);
+  const after = stateOf([[types.command, "convergence", { stdin: JSON.stringify(removal) }]]);
+  expect(told((await deploy({ ...onA, state: after })).declared, "convergence")).toMatchObject({
+    leaving: ["serf-test-host-b"],
   });
-  await deploy({ config, state, engines: [engine], outputsOf });
-  expect(convergenceCheck).toHaveResolved();
-});
-
-// Last, because the resources that follow the check are never registered.
-test("a failed check fails the up with its message, and Pulumi gets neither its record nor an event", async () => {
-  convergenceCheck.mockRejectedValue(new Error("The cluster of 3 has not formed"));
-  const declared: Declared[] = [];
-  const events = '[{"name":"deploy"}]';
-  await expect(deploy({ config: { ...config, events } }, declared)).rejects.toThrow(
-    /^The cluster of 3 has not formed$/,
-  );
-  // Time for a registration that should not come.
-  await pause(500);
-  expect(
-    Object.keys(ofType(declared, types.command)).filter((name) => /convergence|events/.test(name)),
-  ).toEqual([]);
 });

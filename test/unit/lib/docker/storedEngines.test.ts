@@ -1,5 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { type ReleaseInput, releaseInputFrom } from "../../../../lib/apps/release/input.ts";
+import { convergenceInputFrom } from "../../../../lib/cluster/membership/convergence.ts";
+import { storedView } from "../../../../lib/cluster/membership/views.ts";
 import { teardownInputFrom } from "../../../../lib/cluster/teardown/teardown.ts";
 import { engineAt } from "../../../../lib/docker/engine.ts";
 import type { NamedEngine } from "../../../../lib/docker/host.ts";
@@ -80,6 +82,27 @@ describe.each([
       retainData: false,
       engines: expected.engines,
     });
+  });
+
+  test("the convergence check reads each view on its engine", () => {
+    const views = [
+      { kind: "container", name: "joiner", engine: last },
+      { kind: "host", name: "host", dir: "/agent", rpcPort: 7373 },
+    ] as const;
+    const rest = {
+      expected: [],
+      network: "net",
+      labels,
+      profile: "lan",
+      timeout: 9,
+    } as const;
+    const input = convergenceInputFrom({ ...rest, views, ...list }, onlyEngine);
+    expect(input).toEqual({
+      ...rest,
+      engines: expected.engines,
+      views: [{ ...views[0], engine: expected.last }, views[1]],
+    });
+    expect(input.views.map(storedView)).toEqual(views);
   });
 
   test("a release finds each of its containers on its engine", () => {

@@ -67,7 +67,9 @@ test("the seed joins the others only once if it has not yet heard of a member", 
 });
 
 test("a member on an engine that is being removed is allowed for, but no other", async () => {
-  expect(await wait([seed], { engines: [a], removed: [b] })).toMatchObject([{ name: "seed" }]);
+  expect(await wait([seed], { engines: [a], leaving: ["joiner"] })).toMatchObject([
+    { name: "seed" },
+  ]);
   await expect(wait([seed], { engines: [a] })).rejects.toThrow(
     /seed +joiner +10\.9\.0\.3 +unexpected/,
   );
