@@ -1,12 +1,15 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -29,11 +32,18 @@ const (
 func pause(container string) error {
 	// The tracer is a thread, not a process.
 	runtime.LockOSThread()
-	go exitWithInput()
+	go func() {
+		if !awaitEnd(os.Stdin, maxSilence) {
+			os.Exit(1)
+		}
+		// This proves that the pause has lasted until now.
+		fmt.Println("resumed")
+		os.Exit(0)
+	}()
 	traced := map[int]bool{}
 	deadline := time.Now().Add(stopTimeout)
 	for {
-		isStill, err := stopThreads(container, traced)
+		isStill, err := stopThreads(processesOf(container), traced)
 		if err == nil && len(traced) == 0 {
 			err = errors.New("no process of it was found")
 		}
@@ -48,30 +58,40 @@ func pause(container string) error {
 	for {
 		time.Sleep(scanInterval)
 		// The backup notices if a new process has changed a file.
-		_, _ = stopThreads(container, traced)
+		_, _ = stopThreads(processesOf(container), traced)
 	}
 }
 
-// exitWithInput confirms the end of the input with a line, which proves that the pause has lasted until then.
-func exitWithInput() {
-	silence := time.AfterFunc(maxSilence, func() { os.Exit(1) })
-	for buffer := make([]byte, 64); ; silence.Reset(maxSilence) {
-		if count, _ := os.Stdin.Read(buffer); count == 0 || buffer[count-1] == '\n' {
-			fmt.Println("resumed")
-			os.Exit(0)
+// awaitEnd reads heartbeats up to a newline or the end of the input. It returns false if they stop before that.
+func awaitEnd(input io.Reader, patience time.Duration) bool {
+	hasEnded := make(chan bool, 2)
+	silence := time.AfterFunc(patience, func() { hasEnded <- false })
+	defer silence.Stop()
+	go func() {
+		for buffer := make([]byte, 64); ; silence.Reset(patience) {
+			if count, err := input.Read(buffer); err != nil || bytes.ContainsRune(buffer[:count], '\n') {
+				hasEnded <- true
+				return
+			}
 		}
-	}
+	}()
+	return <-hasEnded
+}
+
+// processesOf returns the folders in /proc of a container's processes.
+func processesOf(container string) []string {
+	processes, _ := filepath.Glob("/proc/[0-9]*")
+	// The namespace may be shared with others. Docker cannot inspect a container while runc is starting a process in it.
+	return slices.DeleteFunc(processes, func(process string) bool {
+		return !strings.Contains(textOf(process+"/cgroup"), container) || strings.HasPrefix(textOf(process+"/comm"), "runc:[")
+	})
 }
 
 // stopThreads interrupts the threads that are not traced yet, and reports whether all had stopped before.
-func stopThreads(container string, traced map[int]bool) (isStill bool, failure error) {
+func stopThreads(processes []string, traced map[int]bool) (isStill bool, failure error) {
 	isStill = true
-	processes, _ := filepath.Glob("/proc/[0-9]*")
 	for _, process := range processes {
-		// The namespace may be shared with others. Docker cannot inspect a container while runc is starting a process in it.
-		if !strings.Contains(textOf(process+"/cgroup"), container) || strings.HasPrefix(textOf(process+"/comm"), "runc:[") {
-			continue
-		}
+		// A process that has exited meanwhile has none.
 		threads, _ := os.ReadDir(process + "/task")
 		for _, thread := range threads {
 			id, state := describeThread(process, thread)

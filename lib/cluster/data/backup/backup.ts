@@ -95,7 +95,11 @@ async function writeArchive(
     signal.throwIfAborted();
     parts.push({ engine, volumes, image });
   }
-  const written = parts.map((part) => ({ ...part, volumes: part.volumes.map(({ name }) => name) }));
+  const written = parts.map((part) => ({
+    ...part,
+    volumes: part.volumes.map(({ name }) => name),
+    signal,
+  }));
   const unchanged: boolean[] = [];
   await withContainers(source, parts, (open) =>
     whilePaused(written, source.claim, async () => {

@@ -5,6 +5,7 @@
  * process for ever, and can neither inspect nor resume the container.
  */
 import { on } from "node:events";
+import { addAbortSignal } from "node:stream";
 import type { Engine } from "../../../docker/engine.ts";
 import { frameReader } from "../../../docker/frames.ts";
 import { startContainer } from "../../../docker/requests.ts";
@@ -18,11 +19,13 @@ export type Resume = () => Promise<boolean>;
 /** Milliseconds. The program ends the pause if it gets no input for a minute. */
 const [heartbeatInterval, answerTimeout] = [5000, 60_000];
 
+/** @param signal ends the pause, and every wait for the program. */
 export async function pauseProcesses(
   engine: Engine,
   claim: Claim,
   image: string,
   container: string,
+  signal?: AbortSignal,
 ): Promise<Resume> {
   const spec = helperSpec(claim, {
     Image: image,
@@ -30,7 +33,13 @@ export async function pauseProcesses(
     // The input ends with the connection, so also when this process is killed.
     OpenStdin: true,
     StdinOnce: true,
-    HostConfig: { PidMode: `container:${container}`, CapAdd: ["SYS_PTRACE"] },
+    HostConfig: {
+      PidMode: `container:${container}`,
+      CapDrop: ["ALL"],
+      CapAdd: ["SYS_PTRACE"],
+      // Docker's profile may trace only itself, but a writer can have any. Hosts without AppArmor ignore this.
+      SecurityOpt: ["apparmor=unconfined"],
+    },
   });
   const helper = await createTemporary(engine, spec);
   let program: Awaited<ReturnType<typeof attach>> | undefined;
@@ -39,7 +48,7 @@ export async function pauseProcesses(
     return removeTemporary(engine, "container", helper);
   };
   try {
-    const { nextLine, write } = (program = await attach(engine, helper));
+    const { nextLine, write } = (program = await attach(engine, helper, signal));
     await startContainer(engine, helper);
     const answer = await nextLine();
     if (answer !== "paused") throw new Error(answer || "the program that pauses it has ended");
@@ -53,12 +62,13 @@ export async function pauseProcesses(
   }
 }
 
-async function attach(engine: Engine, helper: string) {
+async function attach(engine: Engine, helper: string, signal: AbortSignal | undefined) {
   const path = `/containers/${helper}/attach?stream=1&stdin=1&stdout=1`;
   const socket = await engine.client.upgrade({ method: "POST", path });
   // A connection that has failed has no more lines.
   socket.on("error", () => undefined);
   const chunks = on(socket, "data", { close: ["end", "close"] });
+  if (signal) addAbortSignal(signal, socket);
   const readFrames = frameReader();
   const heartbeat = setInterval(() => socket.write("."), heartbeatInterval);
   const close = () => {

@@ -26,6 +26,8 @@ export interface WrittenVolumes {
   readonly volumes: readonly string[];
   /** That of the program that pauses writers, or why the engine cannot have it. Default: no writer may be running. */
   readonly image?: string | Error;
+  /** Resumes the writers at once. Default: only the end of the copy does. */
+  readonly signal?: AbortSignal;
 }
 
 /**
@@ -42,7 +44,7 @@ export async function whilePaused(
   outcome = "no backup was written",
 ): Promise<void> {
   if (part === undefined) return copy();
-  const { engine, volumes, image } = part;
+  const { engine, volumes } = part;
   const writers = await findWriters(engine, volumes);
   const paused = new Map<FoundContainer, Resume>();
   const before = new Map<string, State | undefined>();
@@ -50,8 +52,7 @@ export async function whilePaused(
   try {
     for (const writer of writers) {
       // The listed state may be out of date: jobs can start until the scheduler is paused.
-      const resume =
-        (await isRunning(writer)) && (await pauseWriter(writer, claim, image, outcome));
+      const resume = (await isRunning(writer)) && (await pauseWriter(writer, claim, part, outcome));
       if (resume) paused.set(writer, resume);
       else before.set(writer.id, await stateOf(writer));
     }
@@ -82,7 +83,7 @@ const exitDelay = 2000;
 async function pauseWriter(
   writer: FoundContainer,
   claim: Claim,
-  image: WrittenVolumes["image"],
+  { image, signal }: WrittenVolumes,
   outcome: string,
 ): Promise<Resume | undefined> {
   const { engine, id, name } = writer;
@@ -90,8 +91,9 @@ async function pauseWriter(
   print(`Pausing ${name} until the copy is complete.`);
   try {
     if (image instanceof Error) throw image;
-    return await pauseProcesses(engine, claim, image, id);
+    return await pauseProcesses(engine, claim, image, id, signal);
   } catch (error) {
+    signal?.throwIfAborted();
     if (!(await poll(() => isRunning(writer), { until: (runs) => !runs, timeout: exitDelay })))
       return undefined;
     throw new UserError(
