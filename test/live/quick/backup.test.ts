@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { verifyArchive } from "../../../lib/cluster/data/backup/archive.ts";
 import { type BackupSource, writeBackup } from "../../../lib/cluster/data/backup/backup.ts";
+import { pauseProcesses } from "../../../lib/cluster/data/backup/pause.ts";
 import { clientEngine, type Engine } from "../../../lib/docker/engine.ts";
 import { inspect } from "../../../lib/docker/inventory.ts";
 import { pause, run } from "../../../lib/system/run.ts";
@@ -103,6 +104,48 @@ test("a container that has started since it was listed is paused for the copy", 
   await backUp();
   await expectConsistentBackup();
   expect(await writerStatus()).toBe("running");
+});
+
+const processStates = () => docker(["top", writer, "-o", "pid,state"], 60_000);
+
+test("a paused container writes nothing, and goes on afterwards", async () => {
+  const counter = () => docker(["cp", `${writer}:/data/last`, "-"], 60_000);
+  await startWriter();
+  const resume = await pauseProcesses(
+    engine,
+    noClaim,
+    await attributesImage(),
+    (await inspect(engine, writer)).Id,
+  );
+  const atPause = await counter();
+  await pause(500);
+  const later = await counter();
+  expect(await resume()).toBe(true);
+  expect(later).toBe(atPause);
+  await expect.poll(counter).not.toBe(atPause);
+});
+
+test("an interruption resumes the writers at once, although the backup waits for the engine", async () => {
+  const interruption = new AbortController();
+  const stalled: PromiseWithResolvers<void> = Promise.withResolvers();
+  const answer: PromiseWithResolvers<void> = Promise.withResolvers();
+  await startWriter();
+  before(beforeCopy, () => {
+    stalled.resolve();
+    return answer.promise;
+  });
+  const outcome = writeBackup(source, file, interruption.signal).catch(String);
+  onTestFinished(async () => {
+    answer.resolve();
+    await outcome;
+  });
+  await stalled.promise;
+  expect(await processStates()).toMatch(/ t$/m);
+  interruption.abort();
+  await expect.poll(processStates).not.toMatch(/ t$/m);
+  answer.resolve();
+  expect(await outcome).toContain("AbortError");
+  expect(readdirSync(folder)).toEqual([]);
 });
 
 test("a container that the user has paused stays paused", async () => {
