@@ -28,6 +28,9 @@ export const releasedWithMetrics = "147f6ea3";
 /** Version 0.6.0. */
 export const releasedWithResults = "c5d4c5c1";
 
+/** Version 0.7.0. */
+export const releasedWithDeclaredEvents = "53828de2";
+
 const root = resolve(import.meta.dirname, "../../..");
 
 /** Milliseconds for {@link installReleasedTools}. */

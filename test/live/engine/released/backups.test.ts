@@ -22,6 +22,8 @@ const backups = [
   { stack: "released-metrics", hasAcl: true },
   { stack: "released-site-060", hasAcl: true },
   { stack: "released-results", hasAcl: true },
+  { stack: "released-site-070", hasAcl: true },
+  { stack: "released-events", hasAcl: true },
 ];
 
 const folder = temporaryFolder();

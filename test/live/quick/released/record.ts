@@ -16,6 +16,7 @@ import {
   releasedFirst,
   releasedWithApps,
   releasedWithBackups,
+  releasedWithDeclaredEvents,
   releasedWithMetrics,
   releasedWithReleases,
   releasedWithResults,
@@ -60,6 +61,11 @@ const recordings: Readonly<Record<string, () => Promise<void>>> = {
     stacks.writeUserFiles(project);
     await recordAll(stacks.withResults(await bridgeAddress()), recordBackup);
     await recordAll(stacks.besideResults, recordBackup);
+  },
+  [releasedWithDeclaredEvents]: async () => {
+    stacks.writeUserFiles(project);
+    await recordAll(stacks.withDeclaredEvents(await bridgeAddress()), recordBackup);
+    await recordAll(stacks.besideDeclaredEvents, recordBackup);
   },
 };
 

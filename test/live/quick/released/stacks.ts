@@ -158,6 +158,15 @@ export const besideResults = {
   },
 } as const;
 
+/** A smaller site with 0.7.0. */
+export const besideDeclaredEvents = {
+  "released-site-070": {
+    ...site,
+    groups: { api: besideResults["released-site-060"].groups.api, db: site.groups.db },
+    balancer: { port: 18_144 },
+  },
+} as const;
+
 /** The user's files that the stacks name, with their contents. */
 const userFiles = {
   "db.tmpl": '{{ (members "db" | atLeast 1).Endpoints | join " " }}\n',
@@ -231,6 +240,11 @@ export function withResults(advertise: string) {
       },
     },
   } as const;
+}
+
+/** That cluster with 0.7.0, whose `up` sends the declared event and waits for its handlers. */
+export function withDeclaredEvents(advertise: string) {
+  return { "released-events": withResults(advertise)["released-results"] } as const;
 }
 
 /** Those on a bed of two engines, by name: containers, and services. */
