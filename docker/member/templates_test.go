@@ -89,7 +89,7 @@ func TestAFileFollowsTheMembers(t *testing.T) {
 	// The minimum protects a running file too, and counts the members that are left.
 	web.setTag("v", "a\nb")
 	lb.awaitText("/run/serf/templates.json", "it has 0 of the 1 members that it needs")
-	expect.Text(t, lb.succeed("templates"), `"kind":"incomplete","reason":"web-1 (its tag \"v\" is \"a\\nb\")"`)
+	expect.Text(t, lb.succeed("templates"), `"kind":"incomplete","reason":"web-1 (its tag \"v\" is \"a\\nb\", and`)
 	expect.Equal(t, "the file", lb.read(serversPath), "web-1 last;")
 }
 

@@ -22,12 +22,26 @@ import (
 
 // A word, a version or an image name. A slash stands only between letters or digits, and an @ only before a digest, so that no
 // value is an absolute path, leaves a folder, begins a comment, or gives a URL or an address another host or protocol.
-var plainValue = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^\w+(([.:-]+|[+~/])\w+)*(@sha256:[0-9a-f]{64})?$`)
+var plainStart = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^\w+(([.:-]+|[+~/])\w+)*(@sha256:[0-9a-f]+)?`)
 })
 
 // IsPlain reports whether a value is one word without a meaning of its own in the common formats of configuration files.
-func IsPlain(value string) bool { return plainValue().MatchString(value) }
+func IsPlain(value string) bool { return value != "" && plainStart().FindString(value) == value }
+
+// needsEscaping is true for the characters that are special between single quotes in some format.
+func needsEscaping(character rune) bool {
+	return !unicode.IsPrint(character) || strings.ContainsRune(`'\$`+string(unicode.ReplacementChar), character)
+}
+
+// whyUnsafe names a character of a value that is not plain, and the functions that can print it.
+func whyUnsafe(value string) string {
+	index, functions := strings.IndexFunc(value, needsEscaping), "json, not with quote"
+	if index < 0 {
+		index, functions = len(plainStart().FindString(value)), "quote or json"
+	}
+	return fmt.Sprintf("%.1q there is safe only with %s", value[index:], functions)
+}
 
 type hiddenValue struct {
 	// The name of the member, and why it is left out if the value is printed.
@@ -109,7 +123,7 @@ func (p *placeholders) guard(owner, what, value string) any {
 	case value == "":
 		return absent{p.hide(hiddenValue{owner, "it has no " + what, "", true})}[:0]
 	}
-	return p.hide(hiddenValue{owner, fmt.Sprintf("its %s is %.60q", what, value), value, true})
+	return p.hide(hiddenValue{owner, fmt.Sprintf("its %s is %.60q, and %s", what, value, whyUnsafe(value)), value, true})
 }
 
 type templateTags map[string]any
@@ -242,11 +256,8 @@ func (p *placeholders) quote(value any) (string, error) {
 	if strings.Contains(text, "'") {
 		return "", fmt.Errorf("%.60q already has a single quote", text)
 	}
-	isSpecial := func(character rune) bool {
-		return !unicode.IsPrint(character) || strings.ContainsRune(`'\$`+string(unicode.ReplacementChar), character)
-	}
 	return "'" + p.replace(text, func(hidden hiddenValue) (string, bool) {
-		return hidden.value, hidden.mayBeQuoted && !strings.ContainsFunc(hidden.value, isSpecial)
+		return hidden.value, hidden.mayBeQuoted && !strings.ContainsFunc(hidden.value, needsEscaping)
 	}) + "'", nil
 }
 

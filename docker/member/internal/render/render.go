@@ -188,6 +188,12 @@ func (r *rendering) functions() template.FuncMap {
 			}
 			return members, nil
 		},
+		"withTag": func(key, value any, members memberList) memberList {
+			return slices.DeleteFunc(slices.Clone(members), func(m *templateMember) bool {
+				return !r.IsTrial && fmt.Sprint(r.unguarded(m.Tag(key))) != fmt.Sprint(r.unguarded(value))
+			})
+		},
+		"first": first,
 		"join": func(separator any, values []any) any {
 			texts := make([]string, len(values))
 			for index, value := range values {
@@ -202,6 +208,18 @@ func (r *rendering) functions() template.FuncMap {
 			isEqual, err := r.equal(a, b)
 			return !isEqual, err
 		},
+	}
+}
+
+// first returns an absent value for an empty list, which is false for `with` and prints as nothing.
+func first(list any) (any, error) {
+	switch items := reflect.ValueOf(list); {
+	case items.Kind() != reflect.Slice:
+		return nil, errors.New("it takes a list")
+	case items.Len() == 0:
+		return absent{""}[:0], nil
+	default:
+		return items.Index(0).Interface(), nil
 	}
 }
 

@@ -34,6 +34,7 @@ var sampleMembers = []serfrpc.Member{
 
 func TestWhatTemplatesRender(t *testing.T) {
 	const noEndpoint = "it has no endpoint, which takes a workload with a port"
+	const hasSpace = `its tag "dc" is "eu west", and " " there is safe only with quote or json`
 	const foreignEndpoint = `its endpoint is "127.0.0.1:7373", which is not its own address with a port`
 	for _, test := range []struct {
 		text, want string
@@ -48,12 +49,16 @@ func TestWhatTemplatesRender(t *testing.T) {
 		{`{{ range members }}{{ with .Endpoint }}{{ . }} {{ end }}{{ end }}`, "10.0.0.1:80 10.0.0.2:81 ", nil},
 		{`{{ range allMembers }}{{ json (.Tag "dc") }}{{ end }}`, `"""eu west""us""it\u0027s"`, nil},
 		{`{{ range members "web" }}{{ slice .Name (len "web-") }} {{ end }}`, "1 2 ", nil},
+		{`{{ (allMembers | withTag "dc" "eu west").Names }} {{ len (allMembers | withTag "weight" 5) }} {{ len (members | withTag "dc" "") }}`, "[web-1] 1 1", nil},
+		{`{{ with members "web" | withTag "dc" "us" | first }}{{ .Address }}{{ end }} {{ first (members "web").Names }}`, "10.0.0.2 web-1", nil},
+		{`{{ with members "web" | withTag "dc" "mars" | first }}{{ .Address }}{{ else }}none{{ end }}{{ first (members "none").Names }}`, "none", nil},
+		{`{{ (first (members "web")).Tag "dc" }}`, "us", map[string]string{"web-1": hasSpace}},
 		{`{{ json self }}`, `{"Address":"10.0.0.9","Group":"lb","Name":"lb-1","Ready":true,"Tags":{"note":"a b","role":"lb"}}`, nil},
-		{`{{ range members "web" }}{{ .Tag "dc" }}{{ end }}`, "us", map[string]string{"web-1": `its tag "dc" is "eu west"`}},
+		{`{{ range members "web" }}{{ .Tag "dc" }}{{ end }}`, "us", map[string]string{"web-1": hasSpace}},
 		{`{{ range members "web" }}{{ .Tag "weight" }}{{ end }}`, "5", map[string]string{"web-2": `it has no tag "weight"`}},
-		{`{{ range allMembers "web" }}{{ printf "dc=%s" (.Tag "dc") | quote }}{{ end }}`, "'dc=eu west''dc=us'", map[string]string{"web-3": `its tag "dc" is "it's"`}},
+		{`{{ range allMembers "web" }}{{ printf "dc=%s" (.Tag "dc") | quote }}{{ end }}`, "'dc=eu west''dc=us'", map[string]string{"web-3": `its tag "dc" is "it's", and "'" there is safe only with json, not with quote`}},
 		{`{{ range members }}{{ len (.Tag "dc") }} {{ lt (.Tag "dc") "m" }},{{ end }}`, "0 true,7 true,2 false,", nil},
-		{`{{ range members "web" }}{{ slice (.Tag "dc") 0 1 }}{{ end }}`, "u", map[string]string{"web-1": `its tag "dc" is "eu west"`}},
+		{`{{ range members "web" }}{{ slice (.Tag "dc") 0 1 }}{{ end }}`, "u", map[string]string{"web-1": hasSpace}},
 		{`{{ range members "web" }}{{ or (index .Tags "weight") 1 }} {{ eq (index .Tags "weight") "5" }},{{ end }}`, "5 true,1 false,", nil},
 		{`{{ json (allMembers).Endpoints }}`, `["10.0.0.1:80","10.0.0.2:81"]`, map[string]string{"lb-1": noEndpoint, "web-3": foreignEndpoint}},
 	} {
@@ -64,11 +69,17 @@ func TestWhatTemplatesRender(t *testing.T) {
 
 func TestVersionsAndImageNamesArePlain(t *testing.T) {
 	digest := "@sha256:" + strings.Repeat("0f", 32)
-	for _, value := range []string{"1.2.3+b5", "v1.0.0-rc.1+a.b", "1:2.3~rc1-1+deb12u1", "a__b--c", "fd00::1", "ghcr.io/a/b:1", "host:5000/a:1" + digest} {
+	for _, value := range []string{"1.2.3+b5", "v1.0.0-rc.1+a.b", "1:2.3~rc1-1+deb12u1", "a__b--c", "fd00::1", "ghcr.io/a/b:1", "host:5000/a:1" + digest, "a/b:1@sha256:0f3a"} {
 		expect.Equal(t, value, IsPlain(value), true)
 	}
 	for _, value := range []string{"", "a\n", "/etc/a", "a/../b", "a//b", "unix:/a", "http://a", "80@host", "fd@3", "+a", "~a", "a/", "-a", "a b", "é"} {
 		expect.Equal(t, value, IsPlain(value), false)
+	}
+}
+
+func TestTheReasonNamesTheUnsafeCharacter(t *testing.T) {
+	for value, want := range map[string]string{"/etc": `"/"`, "a//b": `"/"`, "80@host": `"@"`, "a,b": `","`, "é": `"é"`, "a b\n": `"\n"`} {
+		expect.Text(t, whyUnsafe(value), want+" there is safe only with")
 	}
 }
 
@@ -90,7 +101,7 @@ func TestUnsafeValuesNeverEmptyAFile(t *testing.T) {
 	const servers = `{{ range members "web" }}{{ .Name }} {{ .Tag "v" }},{{ end }}`
 	members := []serfrpc.Member{listed("a", "web", 1, "v", "1 2"), listed("b", "web", 2), listed("c", "api", 3)}
 	result := Execute(Request{Text: servers, Members: members})
-	expect.Equal(t, "the error", result.Error, `every member would be left out, such as "a" (its tag "v" is "1 2")`)
+	expect.Equal(t, "the error", result.Error, `every member would be left out, such as "a" (its tag "v" is "1 2", and " " there is safe only with quote or json)`)
 	result = Execute(Request{Text: servers + `{{ (members "api").Names }}`, Members: members})
 	expect.Equal(t, "a file with another group", result.Error+result.Content, "[c]")
 	result = Execute(Request{Text: servers + "none", Members: members[1:]})
@@ -139,6 +150,8 @@ func TestTheErrorsOfTemplates(t *testing.T) {
 		`{{ define "a" }}{{ $.IP }}{{ end }}`:               "there is no field .IP",
 		"{{ range members }}{{ .Tags.dc }}{{ end }}":        `write .Tag "dc" instead of .Tags.dc`,
 		"{{ .Name }}":                                       "line 1:3: at <.Name>: can't evaluate field Name",
+		`{{ first self.Name }}`:                             "it takes a list",
+		`{{ (first (members "none")).Address }}`:            "can't evaluate field Address",
 		`{{ eq self.Name 1 }}`:                              "string and int cannot be compared",
 		`{{ self.Tag "note" | quote | quote }}`:             "already has a single quote",
 		`{{ self.Tag "note" }}`:                             `this member itself is unusable: its tag "note" is "a b"`,
