@@ -87,7 +87,7 @@ config:
     description: "The directory that contains your own handler scripts: a relative path inside the project, for example ./handlers. Default: none; only the scripts in docker/handlers are available."
     default: ""
   events:
-    description: "Events that `up` sends, in order, until every member's handlers have succeeded with them: a list of maps with name, payload and coalesce."
+    description: "Events that each member runs, in order, before it counts as up: a list of maps with name, payload and coalesce."
     default: []
   guests:
     description: "The names of agents that you run yourself, which may join the cluster but which deployments do not wait for: a list of member names, in which * stands for any characters, for example monitor-*."

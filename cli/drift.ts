@@ -8,7 +8,7 @@ import { formatTable, wrapCells } from "../lib/output/table.ts";
 import { inspectCommands } from "./commandLines/cluster.ts";
 import { healthRows, staleKeyNote } from "./drift/health.ts";
 import { unrecorded } from "./drift/inspect.ts";
-import { peerRows, plannedChanges, templateRows } from "./drift/rows.ts";
+import { eventRows, peerRows, plannedChanges, templateRows } from "./drift/rows.ts";
 import { topologyOf } from "./drift/topology.ts";
 import { command, type CommandStack } from "./stack/arguments.ts";
 import { refuseLargeConfig } from "./stack/settings.ts";
@@ -52,6 +52,7 @@ async function findDrift(selected: CommandStack) {
     ...rows,
     ...observed.faults,
     ...peerRows(observed.peers),
+    ...eventRows(observed.eventProblems),
     ...templateRows(observed.templateProblems),
     ...(await healthRows(observed)),
   ];

@@ -122,7 +122,8 @@ async function findFailures(
 ): Promise<string[]> {
   const members = started.filter(hasWorkload);
   try {
-    await awaitWorkloads(members, readyTimeouts(target.settings));
+    // These settings are not validated, so the handlers of declared events get no time of their own.
+    await awaitWorkloads(members, readyTimeouts({ ...target.settings, events: [], handlers: [] }));
   } catch (error) {
     return [(error as Error).message];
   }

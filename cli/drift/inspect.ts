@@ -1,5 +1,7 @@
 /** Inspects a cluster for `status` and `drift`. topology.ts chooses between containers and Swarm services. */
 import { recordedDataVolumes } from "../../lib/cluster/data/groupVolumes.ts";
+import { foundMember, hubOf } from "../../lib/cluster/events/members.ts";
+import { type EventProblem, findEventProblems } from "../../lib/cluster/events/problems.ts";
 import type { OwnMember } from "../../lib/cluster/membership/own.ts";
 import type { PeerStatus } from "../../lib/cluster/membership/peers.ts";
 import { checkReachability } from "../../lib/cluster/membership/reachability.ts";
@@ -33,8 +35,10 @@ import {
   stateLabel,
 } from "../../lib/naming/labels.ts";
 import { isWorkloadAgentVolume, namesOf } from "../../lib/naming/names.ts";
+import { rpcPort } from "../../lib/serf/config.ts";
 import { noKey } from "../../lib/serf/keyring.ts";
 import type { ExpectedMember, Member } from "../../lib/serf/members.ts";
+import { roleTag } from "../../lib/serf/tags.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { throughAgent } from "../stack/agents.ts";
 import { unlabelledData } from "../stack/data.ts";
@@ -53,6 +57,8 @@ export interface DriftObservation {
   readonly peers?: readonly PeerStatus[];
   /** Default: no group has templates. */
   readonly templateProblems?: readonly TemplateProblem[];
+  /** Default: the stack declares no events. */
+  readonly eventProblems?: readonly EventProblem[];
   /** The containers; for Swarm services, the tasks that should be running on any node. */
   readonly containers: readonly FoundContainer[];
   /** The reachable agents. */
@@ -99,6 +105,7 @@ export async function inspectContainers(
     others,
     peers,
     templateProblems: await findTemplateProblems(containers, declared.storage?.groupConfigs),
+    eventProblems: await eventProblemsIn(containers, declared),
     containers,
     views,
     balancers: runningAgentContainers(containers).filter(
@@ -112,6 +119,16 @@ export async function inspectContainers(
   };
 }
 
+async function eventProblemsIn(
+  containers: readonly FoundContainer[],
+  { storage }: DeclaredState,
+): Promise<EventProblem[]> {
+  const hasEvents = ({ labels }: FoundContainer) =>
+    storage?.groupConfigs.some(({ group, events }) => events && group === labels[groupLabel]);
+  const members = runningAgentContainers(containers).filter(hasEvents).map(foundMember);
+  return members.length === 0 ? [] : await findEventProblems(hubOf(members), members);
+}
+
 export async function inspectServices(
   engine: Engine,
   declared: SwarmFormationInput,
@@ -120,9 +137,17 @@ export async function inspectServices(
   const observation = await observeSwarm(engine, declared);
   const { expected, swarm, views, error } = observation;
   const balancerLabels = { ...declared.labels, [groupLabel]: balancerGroup };
+  const { view, members } = views.find(({ error }) => error === undefined) ?? {};
+  const handling = (members ?? [])
+    .filter(({ status }) => status === "alive")
+    .filter(({ tags }) =>
+      declared.services.some(({ group, hasEvents }) => hasEvents && group === tags[roleTag]),
+    )
+    .map(({ name, address }) => ({ name, address: `${address}:${rpcPort}` }));
   return {
     expected,
-    members: views.find(({ error }) => error === undefined)?.members,
+    members,
+    eventProblems: view?.kind === "container" ? await findEventProblems(view, handling) : [],
     containers: swarm.tasks.filter(({ isWanted }) => isWanted),
     views: views.map(({ view }) => view),
     // Balancers on other nodes are not reachable from here.

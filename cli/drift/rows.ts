@@ -24,6 +24,7 @@ import {
   type SwarmComparison,
   type DeclaredService,
 } from "../../lib/cluster/swarm/members.ts";
+import type { EventProblem } from "../../lib/cluster/events/problems.ts";
 import { runningAgentContainers } from "../../lib/docker/found.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { offlineVariable } from "../../lib/cluster/preflight/offline.ts";
@@ -192,6 +193,12 @@ export function templateRows(problems: readonly TemplateProblem[] = []): DriftRo
         ? engineRow(`file ${target} in ${member}`, "complete", `leaves out ${reason}`)
         : engineRow(`file ${target} in ${member}`, "up to date", reason),
     );
+}
+
+export function eventRows(problems: readonly EventProblem[] = []): DriftRow[] {
+  return problems.map(({ member, reason }) =>
+    engineRow(`events of ${member}`, "succeeded", reason),
+  );
 }
 
 /** Differences between the members' gossip keys and the one that the last `up` gave them. */

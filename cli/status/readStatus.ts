@@ -122,6 +122,7 @@ async function statusOf(
     ...(peers.length > 0 && { peers }),
     ...(staleKey !== undefined && { staleKey }),
     templateProblems: observed.templateProblems ?? [],
+    ...(observed.eventProblems?.length && { eventProblems: observed.eventProblems }),
     ...jobs,
     restarted,
     unhealthy,

@@ -123,6 +123,12 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
       !isMemberDown || !status.unready?.some((workload) => workload.member === member),
   );
   for (const text of describeTemplateProblems(templateProblems)) addNote(text);
+  if (status.eventProblems !== undefined) {
+    addNote(
+      `These members have not succeeded on the declared events, which ${upCommand()} runs again:`,
+      status.eventProblems.map(({ member, reason }) => `${member}: ${reason}`),
+    );
+  }
   if (status.staleKey !== undefined) addNote(status.staleKey);
   for (const text of peerNotes(status.peers ?? [])) addNote(text);
   for (const [address, names] of namesByAddress(status.failedOtherMembers)) {

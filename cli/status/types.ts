@@ -4,6 +4,7 @@ import type {
   OpenConnections,
 } from "../../lib/apps/balancer/control.ts";
 import type { OpenReleases } from "../../lib/apps/release/marks.ts";
+import type { EventProblem } from "../../lib/cluster/events/problems.ts";
 import type { PeerStatus } from "../../lib/cluster/membership/peers.ts";
 import type { TemplateProblem } from "../../lib/cluster/templates/report.ts";
 import type { Member } from "../../lib/serf/members.ts";
@@ -42,6 +43,8 @@ export interface Status extends Partial<OpenReleases> {
   readonly unbound?: readonly UnboundContainer[];
   /** The files of templates that are not up to date, or leave out members. Default: none. */
   readonly templateProblems?: readonly TemplateProblem[];
+  /** The members that have not succeeded on the declared events. Default: none. */
+  readonly eventProblems?: readonly EventProblem[];
   /** Whether the stack has balancers, and none runs or has its port. Default: no. */
   readonly isSiteDown?: boolean;
   /** The balancers that run, but in which HAProxy does not answer. Default: none. */

@@ -1,16 +1,13 @@
 import * as pulumi from "@pulumi/pulumi";
-import { hostNetwork } from "../../lib/cluster/containers/description.ts";
 import { readyTimeouts } from "../../lib/cluster/containers/readiness.ts";
-import type { HandlingMember } from "../../lib/cluster/events/send.ts";
+import { hubOf, plannedMembers } from "../../lib/cluster/events/members.ts";
 import type { StoredConvergenceInput } from "../../lib/cluster/membership/convergence.ts";
 import { guestPatternsOf } from "../../lib/cluster/membership/own.ts";
 import type { Presence } from "../../lib/cluster/membership/presence.ts";
 import { type Agents, withJoiners } from "../../lib/cluster/plan/agents.ts";
 import { agentsCheck, finalCheck, hasStartOrder } from "../../lib/cluster/rollout/plan.ts";
 import { commandInputs } from "../../lib/cluster/state/recorded.ts";
-import { engineNamed } from "../../lib/docker/engine.ts";
 import { removedEngines, storedEngine } from "../../lib/docker/storedEngines.ts";
-import { gossipPort, rpcPort } from "../../lib/serf/config.ts";
 import type { StackPlan } from "../planning/model/stackPlan.ts";
 import type { StackEngines } from "./engines.ts";
 import type { MemberContainer, Members } from "./clusterBase.ts";
@@ -36,7 +33,7 @@ interface Checked {
   readonly guests: readonly string[];
 }
 
-/** Declares the convergence checks, and the events, which are sent afterwards. */
+/** Declares the convergence checks, and the last step of the events. */
 export function declareConvergence(
   plan: StackPlan,
   engines: StackEngines,
@@ -79,12 +76,8 @@ export function declareConvergence(
   };
   const early = first === all ? undefined : check("agents-convergence", first, agentsCheck);
   const whole = check("convergence", all, early ? finalCheck : agentsCheck);
-  const membership = [
-    agents.expected,
-    containers.map(({ resource }) => resource.id),
-    host?.revision,
-  ];
-  const events = declareEvents(plan, { ...eventRoute(plan), membership }, whole);
+  const ids = containers.map(({ resource }) => resource.id);
+  const events = declareEvents(plan, { ...eventRoute(plan), containers: ids }, whole);
   const presence = whole.presence();
   return { whole, presence, agents: early ?? whole, resources: [early, whole, events] };
 }
@@ -114,25 +107,13 @@ function withoutWorkloads({ engines }: StackPlan, all: Checked, joiners: Members
   };
 }
 
-/** The host agent's container is the only one that reaches all members, since its results are on loopback. */
-function eventRoute({ agents, engines }: StackPlan) {
-  const { seed, joiners, hosts, isHostProcess } = agents;
-  const planned = [seed, ...joiners, ...(isHostProcess ? [] : hosts)];
-  const onHost = planned.find(({ container }) => container.network === hostNetwork);
-  const { name, engine } = onHost ?? seed;
-  const members = planned.map(({ name, group, container }): HandlingMember => {
-    const { advertised, address, port = gossipPort } = container;
-    return {
-      name: advertised?.memberName ?? name,
-      group,
-      address: container.network === hostNetwork ? "" : `${address}:${rpcPort}`,
-      gossip: { address: advertised?.address ?? address, port },
-    };
-  });
-  const sender = {
-    kind: "container",
-    name,
-    engine: storedEngine(engineNamed(engines, engine)),
-  } as const;
-  return { sender, members, groups: planned.map(({ group }) => group) };
+function eventRoute(plan: StackPlan) {
+  const { seed, joiners, hosts } = plan.agents;
+  const planned = plannedMembers(plan, [seed, ...joiners, ...hosts]);
+  const { name, engine } = hubOf(planned);
+  return {
+    sender: { kind: "container", name, engine: storedEngine(engine) } as const,
+    members: planned.map(({ name, group, address }) => ({ name, group, address })),
+    groups: planned.map(({ group }) => group),
+  };
 }

@@ -107,7 +107,7 @@ export interface SerfClusterArgs {
    * Default: none; only the scripts in docker/handlers are available.
    */
   readonly handlerFolder?: string;
-  /** Events that `up` sends, in order, until every member's handlers have succeeded with them. Default: none. */
+  /** Events that each member runs, in order, before it counts as up. Default: none. */
   readonly events?: readonly SerfEventArgs[];
   /**
    * The names of agents that you run yourself, which may join the cluster but which deployments do not wait for: a
@@ -300,12 +300,17 @@ export interface SerfWorkloadArgs {
    */
   readonly minUptime?: number;
   /**
-   * Seconds to wait for a new member's workload to become ready, and for leaveCommand: a whole number from 1 to 3600.
-   * Default: convergenceTimeout.
+   * Seconds to wait for a new member's workload to become ready, and for preStopCommand and leaveCommand: a whole
+   * number from 1 to 3600. Default: convergenceTimeout.
    */
   readonly startTimeout?: number;
   /** Seconds to wait for the workload to exit after its stop signal: a whole number from 0 to 86400. Default: 10. */
   readonly stopTimeout?: number;
+  /**
+   * A command that runs in a ready member before an up replaces or removes it, for example a primary's switchover.
+   * Default: none.
+   */
+  readonly preStopCommand?: readonly string[];
   /**
    * A command that runs in a member before a lower count or the removal of its group removes it, for example to hand
    * over its data. Default: none.

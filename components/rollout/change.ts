@@ -4,9 +4,9 @@ import { limitProcesses } from "../../lib/cluster/containers/processLimit.ts";
 import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
 import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
 import { drive } from "../../lib/cluster/rollout/driver.ts";
-import type { Graph, GraphMember, GraphTask } from "../../lib/cluster/rollout/graph.ts";
+import { type Graph, type GraphTask, settingOf } from "../../lib/cluster/rollout/graph.ts";
 import { leaveInOrder } from "../../lib/cluster/rollout/leave.ts";
-import type { Outcome } from "../../lib/cluster/rollout/member.ts";
+import type { Outcome, ScheduledMember } from "../../lib/cluster/rollout/member.ts";
 import { observerOf } from "../../lib/cluster/rollout/observe.ts";
 import { type ChangeInput, planGraph } from "../../lib/cluster/rollout/plan.ts";
 import {
@@ -17,9 +17,9 @@ import {
   waitExplainer,
 } from "../../lib/cluster/rollout/report.ts";
 import { Schedule } from "../../lib/cluster/rollout/schedule.ts";
+import { MemberUpdates } from "../../lib/cluster/rollout/update.ts";
 import { UserTasks } from "../../lib/cluster/rollout/userTasks.ts";
 import { watchedCluster } from "../../lib/cluster/rollout/watch.ts";
-import { applyTemplates } from "../../lib/cluster/templates/apply.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import { isInterruptionRequested, recordUnderWay } from "../../lib/system/interruption.ts";
 import { mayBeTargeted } from "../../lib/pulumi/pulumiCommand.ts";
@@ -128,14 +128,14 @@ export class Change {
   #plan(): Graph {
     const command = pulumiCommand();
     const isSkipped = ({ id }: PlannedMember) => !mayBeTargeted(command, id);
-    const input = { ...this.#input, startsWithSeed: this.#startsWithSeed };
+    const input = { ...this.#input, startsWithSeed: this.#startsWithSeed, command };
     const graph = planGraph(input, [...this.#members.values()], this.#tasks, isSkipped);
     if (!command.isTargeted || isRefreshOrDestroy()) return graph;
     // Only Pulumi knows which members such a run deletes.
     const leaving = graph.leaving?.flat().find(({ handover }) => handover);
     if (leaving === undefined) return { ...graph, leaving: [] };
     throw new pulumi.RunError(
-      `With --target or --exclude, Pulumi could remove ${leaving.name} without its leaveCommand. Run \`up\` without those ` +
+      `With --target or --exclude, Pulumi could remove ${leaving.name} without its ${settingOf(leaving.handover!)}. Run \`up\` without those ` +
         `options, or restore the count of ${leaving.group}.`,
     );
   }
@@ -150,14 +150,15 @@ export class Change {
   async #changeMembers(graph: Graph, prepared: Promise<unknown>): Promise<void> {
     const schedule = new Schedule(graph);
     const checks = new Map([...this.#members].map(([name, member]) => [name, member.whyNotReady]));
+    const updates = new MemberUpdates(this.#input, [...this.#members.values()]);
     const explainWait = waitExplainer(schedule, this.#userTasks);
     // If `drive` throws, the warning stays for the program's exit.
     const cancelWarning = warnIfEndedEarly(() => describeLeftDown(schedule));
     const observed = await drive(schedule, {
       prepared,
       userTasks: this.#userTasks,
-      observe: observerOf(watchedCluster(this.#input), checks),
-      change: ({ planned }) => this.#changeMember(planned),
+      observe: observerOf(watchedCluster(this.#input), checks, updates.events),
+      change: (member) => this.#changeMember(member, updates),
       run: ({ name }) => this.#runTask(name),
       announce: (members) => inform(describeProgress(schedule, members)),
       track: () => {
@@ -165,7 +166,7 @@ export class Change {
         inform(explainWait(Date.now() / 1000));
       },
       isInterrupted: isInterruptionRequested,
-    });
+    }).finally(() => updates.close());
     cancelWarning();
     await Promise.all(this.#limits);
     if (schedule.hasSucceeded && this.#errors.size === 0) return;
@@ -185,24 +186,21 @@ export class Change {
     }).catch(throwInputError);
   }
 
-  /** A member that keeps its container gets its group's edited templates, under the same permit. */
-  async #changeMember({ name, isSkipped }: GraphMember): Promise<Outcome> {
-    const { agents, engines, generations } = this.#input;
-    const isReplaced = await this.slotOf(name).open();
-    if (isReplaced || (generations.lacksProcessLimit(name) && !isSkipped))
-      this.#limits.push(this.#limitProcesses(this.#members.get(name)!));
-    if (isReplaced) return "replaced";
-    const { group, engine } = this.#members.get(name)!;
-    const templates = agents.joinerGroups.find((config) => config.group === group)?.templates;
-    if (templates === undefined || isSkipped) return "unchanged";
-    try {
-      const container = { name, engine: engineNamed(engines, engine) };
-      const input = { setting: `groups.${group}.workload`, startTimeout: templates.startTimeout };
-      return (await applyTemplates(container, input)) ? "reloaded" : "unchanged";
-    } catch (error) {
+  /** A member that keeps its container gets its group's edited templates and events, under the same permit. */
+  async #changeMember(scheduled: ScheduledMember, updates: MemberUpdates): Promise<Outcome> {
+    const { name, isSkipped } = scheduled.planned;
+    const member = this.#members.get(name)!;
+    const reject = (error: unknown): Outcome => {
       this.#errors.add((error as Error).message);
       return "rejected";
-    }
+    };
+    const refusal = await updates.prepareStop(scheduled, member).catch(reject);
+    if (refusal !== undefined) return refusal;
+    const isReplaced = await this.slotOf(name).open();
+    if (isReplaced || (this.#input.generations.lacksProcessLimit(name) && !isSkipped))
+      this.#limits.push(this.#limitProcesses(member));
+    if (isReplaced) return "replaced";
+    return isSkipped ? "unchanged" : await updates.applyEdits(scheduled, member).catch(reject);
   }
 
   /** A failure fails the `up` at its end, since the member runs. The next `up` finds it as drift. */

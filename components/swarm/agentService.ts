@@ -11,7 +11,7 @@ import {
 import type { DeclaredService } from "../../lib/cluster/swarm/members.ts";
 import type { PlannedService } from "../../lib/cluster/swarm/plan.ts";
 import { labelList, specLabel } from "../../lib/naming/labels.ts";
-import { groupConfig } from "../../lib/serf/config.ts";
+import { eventsFile, groupConfig } from "../../lib/serf/config.ts";
 import { declareConfig, type SecretFile } from "./files.ts";
 
 export interface AgentServiceArgs {
@@ -51,6 +51,10 @@ export class AgentService extends pulumi.ComponentResource {
       declareConfig(config, Buffer.from(content).toString("base64"), labels, this);
     const configuration = groupConfig(conduct, undefined, { keyringPath: taskKeyringPath });
     const configs = [{ ...declare(resource, configuration), ...groupFile(service) }];
+    if (conduct.events) {
+      const [file, content] = eventsFile({ ...conduct, group });
+      configs.push({ ...declare(`${resource}-events`, content), ...taskFile(file) });
+    }
     for (const { id, file, content } of extension?.configs ?? []) {
       configs.push({ ...declare(`${resource}-${id}`, content), ...taskFile(file) });
     }
@@ -113,7 +117,14 @@ export class AgentService extends pulumi.ComponentResource {
         ignoreChanges: ["taskSpec.placement.platforms", "taskSpec.forceUpdate"],
       },
     );
-    this.declared = spec.apply((spec) => ({ name, group, replicas, tags: conduct.tags, spec }));
+    this.declared = spec.apply((spec) => ({
+      name,
+      group,
+      replicas,
+      tags: conduct.tags,
+      spec,
+      ...(conduct.events && { hasEvents: true }),
+    }));
     this.revision = pulumi.jsonStringify([id, spec, replicas ?? "global"]);
   }
 }

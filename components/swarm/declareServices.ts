@@ -144,7 +144,6 @@ function eventRoute(
       name,
       group: tags["role"]!,
       address: `${address}:${rpcPort}`,
-      gossip: { address },
     })),
   );
   return {
@@ -153,7 +152,7 @@ function eventRoute(
     ),
     members,
     groups: services.map(({ group }) => group),
-    membership: members.apply((all) => all.map(({ name }) => name)),
+    containers: [],
   };
 }
 

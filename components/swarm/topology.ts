@@ -44,7 +44,7 @@ export function serviceTopology<Plan extends StackPlan>(
       return {};
     },
     async observe({ engines, settings, recorded: { formation, resources } }, inventory) {
-      // A task that Swarm has started since the last `up` has not had the declared events.
+      // A task that Swarm has started since the last `up` may have failed on the declared events.
       const formed = resources.find(({ type }) => type === formationType)?.outputs["members"] ?? [];
       const known = settings.events.length > 0 ? (formed as Member[]) : undefined;
       return { inventory, hasFormed: formation && (await isFormed(engines[0], formation, known)) };

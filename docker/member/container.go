@@ -9,6 +9,7 @@ import (
 
 	"serf-member/internal/agent"
 	"serf-member/internal/container"
+	"serf-member/internal/declared"
 	"serf-member/internal/edition"
 	"serf-member/internal/exit"
 	"serf-member/internal/workload"
@@ -38,11 +39,20 @@ func runAgent(arguments []string) int {
 	if err := startMetrics(serfAgent); err != nil {
 		return exit.Of(err)
 	}
+	events, err := declared.New(serfAgent.File, nil)
+	if err != nil {
+		return exit.Of(err)
+	}
+	serfAgent.Events = events
 	if err := serfAgent.Start(os.Stdout); err != nil {
 		return exit.Of(err)
 	}
 	go serfAgent.ReloadOn(reloads)
 	go serfAgent.StayInCluster()
+	go func() {
+		serfAgent.AwaitOthers()
+		events.Run()
+	}()
 	for agentExit := serfAgent.Exited; ; {
 		select {
 		case <-agentExit:

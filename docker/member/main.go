@@ -31,6 +31,7 @@ var commands = map[string]func(arguments []string) int{
 	"rpc":             connectToAgent,
 	"results":         results.Ask,
 	"handle":          handler.Run,
+	"handle-declared": handler.RunDeclared,
 	"relay":           proc.Relay,
 	"sh":              handler.RunAsShell,
 	"check-handlers":  edition.Before(handler.Check),

@@ -59,7 +59,10 @@ func TestAPathIsCheckedAtTheMembersAddress(t *testing.T) {
 		expect.Text(t, fmt.Sprint(program.RunChecks()), want)
 	}
 	listener.Close()
-	expect.Text(t, fmt.Sprint(program.RunChecks()), "does not accept connections at "+containerAddress)
+	// A process that another test is starting holds the socket for a moment.
+	await(t, "a closed port", func() bool {
+		return strings.Contains(program.RunChecks().Text, "does not accept connections at "+containerAddress)
+	})
 }
 
 func TestThePortAndTheCommandMustBothPass(t *testing.T) {

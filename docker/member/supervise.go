@@ -9,6 +9,7 @@ import (
 
 	"serf-member/internal/agent"
 	"serf-member/internal/container"
+	"serf-member/internal/declared"
 	"serf-member/internal/exit"
 	"serf-member/internal/group"
 	"serf-member/internal/handler"
@@ -19,9 +20,8 @@ import (
 	"serf-member/internal/workload"
 )
 
-// How long a workload keeps running after its agent has left. Other agents collect membership events for up to 3 s, one
-// of which passes while the agent leaves. Their handlers get the rest.
-const drainTime = 4 * time.Second
+// How long the declared events wait for a workload's port, which may open only after their handlers have run.
+const startPatience = 5 * time.Second
 
 // runWithWorkload starts the agent first, so that the workload can use it from its first line.
 func runWithWorkload(serfAgent *agent.Agent, command []string, signals chan os.Signal, reloads <-chan os.Signal) int {
@@ -37,6 +37,11 @@ func runWithWorkload(serfAgent *agent.Agent, command []string, signals chan os.S
 	}
 	defer log.Close()
 	group.LinkCount(serfAgent.File)
+	events, err := declared.New(serfAgent.File, program)
+	if err != nil {
+		return exit.Of(err)
+	}
+	serfAgent.Events = events
 	if err := serfAgent.StartBesideWorkload(log.Agent, program.Port, program.HasReadyTag()); err != nil {
 		return exit.Of(err)
 	}
@@ -48,7 +53,7 @@ func runWithWorkload(serfAgent *agent.Agent, command []string, signals chan os.S
 		return exit.Of(err)
 	}
 	go serfAgent.ReloadOn(reloads)
-	return supervise(serfAgent, program, command, log, signals)
+	return supervise(serfAgent, program, events, command, log, signals)
 }
 
 // beforeStart has the steps between the start of the agent and that of the workload. A step may wait for as long as it
@@ -69,19 +74,29 @@ func beforeStart(serfAgent *agent.Agent, program *workload.Workload, signals cha
 }
 
 // afterStart runs beside the workload. Without joinFirst, other members never see the member without its workload.
-func afterStart(serfAgent *agent.Agent, program *workload.Workload) {
+func afterStart(serfAgent *agent.Agent, program *workload.Workload, events *declared.Runner) {
 	go program.FollowChecks()
-	if program.AwaitStart() && !program.JoinFirst {
-		if err := serfAgent.Join(); err != nil {
-			logs.Printf("ERR", "%v", err)
-			serfAgent.Signal(syscall.SIGKILL)
-		}
+	// Also after an exit: an earlier payload may have left files with which the workload cannot start.
+	runEvents := sync.OnceFunc(func() { go events.Run() })
+	time.AfterFunc(startPatience, runEvents)
+	defer runEvents()
+	if !program.AwaitStart() || program.JoinFirst {
+		return
+	}
+	// Without the tag, being a member is what gets it traffic.
+	if !program.HasReadyTag() {
+		runEvents()
+		<-events.Succeeded
+	}
+	if err := serfAgent.Join(); err != nil {
+		logs.Printf("ERR", "%v", err)
+		serfAgent.Signal(syscall.SIGKILL)
 	}
 }
 
 // supervise starts the workload, and runs until it or the agent exits, or until a stop signal. The agent always leaves
 // before the workload is stopped.
-func supervise(serfAgent *agent.Agent, program *workload.Workload, command []string, log *logs.Shared, signals chan os.Signal) int {
+func supervise(serfAgent *agent.Agent, program *workload.Workload, events *declared.Runner, command []string, log *logs.Shared, signals chan os.Signal) int {
 	leave := sync.OnceValue(func() time.Time {
 		serfAgent.Leave()
 		return time.Now()
@@ -90,6 +105,7 @@ func supervise(serfAgent *agent.Agent, program *workload.Workload, command []str
 	go func() { prepared <- beforeStart(serfAgent, program, signals) }()
 	// Each is nil while its event cannot happen, or no longer matters.
 	mayStart, agentExit, workloadExit := prepared, serfAgent.Exited, chan struct{}(nil)
+	var mayEnd <-chan struct{}
 	var memory workload.MemoryWatch
 	defer memory.Report()
 	for ticks := time.Tick(5 * time.Second); ; {
@@ -106,11 +122,16 @@ func supervise(serfAgent *agent.Agent, program *workload.Workload, command []str
 				return exit.NotRun
 			}
 			workloadExit = program.Exited
-			go afterStart(serfAgent, program)
+			go afterStart(serfAgent, program, events)
 		case <-workloadExit:
 			workload.RecordReadiness(workload.Because(workload.Exited, "has exited"))
 			log.AwaitWorkload(200 * time.Millisecond)
 			program.ExplainExit()
+			workloadExit, mayEnd = nil, wait.Start(func() {
+				<-events.Tried
+				workload.AwaitLeaveCommand()
+			})
+		case <-mayEnd:
 			leave()
 			return program.Code
 		case <-agentExit:
@@ -121,7 +142,7 @@ func supervise(serfAgent *agent.Agent, program *workload.Workload, command []str
 			switch received {
 			case syscall.SIGTERM, syscall.SIGINT:
 				if leftAt := leave(); workloadExit != nil && container.HasWorkloadStarted() {
-					wait.ClosesWithin(workloadExit, time.Until(leftAt.Add(drainTime)))
+					wait.ClosesWithin(workloadExit, time.Until(leftAt.Add(workload.DrainTime)))
 				}
 				return program.Terminate()
 			case container.LeaveSignal:

@@ -239,7 +239,7 @@ func TestALeaveCommandEndsWithItsInput(t *testing.T) {
 	web := newMember(t, "web", nil).withWorkload(idle).start()
 	const mark = "/var/lib/serf/.was-ready"
 	web.awaitFile(mark)
-	web.env = append(web.env, "SERF_LEAVING=1")
+	web.env = append(web.env, "SERF_LEAVING=leaveCommand")
 	leave := func(script string, isAbandoned bool) int {
 		command := web.command(container.OwnPath, "exec", "sh", "-c", script)
 		input, _ := command.StdinPipe()
@@ -257,4 +257,18 @@ func TestALeaveCommandEndsWithItsInput(t *testing.T) {
 	expect.Equal(t, "the mark after a failure", web.has(mark), true)
 	expect.Equal(t, "a command that succeeds", leave("true", false), 0)
 	expect.Equal(t, "the mark after a handover", web.has(mark), false)
+}
+
+func TestAPreStopCommandMayStopTheWorkload(t *testing.T) {
+	inSandbox(t)
+	web := newMember(t, "web", nil).withWorkload("until [ -e /stop ]; do sleep 0.1; done").start()
+	const mark = "/var/lib/serf/.was-ready"
+	web.awaitFile(mark)
+	web.env = append(web.env, "SERF_LEAVING=preStopCommand")
+	script := "touch /stop; until grep -q 'workload exited' /log; do sleep 0.1; done; sleep 2; serf tags -set stopped=true"
+	command := web.command(container.OwnPath, "exec", "sh", "-c", script)
+	command.StdinPipe()
+	expect.NoError(t, command.Run())
+	web.expectExit(0)
+	expect.Equal(t, "the mark, since it has handed no data over", web.has(mark), true)
 }

@@ -1,7 +1,9 @@
 /** Completes a verdict with what a preview does besides changing members. With several stacks, a reviewer sees only that line. */
-import { onOneLine } from "../output/printable.ts";
+import { isDeepStrictEqual } from "node:util";
+import { memberEventsType } from "../naming/resourceTypes.ts";
 import { summarizeNames } from "../serf/members.ts";
-import { changedSettings, type Fact, factsOf } from "./facts.ts";
+import type { DeclaredEvent } from "../settings/events.ts";
+import { changedSettings } from "./facts.ts";
 import { changedScripts } from "./members.ts";
 import { isUsersResource, partsOf, type Preview, type PreviewStep } from "./preview.ts";
 import type { ProgramChange } from "./programs.ts";
@@ -17,7 +19,7 @@ const plurals = {
   "gets a new image": "get new images",
   "is redeployed": "are redeployed",
   "gets new templates": "get new templates",
-  "is sent": "are sent",
+  "is rolled out": "are rolled out",
   "is added": "are added",
   "is created": "are created",
   "is scaled up": "are scaled up",
@@ -45,7 +47,7 @@ export function verdictOf(
     ...programs.flatMap((program) => programEffects(program, settings)),
     ...editedTemplates.map((group): Effect => ["The workload", group, "gets new templates"]),
     ...changedScripts(preview.steps ?? []).map((name): Effect => ["The handler", name, "changes"]),
-    ...factsOf(preview, "event").map(({ name }): Effect => ["The event", name, "is sent"]),
+    ...changedEvents(changed).map((name): Effect => ["The event", name, "is rolled out"]),
     ...changed.filter(isUsersResource).flatMap(resourceEffect),
   ];
   if (effects.length === 0 && !members.hasChanges) {
@@ -64,15 +66,16 @@ export function verdictOf(
   return [...shown, ...more, members.verdict].join(" ");
 }
 
-export function eventNote({
-  name,
-  reason,
-  isHandled,
-}: Omit<Extract<Fact, { kind: "event" }>, "kind">): string {
-  const result = isHandled
-    ? "`up` fails unless its handlers succeed"
-    : "No member has a handler for it";
-  return `The event ${onOneLine(name)} is sent, because ${reason}. ${result}.`;
+/** The names of the declared events that are new, or have other payloads. */
+function changedEvents(steps: readonly PreviewStep[]): string[] {
+  const step = steps.find(({ urn }) => partsOf(urn).type === memberEventsType);
+  const [before, after] = [step?.oldState, step?.newState].map((state) =>
+    Map.groupBy((state?.inputs?.["events"] ?? []) as DeclaredEvent[], ({ name }) => name),
+  );
+  const payloads = (events: readonly DeclaredEvent[] = []) => events.map(({ payload }) => payload);
+  return [...after!].flatMap(([name, events]) =>
+    isDeepStrictEqual(payloads(events), payloads(before!.get(name))) ? [] : name,
+  );
 }
 
 /** Every preview repeats a read, and an offline one gives the providers another address. */

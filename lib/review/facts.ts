@@ -20,8 +20,6 @@ interface Facts {
   };
   /** What the rollout of an `up` would get. */
   readonly rollout: { readonly graph: Graph };
-  /** An event of the setting `events` that the `up` sends. */
-  readonly event: { readonly name: string; readonly reason: string; readonly isHandled: boolean };
   /** A sentence that the review shows as it is. */
   readonly note: { readonly note: string };
   /** Of a deployed stack: the settings that have changed. Default: the state has no record of them. */

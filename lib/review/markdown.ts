@@ -6,7 +6,7 @@ import { onOneLine, shortened } from "../output/printable.ts";
 import { formatTable, markdownTable, wrapCells } from "../output/table.ts";
 import { appReviewNotes, siteWarnings, stepsSinceRelease } from "./apps.ts";
 import { cautionsOf } from "./cautions.ts";
-import { eventNote, verdictOf } from "./effects.ts";
+import { verdictOf } from "./effects.ts";
 import { changedSettings, factsOf } from "./facts.ts";
 import {
   policySentences,
@@ -128,7 +128,6 @@ function reviewOf(
     ],
     notes: [
       ...summary.notes,
-      ...factsOf(preview, "event").map(eventNote),
       ...appReviewNotes(siteSteps),
       ...new Set(factsOf(preview, "note").map(({ note }) => note)),
       ...factsOf(preview, "settings").flatMap(({ changes }) => (changes ? [] : unknownSettings)),

@@ -41,6 +41,8 @@ export interface MemberChange {
   readonly isSilent?: boolean;
   /** Whether it reloads its workload, for which it needs a permit. Default: false. */
   readonly hasEditedTemplates?: boolean;
+  /** Whether it runs declared events while it keeps its container, for which it needs a permit too. Default: false. */
+  readonly runsEvents?: boolean;
 }
 
 /** A change before its reasons are known. */
@@ -101,9 +103,10 @@ function memberChange(step: PreviewStep, reloaded: ReloadedGroups): FoundChange 
   const differing =
     outcome === "restarts" ? changedInputs(step) : (reloaded.get(group)?.keys ?? []);
   const inputs = lifecycleInputs(step) ?? differing;
-  const hasEditedTemplates = outcome === "reloads" && reloaded.get(group)!.hasEditedTemplates;
+  const { hasEditedTemplates = false, runsEvents = false } =
+    outcome === "reloads" ? reloaded.get(group)! : {};
   const name = dockerNameOf(step);
-  return { name, role, group, outcome, inputs, hasEditedTemplates };
+  return { name, role, group, outcome, inputs, hasEditedTemplates, runsEvents };
 }
 
 /** Also the labels that differ, and the inputs that are removed, of which the provider does not report all. */
@@ -189,7 +192,11 @@ function hostProcessChange(step: PreviewStep, isProcessChanged: boolean): FoundC
 /** The groups of container agents whose configuration is rewritten with different content, with the keys that differ. */
 type ReloadedGroups = ReadonlyMap<
   string,
-  { readonly keys: readonly string[]; readonly hasEditedTemplates: boolean }
+  {
+    readonly keys: readonly string[];
+    readonly hasEditedTemplates: boolean;
+    readonly runsEvents: boolean;
+  }
 >;
 
 const revisionIn = (config: Outputs): unknown =>
@@ -203,7 +210,9 @@ function reloadedGroups(steps: readonly PreviewStep[]): ReloadedGroups {
       const before = previous.get(group) ?? config;
       const hasEditedTemplates =
         revisionIn(config) !== undefined && revisionIn(config) !== revisionIn(before);
-      return [group, { keys: differingKeys(before, config), hasEditedTemplates }] as const;
+      const keys = differingKeys(before, config);
+      const runsEvents = keys.includes("events") && config["events"] !== undefined;
+      return [group, { keys, hasEditedTemplates, runsEvents }] as const;
     });
   });
   return new Map(groups.filter(([, { keys }]) => keys.length > 0));

@@ -104,6 +104,7 @@ const causes: readonly Cause[] = [
   },
   { inputs: "workloadPorts", settings: "workload.port", phrase: "the ports for templates" },
   { inputs: "eventHandlers", settings: "handlers", phrase: "other handlers" },
+  { inputs: "events", settings: "events handlers", phrase: "other events" },
   { inputs: "edition", settings: "handlerFolder" },
   {
     inputs: "join joinPort isFirst peers",
@@ -114,10 +115,10 @@ const causes: readonly Cause[] = [
   {
     inputs: "configs",
     settings:
-      "tags handlers agent balancer app.port app.container app.check app.host app.redirect app.path app.stripPath " +
+      "tags handlers events agent balancer app.port app.container app.check app.host app.redirect app.path app.stripPath " +
       "app.haproxy app.tcp app.internal",
   },
-  { inputs: "healthcheck updateConfig", settings: "maxUnavailable" },
+  { inputs: "healthcheck updateConfig", settings: "maxUnavailable events" },
   { inputs: "auth", settings: "registryUser registryPassword", phrase: "another registry login" },
 ];
 

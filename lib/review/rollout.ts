@@ -22,9 +22,9 @@ export function rolloutSteps(
 ): MemberChange[][] {
   const paused = membersOf(graph).filter(({ wasPaused }) => wasPaused);
   const changed = new Map<string, Health>();
-  for (const { name, outcome, isSilent, hasEditedTemplates } of changes) {
+  for (const { name, outcome, isSilent, hasEditedTemplates, runsEvents } of changes) {
     const isUnready = isSilent || paused.some((member) => member.name === name);
-    const health = hasEditedTemplates ? "up" : healthBefore[outcome];
+    const health = hasEditedTemplates || runsEvents ? "up" : healthBefore[outcome];
     if (health !== undefined) changed.set(name, isUnready ? "unready" : health);
   }
   const byName = new Map(changes.map((change) => [change.name, change]));
@@ -56,7 +56,8 @@ export function rolloutCautions(graph: Graph): string[] {
   const handovers = [...Map.groupBy(leaving, ({ group }) => group)].flatMap(([group, members]) => {
     const setting = `groups.${group}.workload.leaveCommand`;
     const names = summarizeNames(members.map(({ name }) => name));
-    if (members[0]!.handover) return `${setting} runs in each member that leaves: ${names}.`;
+    if (members[0]!.handover?.command.length)
+      return `${setting} runs in each member that leaves: ${names}.`;
     const hasRest = graph.groups.some(({ name }) => name === group);
     return hasRest && members.some(({ hasData }) => hasData)
       ? `The data of ${names} is not handed to the members that stay. ${setting} can do that.`

@@ -6,6 +6,7 @@ import { hashOf } from "../cluster/containers/description.ts";
 import { isMap, parseJson } from "../system/json.ts";
 import { protectionType, type RecordedResource } from "../naming/resourceTypes.ts";
 import { compareNames } from "../serf/members.ts";
+import type { DeclaredEvent } from "../settings/events.ts";
 import { table } from "../settings/table.ts";
 import type { Setting } from "../settings/values/kinds.ts";
 
@@ -24,7 +25,7 @@ export const hiddenValue = "(hidden)";
 
 /** Free text, in which people also put passwords. A review is published where the stack's file may not be. */
 const freeText =
-  /\.(environment|args)\.|\.(command|entrypoint|release|checkCommand|leaveCommand|haproxy)$|\.templates\..*\.(check|reload)$|^events$/;
+  /\.(environment|args)\.|\.(command|entrypoint|release|checkCommand|preStopCommand|leaveCommand|haproxy)$|\.templates\..*\.(check|reload)$/;
 
 /**
  * @param values the valid configuration, as Pulumi passes it to a program.
@@ -67,14 +68,21 @@ export function recordedSettings(
 }
 
 export function settingChanges(before: SettingsRecord, after: SettingsRecord): SettingChange[] {
+  // A value that one record hides, the other may show.
+  const hashIn = (record: SettingsRecord, path: string) =>
+    typeof record[path] === "string" ? hashOf([record[path]]) : record[path]?.hash;
   return Object.keys({ ...before, ...after })
-    .filter((path) => JSON.stringify(before[path]) !== JSON.stringify(after[path]))
+    .filter((path) => hashIn(before, path) !== hashIn(after, path))
     .sort(compareNames)
     .map((path) => ({ setting: path, before: shown(before, path), after: shown(after, path) }));
 }
 
 function shown(record: SettingsRecord, path: string): string {
   const value = record[path];
+  if (path === "events" && typeof value === "string") {
+    const events = parseJson(value) as readonly Partial<DeclaredEvent>[];
+    return events.map(({ name = "", payload = "" }) => `${name} ${payload}`.trim()).join(", ");
+  }
   if (value !== undefined) return typeof value === "string" ? value || '""' : hiddenValue;
   const settings: Readonly<Record<string, Setting<unknown>>> = table;
   return settings[path]?.type === "string" ? settings[path].default || "(not set)" : "(not set)";

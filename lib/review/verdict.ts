@@ -57,9 +57,9 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
   const scheduled = rolloutSteps(changes, graph);
   // Pulumi deletes all members before it replaces their network.
   const rollout = steps.some(replacesNetwork) ? [scheduled.flat()] : scheduled;
-  const row = ({ name, outcome, reasons }: MemberChange, when: string) => [
+  const row = ({ name, outcome, reasons, runsEvents }: MemberChange, when: string) => [
     name,
-    outcomePhrases[outcome][0],
+    runsEvents ? "runs the events" : outcomePhrases[outcome][0],
     when,
     reasons.join(", "),
   ];
@@ -68,7 +68,7 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
       members.map((member) => row(member, rollout.length > 1 ? `step ${index + 1}` : "at once")),
     ),
     ...changes
-      .filter(({ outcome, hasEditedTemplates }) => outcome === "reloads" && !hasEditedTemplates)
+      .filter((change) => change.outcome === "reloads" && !scheduled.flat().includes(change))
       .map((change) => row(change, "as it runs")),
   ];
   const rotates =
@@ -78,7 +78,7 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
         receivesNewKeys(step, "storage") ||
         (isCommand(step, "secrets-gossip-key") && actionOf(step) === "replace"),
     );
-  const workloads = workloadSummary(steps, maxUnavailable);
+  const workloads = workloadSummary(steps, maxUnavailable, graph);
   return {
     verdict: (rotates ? "The gossip key rotates. " : "") + verdict(changes, rollout),
     editedTemplates: changes

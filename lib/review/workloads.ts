@@ -1,5 +1,5 @@
 /** What a preview does to the workloads in members, and whether it is an upgrade to a new member image. */
-import { permitsOf } from "../cluster/rollout/graph.ts";
+import { type Graph, permitsOf } from "../cluster/rollout/graph.ts";
 import { groupLabel, workloadLabel } from "../naming/labels.ts";
 import { containerType, imageType, serfImageType } from "../naming/resourceTypes.ts";
 import { isEarlierImage, upgradeNote } from "../serf/image.ts";
@@ -21,8 +21,13 @@ export function upgradeNotes(steps: readonly PreviewStep[]): string[] {
  * which some are replaced or removed.
  *
  * @param maxUnavailable how many members a change may take down at once; undefined: all.
+ * @param graph as the program has planned it. Without one, no order is promised.
  */
-export function workloadSummary(steps: readonly PreviewStep[], maxUnavailable: number | undefined) {
+export function workloadSummary(
+  steps: readonly PreviewStep[],
+  maxUnavailable: number | undefined,
+  graph?: Graph,
+) {
   const running = steps
     .filter((step) => partsOf(step.urn).type === containerType && actionOf(step))
     .filter((step) => previousLabelsOf(step).has(workloadLabel));
@@ -41,7 +46,8 @@ export function workloadSummary(steps: readonly PreviewStep[], maxUnavailable: n
         ...unusedDataNote(group, removed, steps),
       );
     if (replaced.length === 0) continue;
-    const atOnce = permitsOf(replaced.some(getsWorkloadVolumes), maxUnavailable);
+    const { isSerial = false } = graph?.groups.find(({ name }) => name === group) ?? {};
+    const atOnce = permitsOf(isSerial || replaced.some(getsWorkloadVolumes), maxUnavailable);
     const isAllDown = replaced.length === members.length && replaced.length <= atOnce;
     const ports = replaced.flatMap(
       ({ oldState }) => (oldState?.inputs?.["ports"] ?? []) as { external: number }[],

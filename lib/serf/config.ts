@@ -51,8 +51,18 @@ export interface ReloadableConfig {
   readonly agent?: AgentOptions;
   /** Default: the group has none. */
   readonly templates?: TemplatesConfig;
+  /** Default: the group has a handler for none of the declared events. */
+  readonly events?: readonly GroupEvent[];
   /** By group; see `workloadPortsOf` in lib/cluster/templates/config.ts. Default: none. */
   readonly workloadPorts?: Readonly<Record<string, number>>;
+}
+
+/** A declared event, as a group's members run it. */
+export interface GroupEvent {
+  readonly name: string;
+  readonly payload: string;
+  /** The timeouts of the group's handlers for it, in seconds, by name. */
+  readonly handlers: Readonly<Record<string, number>>;
 }
 
 /** One state of the folder of the setting `handlerFolder`. */
@@ -113,6 +123,14 @@ export function groupConfig(
 /** The name and content of the input of docker/member/internal/templates/templates.go. */
 export function templatesFile({ group, templates, workloadPorts }: GroupConfig): [string, string] {
   return [`${group}.templates`, JSON.stringify({ ...templates, workloadPorts })];
+}
+
+/** The name and content of the input of docker/member/internal/declared. */
+export function eventsFile({
+  group,
+  events = [],
+}: Pick<GroupConfig, "group" | "events">): [string, string] {
+  return [`${group}.events`, JSON.stringify(events)];
 }
 
 /** Whether a group's members need the {@link templatesFile}. */

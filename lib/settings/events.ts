@@ -4,7 +4,7 @@ import { truth } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";
 import { exactString, readString } from "./values/strings.ts";
 
-/** An event that every member is to have had. */
+/** An event that every member with a handler for it runs. */
 export interface DeclaredEvent {
   readonly name: string;
   /** Default: empty. */

@@ -15,6 +15,7 @@ import { unknownGroupErrors } from "./memberLists.ts";
 import { withEnvFiles } from "./program/envFiles.ts";
 import { balancerGroup, maxInstances } from "./apps/groups.ts";
 import { defaultGroup } from "./groups.ts";
+import { unhandledEventErrors } from "./groupEvents.ts";
 import { groupHandlerErrors, parseHandlers } from "./handlers.ts";
 import { contradictions, groupContradictions, servicePorts, workloadErrors } from "./rules.ts";
 import { table } from "./table.ts";
@@ -71,6 +72,7 @@ export function parseSettings(
     ...(isRejected("groups", "balancer", "secrets") ? [] : groupContradictions(settings, facts)),
     ...(isRejected("advertise") ? [] : advertiseErrors(settings, facts.hasUnknownKey)),
     ...(isRejected("groups", "advertise", "guests") ? [] : unknownGroupErrors(settings)),
+    ...(reader.errors.length > 0 ? [] : unhandledEventErrors(settings)),
     ...workloadErrors(settings, facts),
     ...topologyErrors(settings, values, facts.isSecret),
   ];

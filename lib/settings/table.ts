@@ -185,9 +185,8 @@ export const table = {
   }),
   events: json("array", {
     argument: "readonly SerfEventArgs[]",
-    description:
-      "Events that `up` sends, in order, until every member's handlers have succeeded with them",
-    change: "new and changed events are sent",
+    description: "Events that each member runs, in order, before it counts as up",
+    change: "changed events roll out",
     allowed: "a list of maps with name, payload and coalesce",
     read: readEvents,
   }),

@@ -78,7 +78,7 @@ test("no resource's dependencies are an output", async () => {
 });
 
 test("a chain starts link by link, and the events follow the whole cluster", async () => {
-  const config = configOf(chain, { events: '[{"name":"deployed"}]' });
+  const config = configOf(chain, { events: '[{"name":"deployed"}]', guests: '["monitor"]' });
   const { declared } = await deploy({ config, ...engineWith([]) });
   const steps = [
     "agents-convergence",

@@ -34,6 +34,7 @@ const onContainers = {
   joiners: "1",
   maxUnavailable: "1",
   events: '[{"name": "deploy"}]',
+  guests: '["monitor"]',
   balancer: '{"port": 8080, "count": 2}',
   groups: JSON.stringify({
     web,

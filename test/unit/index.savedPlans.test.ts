@@ -144,7 +144,7 @@ describe("an input is a secret in a preview if it is one in the update", () => {
   }
 
   test.each([
-    ["members", { events: JSON.stringify([{ name: "deployed" }]) }],
+    ["members", { events: JSON.stringify([{ name: "deployed" }]), handlers: '{"hosts":"user"}' }],
     ["an app", { ...configOf({ app: program }), balancer: '{"port":8080}' }],
     ["a workload", configOf({ workload: { ...program, templates } })],
     [

@@ -93,7 +93,7 @@ test("the outputs have the same form as on one engine", async () => {
 });
 
 test("events are sent through an agent on the manager", async () => {
-  const { declared } = await services({ events: '[{"name": "up"}]' });
+  const { declared } = await services({ events: '[{"name": "up"}]', guests: '["monitor"]' });
   expect(told(declared, "events")["sender"]).toEqual({
     kind: "container",
     name: "serf-test-host.n1.t1",

@@ -7,6 +7,7 @@ import {
   countFiles,
   declaredFile,
   editionFile,
+  eventsFile,
   groupConfig,
   hasTemplatesFile,
   keyringPath,
@@ -91,10 +92,13 @@ export async function updateConfigurations(
       runningAgents(engine, labels),
     ]);
     const existingFiles = volumeFilesOf(entries);
-    // The file of removed templates is emptied.
+    // The files of removed templates and events are emptied.
     const templates = groupConfigs
       .filter((config) => hasTemplatesFile(config) || existingFiles.has(templatesFile(config)[0]))
       .map(templatesFile);
+    const events = groupConfigs
+      .filter((config) => config.events ?? existingFiles.has(eventsFile(config)[0]))
+      .map(eventsFile);
     const edition = await provideEdition(engine, writer, existingFiles, groupConfigs[0]?.edition);
     const pointers = groupConfigs
       .map(({ group }) => [editionFile(group), pointerTo(edition)] as const)
@@ -107,6 +111,7 @@ export async function updateConfigurations(
       ...pointers,
       ...configs,
       ...templates,
+      ...events,
       ...(roster ? rosterFiles(existingFiles, roster) : []),
       ...groupConfigs.flatMap(countFiles),
     ]);

@@ -13,6 +13,7 @@ import { onOneLine, quoted } from "../../output/printable.ts";
 import { mapParallel } from "../../system/run.ts";
 import { groupLabel, workloadLabel } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
+import { type EventSettings, eventsOf, runTimeOf } from "../../settings/groupEvents.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import { memberLog } from "./lifecycle.ts";
 
@@ -29,7 +30,14 @@ export function hasWorkload({ labels }: Pick<FoundContainer, "labels">): boolean
 }
 
 /** See docker/member/internal/workload/reason.go. */
-const memberKinds = ["starting", "waiting", "portClosed", "checkFailed", "exited"] as const;
+const memberKinds = [
+  "starting",
+  "waiting",
+  "portClosed",
+  "checkFailed",
+  "eventFailed",
+  "exited",
+] as const;
 
 /** Why a workload is not ready. */
 export interface NotReady {
@@ -82,15 +90,15 @@ export const defaultMinUptime = 5;
 /** Seconds until a new member's workload must be ready, by group. */
 export type ReadyTimeouts = Readonly<Record<string, number>>;
 
-export function readyTimeouts({
-  groups,
-  convergenceTimeout,
-}: Pick<ClusterSettings, "groups" | "convergenceTimeout">): ReadyTimeouts {
+export function readyTimeouts(
+  settings: EventSettings & Pick<ClusterSettings, "convergenceTimeout">,
+): ReadyTimeouts {
+  const { groups, convergenceTimeout } = settings;
   return Object.fromEntries(
     groups.flatMap(({ name, workload }) => {
       if (workload === undefined) return [];
       const { startTimeout = convergenceTimeout, minUptime = defaultMinUptime } = workload;
-      return [[name, startTimeout + minUptime]];
+      return [[name, startTimeout + runTimeOf(eventsOf(settings, name)) + minUptime]];
     }),
   );
 }
@@ -141,6 +149,7 @@ export async function adviceOnLateWorkload(
   { name, engine }: Member,
   kind: NotReady["kind"] | undefined,
 ): Promise<string> {
+  if (kind === "eventFailed") return "Fix the payload or the handler.";
   const isPortClosed = kind === "portClosed";
   const failsCheck = isPortClosed || kind === "checkFailed";
   const mayNeedPeers = failsCheck && engine !== undefined && (await joinsLater({ name, engine }));

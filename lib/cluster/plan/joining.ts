@@ -1,6 +1,7 @@
 /** Plans whom the members join, and what else their groups are configured with. */
 import { type GroupConfig, type GroupSettings, withJoinAddress } from "../../serf/config.ts";
 import { advertisedEndpoint, gossipEndpoint } from "../../serf/start.ts";
+import { eventsOf } from "../../settings/groupEvents.ts";
 import { agentOptionsOf, handlersOf } from "../../settings/groups.ts";
 import { eventHandlers } from "../../settings/handlers.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
@@ -50,6 +51,7 @@ export function planJoining(
       const agent = agentOptionsOf(settings, group);
       const templates = templatesConfigOf(settings, group);
       const workloadPorts = workloadPortsOf(settings, group);
+      const events = eventsOf(settings, group);
       return {
         group,
         tags,
@@ -59,6 +61,7 @@ export function planJoining(
         ...(agent && { agent }),
         ...(workload && { count: members.filter((member) => member.group === group).length }),
         ...(templates && { templates }),
+        ...(events.length > 0 && { events }),
         ...(workloadPorts && { workloadPorts }),
         ...(rpcPort !== undefined && { place: { rpcPort } }),
         ...(advertise !== undefined && { joinPort: gossipPort }),

@@ -13,6 +13,23 @@ export interface Sent extends LamportRange {
   readonly payload: Uint8Array;
 }
 
+/** About an event that has been sent, or with an action about the declared events; see `Action` in answer.go. */
+export interface Request extends Partial<Sent> {
+  readonly action?: "take" | "withdraw and take" | "repeat" | "skip";
+}
+
+/** How far a member is with the declared events. */
+export interface EventState {
+  /** The name of the first event that it has not taken as it is declared; empty if there is none. */
+  readonly Outdated: string;
+  /** Likewise, of the first that it has taken, and that has not succeeded. */
+  readonly Due: string;
+  /** Why the last attempt has failed, masked. */
+  readonly Failure: string;
+  /** False while the events wait for its workload's start. */
+  readonly HasBegun: boolean;
+}
+
 export interface Run {
   readonly Handler: string;
   readonly State: "running" | "succeeded" | "failed" | "timed out" | "skipped";
@@ -32,6 +49,7 @@ export interface Reply {
     /** Whether it runs a handler, for any event. */
     readonly IsBusy?: boolean;
     readonly ResponseLimit: number;
+    readonly Declared?: EventState;
   } | null;
   readonly Error: string;
 }
@@ -60,9 +78,9 @@ export class Relay {
   }
 
   /** The replies, in the order of the members. */
-  async ask(sent: Sent, members: readonly Addressee[]): Promise<Reply[]> {
-    const payload = Buffer.from(sent.payload).toString("base64");
-    this.#stream.write(`${JSON.stringify({ ...sent, payload, members })}\n`);
+  async ask(request: Request, members: readonly Addressee[]): Promise<Reply[]> {
+    const payload = Buffer.from(request.payload ?? []).toString("base64");
+    this.#stream.write(`${JSON.stringify({ ...request, payload, members })}\n`);
     const timer = setTimeout(() => this.#stream.destroy(new Error("timed out")), requestTimeout);
     const line = await this.#lines.next().catch(() => undefined);
     clearTimeout(timer);

@@ -4,9 +4,9 @@ export interface GraphMember {
   readonly name: string;
   /** Whether it has neither a container nor a process yet. Default: false. */
   readonly isNew?: boolean;
-  /** Whether the program expects Pulumi to replace it. Only a hint for the order: Pulumi decides. Default: false. */
+  /** Whether the program expects Pulumi to replace it. It decides the order and the `preStopCommand`, but not the change. Default: false. */
   readonly isExpected?: boolean;
-  /** Whether Pulumi's `--target` leaves it out. Default: false. */
+  /** Whether Pulumi's `--target` or `--exclude` leaves it out. Default: false. */
   readonly isSkipped?: boolean;
   /** Whether it was paused before this `up`, which repairs that. Default: false. */
   readonly wasPaused?: boolean;
@@ -28,22 +28,30 @@ export interface LeavingMember {
   readonly after?: readonly string[];
   /** Whether only the state still has it. Default: false. */
   readonly isGone?: boolean;
-  /** Its workload's `leaveCommand`. Default: it has none. */
+  /** Default: its workload has neither command. */
   readonly handover?: Handover | undefined;
 }
 
 export interface Handover {
+  /** The `leaveCommand`, which may be empty. */
   readonly command: readonly string[];
-  /** Seconds for the command, and for the rest of the group to be ready again. */
+  /** Default: there is none. */
+  readonly preStopCommand?: readonly string[];
+  /** Seconds for each command, and for the rest of the group to be ready again. */
   readonly timeout: number;
   readonly minUptime: number;
+}
+
+/** The setting that a message names for a handover. */
+export function settingOf({ command }: Handover): string {
+  return command.length > 0 ? "leaveCommand" : "preStopCommand";
 }
 
 export interface GraphGroup {
   readonly name: string;
   readonly members: readonly GraphMember[];
   readonly hasWorkload: boolean;
-  /** Whether it has one permit, whatever `maxUnavailable` allows: it has data, or its members stand in for each other. */
+  /** Whether it has one permit, whatever `maxUnavailable` allows: it has data or a `preStopCommand`, or its members stand in for each other. */
   readonly isSerial: boolean;
   /** The groups and tasks that must be complete before any of its members is created or replaced. */
   readonly after: readonly string[];

@@ -1,4 +1,4 @@
-/** A member hands over its data with its `leaveCommand`; see docker/member/internal/workload/leave.go. */
+/** A member hands over its work with its `preStopCommand`, and its data with its `leaveCommand`; see docker/member/internal/workload/leave.go. */
 import { EngineError, engineRetries } from "../../docker/api.ts";
 import { statPath } from "../../docker/archive.ts";
 import { executeUntil, isExecuting } from "../../docker/exec.ts";
@@ -14,13 +14,17 @@ import type { Handover } from "./graph.ts";
 /**
  * It is not repeated, not even after a failed request: only its author knows whether that is safe.
  *
- * @returns what has gone wrong, as the rest of a sentence about the command; undefined if it has succeeded.
+ * @returns what has gone wrong, as the rest of a sentence about the command; undefined if it has succeeded, or if
+ *   the group has none.
  */
-export async function handOver(
+export async function runInMember(
   { id, name, engine, isRunning }: FoundContainer,
   group: string,
-  { command, timeout }: Handover,
+  setting: "preStopCommand" | "leaveCommand",
+  { command: leaveCommand, preStopCommand = [], timeout }: Handover,
 ): Promise<string | undefined> {
+  const command = { preStopCommand, leaveCommand }[setting];
+  if (command.length === 0) return undefined;
   if (!isRunning)
     return `cannot run, since the container does not. \`docker start ${name}\` starts it.`;
   const words = [memberProgram, "exec", ...command];
@@ -31,7 +35,7 @@ export async function handOver(
     const end = await executeUntil(
       engine,
       id,
-      { Cmd: words, Env: ["SERF_LEAVING=1"] },
+      { Cmd: words, Env: [`SERF_LEAVING=${setting}`] },
       timeout * 1000,
     );
     if (end === "succeeded") return undefined;

@@ -1,5 +1,5 @@
 /**
- * A member that is removed for good hands over its data, if it has a `leaveCommand`, and then leaves. Pulumi would delete
+ * A member that is removed for good runs its `preStopCommand` and its `leaveCommand`, and then leaves. Pulumi would delete
  * all such members at once, in no fixed order.
  */
 import { EngineError, engineRetries } from "../../docker/api.ts";
@@ -15,8 +15,8 @@ import { lockPath } from "../../naming/locks.ts";
 import { agentContainers, removeContainers } from "../containers/lifecycle.ts";
 import { describeWorkloads } from "../containers/readiness.ts";
 import { readWorkloads, type WorkloadStates } from "../containers/workloadStates.ts";
-import type { Graph, Handover, LeavingMember } from "./graph.ts";
-import { handOver, wasNeverReady } from "./handover.ts";
+import { type Graph, type Handover, type LeavingMember, settingOf } from "./graph.ts";
+import { runInMember, wasNeverReady } from "./handover.ts";
 import type { LeaveInput } from "./leaveOrder.ts";
 
 export interface LeaveContext {
@@ -73,11 +73,15 @@ async function remove(
   const staying = namesOf(groups.find(({ name }) => name === group)?.members ?? []);
   const leaving = namesOf([...remaining].filter((other) => other.group === group));
   const ready = await awaitReady(staying, leaving, 0, handover, context);
-  const problem = await handOver(container, group, handover);
+  const notStopped = ready.includes(name)
+    ? await runInMember(container, group, "preStopCommand", handover)
+    : undefined;
+  const problem = notStopped ?? (await runInMember(container, group, "leaveCommand", handover));
+  const setting = notStopped === undefined ? settingOf(handover) : "preStopCommand";
   if (problem !== undefined && (ready.includes(name) || !(await wasNeverReady(container)))) {
     const broken = leaving.filter((other) => other === name || !ready.includes(other));
     throw new UserError(
-      `In ${name}, groups.${group}.workload.leaveCommand ${problem}\n${upCommand()} runs it again. ` +
+      `In ${name}, groups.${group}.workload.${setting} ${problem}\n${upCommand()} runs it again. ` +
         `To remove broken members without it, first run ` +
         `\`docker rm --force ${broken.join(" ")}\` on their Docker engine. Their volumes stay.`,
     );
@@ -85,7 +89,7 @@ async function remove(
   await leave();
   context.announce(
     problem === undefined
-      ? `${name} has run its leaveCommand, and has left.`
+      ? `${name} has ${handover.command.length > 0 ? "run its leaveCommand, and has " : ""}left.`
       : `${name} has never been ready, and has left although its leaveCommand has not succeeded.`,
   );
   // A health check that fails because of the leave needs some time to show that.

@@ -12,7 +12,7 @@ import { defaultMinUptime } from "../containers/readiness.ts";
 import { dataMountsIn } from "../data/groupVolumes.ts";
 import type { DesiredStack } from "../desiredStack.ts";
 import { commandInputs } from "../state/recorded.ts";
-import { type Handover, type LeavingMember, permitsOf } from "./graph.ts";
+import { type Handover, type LeavingMember, permitsOf, settingOf } from "./graph.ts";
 import type { PlannedMember } from "../plan/agents.ts";
 
 /** The input of the command with which Pulumi deletes a joiner. States have these keys. */
@@ -51,18 +51,20 @@ export function leaveInputOf(
   return { name, turn: index % permits, labels, ...(handover && { handover }) };
 }
 
-function handoverOf(
-  workload: Pick<Workload, "leaveCommand" | "startTimeout" | "minUptime"> | undefined,
+export function handoverOf(
+  workload: Omit<Workload, "image" | "build"> | undefined,
   { convergenceTimeout }: Pick<ClusterSettings, "convergenceTimeout">,
 ): Handover | undefined {
-  if (workload === undefined || workload.leaveCommand.length === 0) return undefined;
-  const { startTimeout = convergenceTimeout, minUptime = defaultMinUptime } = workload;
-  return { command: workload.leaveCommand, timeout: startTimeout, minUptime };
+  if (workload === undefined) return undefined;
+  const { leaveCommand: command, preStopCommand } = workload;
+  if (command.length + preStopCommand.length === 0) return undefined;
+  const { startTimeout: timeout = convergenceTimeout, minUptime = defaultMinUptime } = workload;
+  return { command, ...(preStopCommand.length > 0 && { preStopCommand }), timeout, minUptime };
 }
 
 /**
- * The joiners in the state that are no longer declared. A group's `leaveCommand` is the one in its settings, so that a
- * mistake in it can be corrected. For a group that is gone, it is the one that the last `up` has recorded.
+ * The joiners in the state that are no longer declared. A group's commands are those in its settings, so that a
+ * mistake in them can be corrected. For a group that is gone, they are those that the last `up` has recorded.
  */
 export function leavingMembers(
   { settings, recorded, extension }: Pick<DesiredStack, "settings" | "recorded" | "extension">,
@@ -140,7 +142,7 @@ function refuseStoppedApps(
     const app = handover && after.find(isRemovedApp);
     if (app === undefined) continue;
     throw new UserError(
-      `The app ${app} would stop before the leaveCommand of ${name} has run, which has it in \`after\`. Remove ` +
+      `The app ${app} would stop before the ${settingOf(handover!)} of ${name} has run, which has it in \`after\`. Remove ` +
         `${name} in one \`up\`, and ${app} in the next.`,
     );
   }

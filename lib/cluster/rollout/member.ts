@@ -15,8 +15,14 @@ export interface MemberState {
   readonly restarts: number;
 }
 
-/** What was done to a member. `rejected`: it could not apply an edited template. */
-export type Outcome = "unchanged" | "replaced" | "reloaded" | "rejected";
+/**
+ * What was done to a member.
+ *
+ * - `reloaded`: it has got edited templates.
+ * - `updated`: it has run declared events.
+ * - `rejected`: one of those has failed, or its `preStopCommand`.
+ */
+export type Outcome = "unchanged" | "replaced" | "reloaded" | "updated" | "rejected";
 
 /** The time in which a group gets over a disturbance, such as an election. Its members then need `minUptime` again. */
 export const recoveryTime = 10;
@@ -84,6 +90,18 @@ export class ScheduledMember {
   get hasNothingToLose(): boolean {
     const { isNew = false, wasStopped = false } = this.planned;
     return isNew || (this.isWatched ? this.isDown : wasStopped && !this.isChanged);
+  }
+
+  /** Whether it serves, and is about to be replaced. */
+  get isPlannedStop(): boolean {
+    const { isExpected = false, isSkipped = false } = this.planned;
+    return this.wasUp && isExpected && !isSkipped;
+  }
+
+  /** Whether the rest of its group takes its traffic during its turn. A member with data has none to stand in for it. */
+  get hasSubstitutes(): boolean {
+    const { hasWorkload, isSerial, members } = this.group;
+    return hasWorkload && !isSerial && this.permits < members.length;
   }
 
   /** Whether Pulumi may have deleted its container, and not yet created the next one. */

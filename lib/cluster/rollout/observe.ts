@@ -1,5 +1,6 @@
 /** Reads the health of the members that a schedule watches. */
 import { readWorkloads } from "../containers/workloadStates.ts";
+import type { EventRollout } from "./events.ts";
 import type { ReadinessCheck } from "../plan/extension.ts";
 import { healthOf, type ObservedMembers } from "./health.ts";
 import type { ScheduledMember } from "./member.ts";
@@ -13,10 +14,14 @@ const maxAsked = 8;
 
 const namesOf = (members: readonly ScheduledMember[]): string[] => members.map(({ name }) => name);
 
-/** @param checks what members without a workload must pass after a change, by name. */
+/**
+ * @param checks what members without a workload must pass after a change, by name.
+ * @param events default: the stack declares none.
+ */
 export function observerOf(
   cluster: WatchedCluster,
   checks: ReadonlyMap<string, ReadinessCheck | undefined> = new Map(),
+  events?: Pick<EventRollout, "reasonsOf">,
 ): (members: readonly ScheduledMember[]) => Promise<ObservedMembers> {
   const readViews = watch(cluster);
   const isSeed = ({ name }: ScheduledMember) => name === cluster.seed.name;
@@ -47,8 +52,17 @@ export function observerOf(
     const inspected = view.present.filter(
       ({ hasWorkload, isRunning }) => hasWorkload || !isRunning,
     );
-    const names = [...namesOf([...workloads, ...starting]), ...inspected.map(({ name }) => name)];
+    const runs = ({ name }: ScheduledMember) =>
+      view.present.some((other) => other.name === name && other.isRunning && !other.isPaused);
+    const behind = await events?.reasonsOf(agents.filter((one) => one.isWatched && runs(one)));
+    const names = [
+      ...namesOf([...workloads, ...starting]),
+      ...inspected.map(({ name }) => name),
+      ...(behind?.keys() ?? []),
+    ];
     const containers = new Map(names.length > 0 ? await readWorkloads(cluster, names) : []);
+    for (const [name, state] of containers)
+      containers.set(name, { ...state, reason: state.reason ?? behind?.get(name) });
     for (const { name } of starting) {
       const [state, check] = [containers.get(name), checks.get(name)];
       if (check && state && state.reason === undefined)

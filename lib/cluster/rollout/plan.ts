@@ -2,9 +2,11 @@
 import { UserError } from "../../system/errors.ts";
 import { specLabel } from "../../naming/labels.ts";
 import { recordedContainer } from "../../naming/resourceTypes.ts";
+import { matchesUrn, type PulumiCommand } from "../../pulumi/pulumiCommand.ts";
 import { runningHostAgent } from "../../serf/process.ts";
 import { startArguments } from "../../serf/start.ts";
 import { hasEngineList } from "../../settings/engines.ts";
+import { eventsOf, runTimeOf } from "../../settings/groupEvents.ts";
 import { scratchFolders } from "../../settings/program/volumes.ts";
 import type { Workload } from "../../settings/program/workload.ts";
 import { type PortArgs, recordedPortsOf } from "../containers/ports.ts";
@@ -21,6 +23,7 @@ import {
   type GraphTask,
   inStages,
   type LeavingMember,
+  settingOf,
 } from "./graph.ts";
 
 export interface ChangeInput extends Pick<
@@ -30,6 +33,8 @@ export interface ChangeInput extends Pick<
   readonly generations: Generations;
   /** Whether the joiners wait for the seed's container even in a rolling change. Default: false. */
   readonly startsWithSeed?: boolean;
+  /** Default: it names no resources. */
+  readonly command?: Pick<PulumiCommand, "replaced" | "excluded">;
 }
 
 /** The convergence check that apps wait for. The space keeps such names apart from those of groups. */
@@ -97,14 +102,15 @@ export function planGraph(
       return {
         // In `after`, the name of a group with an app stands for the app.
         name: workload || name === "seed" || name === "host" ? name : `${name} members`,
-        members: own.map((member) => ({
-          ...planMember(input, member),
-          isSkipped: isSkipped(member),
-        })),
+        members: own.map((member) => planMember(input, member, isSkipped(member))),
         hasWorkload: workload !== undefined,
-        isSerial: own.some((member) => hasData(input, member)) || whyNotReady !== undefined,
+        isSerial:
+          own.some((member) => hasData(input, member)) ||
+          whyNotReady !== undefined ||
+          Boolean(workload?.preStopCommand.length),
         after: upstreamOf(input, own, seed),
-        timeout: timeouts[name] ?? settings.convergenceTimeout,
+        timeout:
+          timeouts[name] ?? settings.convergenceTimeout + runTimeOf(eventsOf(settings, name)),
         ...(workload && {
           minUptime: workload.minUptime ?? defaultMinUptime,
           isReverted: isReverted(own, generations),
@@ -144,7 +150,7 @@ function leavingAtTheEnd(
     const holder = leaving.find((member) => member.handover && holders.includes(member.name));
     if (holder === undefined) continue;
     throw new UserError(
-      `${name} takes a host port of ${holder.name}, which would stop before its leaveCommand has run. Remove ` +
+      `${name} takes a host port of ${holder.name}, which would stop before its ${settingOf(holder.handover!)} has run. Remove ` +
         `${holder.name} in one \`up\`, and give the port to ${name} in the next.`,
     );
   }
@@ -185,8 +191,9 @@ function upstreamOf(
 }
 
 function planMember(
-  { agents, generations, names }: ChangeInput,
+  { agents, generations, names, recorded, command }: ChangeInput,
   { name, group, container }: PlannedMember,
+  isUntargeted: boolean,
 ): GraphMember {
   const found = generations.container(name);
   // The host agent may move between a process and a container.
@@ -205,10 +212,14 @@ function planMember(
     : generations.runs(name);
   const isNew = generations.isOffline ? !isRecorded : !found && !hostProcess;
   const displaces = isNew ? portHolders(generations, container.workload?.ports ?? []) : [];
+  const resource = found && recorded.resources.find(({ id }) => id === found.id);
+  const isNamedIn = (patterns: readonly string[] = []) =>
+    resource !== undefined && patterns.some((pattern) => matchesUrn(pattern, resource.urn));
   return {
     name,
     isNew: isNew && displaces.length === 0,
-    isExpected: !isUpToDate,
+    isExpected: !isUpToDate || isNamedIn(command?.replaced),
+    isSkipped: isUntargeted || isNamedIn(command?.excluded),
     wasPaused: found?.state === "paused",
     wasStopped: found !== undefined && !found.isRunning,
     ...(displaces.length > 0 && { displaces }),

@@ -25,6 +25,8 @@ function progressOf({ members }: Schedule): { readonly wanted: number; readonly 
 export function describeProgress(schedule: Schedule, cameUp: Members): string {
   if (cameUp.every(({ outcome }) => outcome === "reloaded"))
     return `${namesOf(cameUp)} stayed ready with the edited templates.`;
+  if (cameUp.every(({ outcome }) => outcome === "updated"))
+    return `${namesOf(cameUp)} came up with the declared events.`;
   if (!cameUp.some(({ planned }) => planned.isExpected)) return `${namesOf(cameUp)} came up.`;
   const { wanted, done } = progressOf(schedule);
   return `${namesOf(cameUp)} came up; ${done} of ${wanted} members have been replaced.`;
@@ -127,7 +129,10 @@ async function describeStop(
   const progress = failed.some(({ planned }) => planned.isExpected)
     ? `: ${done} of ${wanted} ${wanted === 1 ? "member was" : "members were"} replaced successfully`
     : ` at ${namesOf(failed)}`;
-  const late = group.hasWorkload ? culprits.find(({ failure }) => failure === "late") : undefined;
+  // A workload that was running has not been slow to start.
+  const late = culprits.find(
+    ({ failure, outcome }) => group.hasWorkload && failure === "late" && outcome === "replaced",
+  );
   const lines = [
     ...(lost.length > 0 ? [`${namesOf(lost)} went down in the meantime.`] : []),
     `The change has stopped${progress}, and no further member was touched. The next \`up\` repairs the cluster, with this ` +

@@ -4,6 +4,7 @@ import { optionArguments, profileArguments } from "../../serf/start.ts";
 import { taskStopGrace } from "../../serf/stop.ts";
 import { groupLabel, type Labels, roleLabel } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
+import { runTimeOf } from "../../settings/groupEvents.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import { constraintsOf, type PlannedService } from "./plan.ts";
 
@@ -87,21 +88,31 @@ export function describeTask(service: PlannedService, settings: TaskSettings) {
 }
 
 /**
- * The health check of a task. In a rolling update, a task must see another member before the next task is replaced. The
+ * The health check of a task. In a rolling update, a task must see another member, and have run the declared events, before the next task is replaced. The
  * seed is exempt: Swarm does not resolve the names of unhealthy tasks, so the others would wait for the seed's name
  * while the seed waits for them. If all tasks are replaced at once, running a command in each container every few
  * seconds is not worth the CPU time.
  */
-function healthcheckOf({ role }: PlannedService, maxUnavailable: number | undefined) {
+function healthcheckOf(
+  { role, conduct: { events } }: PlannedService,
+  maxUnavailable: number | undefined,
+) {
   // Disabled explicitly: the provider would keep a health check that is no longer declared.
   if (maxUnavailable === undefined) {
     return { tests: ["NONE"], interval: "0s", timeout: "0s", retries: 0, startPeriod: "0s" };
   }
+  const check = role === "seed" ? "responsive" : "joined";
   return {
-    tests: ["CMD", memberProgram, role === "seed" ? "responsive" : "joined"],
+    tests: ["CMD", memberProgram, check, ...(events ? ["--events"] : [])],
     interval: "3s",
     timeout: "10s",
     retries: 10,
-    startPeriod: "10s",
+    startPeriod: goDuration(10 + runTimeOf(events)),
   };
+}
+
+/** As the provider reads it back, for less than an hour. */
+function goDuration(seconds: number): string {
+  const capped = Math.min(seconds, 3599);
+  return `${capped < 60 ? "" : `${Math.floor(capped / 60)}m`}${capped % 60}s`;
 }

@@ -13,6 +13,8 @@ export interface DeclaredService extends Pick<PlannedService, "name" | "group" |
   readonly tags: Readonly<Record<string, string>>;
   /** The hash of the task spec. */
   readonly spec: string;
+  /** Whether its members have a handler for a declared event. Default: false. */
+  readonly hasEvents?: boolean;
 }
 
 /** A service whose tasks are not all running, or which Swarm has not updated. */

@@ -27,11 +27,15 @@ export function clusterObjects(
   services: readonly PlannedService[],
   nameOf: (resource: string) => string,
 ): SwarmObject[] {
-  const objectsOf = ({ name, group, role, extension }: PlannedService): SwarmObject[] => {
+  const objectsOf = ({ name, group, role, conduct, extension }: PlannedService): SwarmObject[] => {
     const resource = nameOf(group);
     // The layer's own services, such as the balancer, have names that the user cannot choose.
     const setting = role === "joiner" && !extension ? `groups.${group}` : undefined;
-    const configs = [resource, ...(extension?.configs ?? []).map(({ id }) => `${resource}-${id}`)];
+    const ids = [
+      ...(conduct.events ? ["events"] : []),
+      ...(extension?.configs ?? []).map(({ id }) => id),
+    ];
+    const configs = [resource, ...ids.map((id) => `${resource}-${id}`)];
     return [
       { type: serviceType, resource, name, setting },
       ...configs.map((resource): SwarmObject => ({ type: serviceConfigType, resource, setting })),

@@ -5,6 +5,7 @@ import { serviceName } from "../../naming/names.ts";
 import type { ReloadableConfig } from "../../serf/config.ts";
 import { type ImageChoice, imageChoice } from "../../serf/image.ts";
 import { memberTags } from "../../serf/tags.ts";
+import { eventsOf } from "../../settings/groupEvents.ts";
 import { agentOptionsOf, handlersOf, type JoinerGroup } from "../../settings/groups.ts";
 import { eventHandlers, type Handler } from "../../settings/handlers.ts";
 import type { MemberPlanInput } from "../plan/agents.ts";
@@ -53,11 +54,13 @@ export function planServices({
   ): ReloadableConfig => {
     const handlers = [...handlersOf(settings, group), ...(group === "host" ? [pruneHandler] : [])];
     const agent = agentOptionsOf(settings, group);
+    const events = eventsOf(settings, group);
     return {
       tags: memberTags(group, tags, groupTags),
       eventHandlers: eventHandlers(handlers),
       join,
       ...(agent && { agent }),
+      ...(events.length > 0 && { events }),
     };
   };
   const builtInService = (role: "seed" | "host", replicas?: number): PlannedService => ({

@@ -87,13 +87,21 @@ export const workloadSettings = {
   startTimeout: optionalText({
     ...wholeNumber(1, 3600),
     description:
-      "Seconds to wait for a new member's workload to become ready, and for leaveCommand",
+      "Seconds to wait for a new member's workload to become ready, and for preStopCommand and leaveCommand",
     meaning: "convergenceTimeout",
     change: "takes effect with the next change",
   }),
   stopTimeout: reworded(programSettings.stopTimeout, {
     description: "Seconds to wait for the workload to exit after its stop signal",
   }),
+  preStopCommand: reworded(
+    shellCommand({
+      description:
+        "A command that runs in a ready member before an up replaces or removes it, for example a primary's switchover",
+      meaning: "none",
+    }),
+    { change: "takes effect with the next change" },
+  ),
   leaveCommand: reworded(
     shellCommand({
       description:
@@ -138,10 +146,11 @@ export function readWorkload(
   // The image's HEALTHCHECK, which `none` turns off, counts for a workload only on request.
   const unlessNone = (command: readonly string[]) =>
     isDeepStrictEqual(command, [noCheck]) ? [] : command;
-  const { checkCommand, leaveCommand } = workload;
+  const { checkCommand, preStopCommand, leaveCommand } = workload;
   return {
     ...workload,
     checkCommand: unlessNone(checkCommand),
+    preStopCommand: unlessNone(preStopCommand),
     leaveCommand: unlessNone(leaveCommand),
   };
 }

@@ -7,124 +7,167 @@ import { codeBlocksIn } from "../../unit/support/documents.ts";
 import { remainsOf } from "../support/inspect.ts";
 import { atOnce, PlainPulumi } from "../support/plainPulumi.ts";
 import { projectWith } from "../support/stack.ts";
+import { failuresDuring } from "./workloads/exampleClients.ts";
+import { withLocalHaproxy } from "./workloads/exampleImages.ts";
 
 // The section "Deploy a version" of the manual, as typed. The tests run in order.
 
-const [, section = ""] = readFileSync("docs/cluster/events.md", "utf8").split(/^## /m);
-const [handler = "", handlers = "", commands = "", events = ""] = codeBlocksIn(section).map(
-  ({ text }) => text,
-);
+const blocksOf = (page: string, section: number) =>
+  codeBlocksIn(readFileSync(`docs/cluster/${page}.md`, "utf8").split(/^## /m)[section]!).map(
+    ({ text }) => text,
+  );
+const [handler = "", settings = "", commands = ""] = blocksOf("events", 1);
+const [balancer = ""] = blocksOf("templates", 0);
 
 const stack = "e2e-deploy-by-event";
-const workload = { build: "./examples/web", entrypoint: "sleep 99999" };
-const base = { hostAgentIn: "container", joiners: 2, groups: { web: { count: 1, workload } } };
-const project = projectWith({ [stack]: base }, { isUp: false, timeout: 600_000 });
+const port = 18_871;
+const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 const pulumi = new PlainPulumi(project, stack);
 
-function configure(changes: object, ...blocks: string[]): void {
-  const settings = blocks
-    .flatMap((block) => Object.entries((parse(block) as { config: object }).config))
-    .map(([key, value]) => [key.replace("serf:", ""), value] as const);
-  project.configure(stack, { ...base, ...Object.fromEntries(settings), ...changes });
-}
-
-const declare = (version: string, changes: object = {}) =>
-  configure(changes, handlers, events.replace("1.2.3", version));
-
+const inShell = (line: string) => run("sh", ["-c", `cd "$0" && ${line}`, project.dir]);
 const up = () => pulumi.succeed("up", ...atOnce);
+const set = (path: string, value: string) => pulumi.succeed("config", "set", "--path", path, value);
+const declare = (payload: string) => set("events[0].payload", payload);
 const review = () => project.succeed("preview", "--stack", stack, "--summary");
 const named = (member: string) => `serf-${stack}-${member}`;
 const inMember = (member: string, script: string) =>
   docker(["exec", named(member), "sh", "-c", script]);
+const versions = async (...members: string[]) =>
+  await Promise.all(members.map(async (name) => (await inMember(name, "cat /www/version")).trim()));
+const ids = () => docker(["inspect", "--format={{.Id}}", named("web-1"), named("web-2")]);
 
-const members = ["seed", "host", "joiner-1", "joiner-2", "web-1"];
-
-async function versions(...more: string[]): Promise<string[]> {
-  const script = 'cat "$SERF_DATA/version" 2> /dev/null || echo none';
-  return await Promise.all(
-    [...members, ...more].map(async (member) => (await inMember(member, script)).trim()),
+beforeAll(async () => {
+  type Config = { config: Record<string, object> };
+  const { config } = parse(settings) as Config;
+  const withPort = await withLocalHaproxy(balancer.replace("8080:", `${port}:`));
+  const { lb } = (parse(withPort) as Config).config["serf:groups"] as { lb: object };
+  const groups = { ...config["serf:groups"], lb };
+  const values = Object.entries({ ...config, "serf:groups": groups, "serf:joiners": 0 });
+  project.configure(
+    stack,
+    Object.fromEntries(values.map(([key, value]) => [key.replace("serf:", ""), value])),
   );
-}
-
-beforeAll(() => pulumi.select());
-
-test("a query tries a version on one member", async () => {
   mkdirSync(project.path("handlers"));
   project.write("handlers/deploy", `${handler}\n`);
-  configure({}, handlers);
-  let output = "";
-  for (const line of commands.split("\n")) {
-    const [, command, args = ""] = /^npm run (\S+) -- (.*)/.exec(line) ?? [];
-    if (line === "pulumi up") await up();
-    else if (command) output = await project.succeed(command, ...args.split(" "), "--stack", stack);
-    else await run("sh", ["-c", `cd "$0" && ${line}`, project.dir]);
-  }
-  expect(output).toContain("running 1.2.3");
-  expect(await versions()).toEqual(["none", "none", "1.2.3", "none", "none"]);
-}, 600_000);
-
-test("every member runs the declared version, and the next up sends nothing", async () => {
-  configure({}, handlers, events);
-  expect(await review()).toContain("The event deploy is sent. No member is touched.");
-  expect(await up()).toContain("Event deploy was sent");
-  expect(await versions()).toEqual(members.map(() => "1.2.3"));
-  await project.expectNoChange(stack);
+  // Neither the clients nor HAProxy retry.
+  const template = "examples/haproxy/haproxy.cfg.tmpl";
+  project.write(template, project.read(template).replace("retries 2", "retries 0"));
+  await pulumi.select();
 });
+
+test("a good version, a bad one, its revert and a new image cost no request", async () => {
+  const [chmod = "", first, ...lines] = commands.split("\n");
+  await inShell(chmod);
+  expect(first).toBe("pulumi up");
+  expect(await up()).toContain("The event deploy has succeeded on");
+  const seen: string[][] = [];
+  const containers = new Set([await ids()]);
+  const runLines = async () => {
+    for (const line of lines) {
+      const [, path, value] = /^pulumi config set --path '(.+)' (\S+)$/.exec(line) ?? [];
+      if (path !== undefined) await set(path, value!);
+      else if (!line.startsWith("pulumi up")) await inShell(line);
+      else {
+        if (line.includes("# fails")) {
+          const output = await pulumi.fail("up", ...atOnce);
+          expect(output).toContain(`The change has stopped at ${named("web-1")}`);
+          expect(output).not.toContain("startTimeout");
+        } else await up();
+        seen.push(await versions("web-1", "web-2"));
+        containers.add(await ids());
+      }
+    }
+  };
+  const clients = Array<string>(3).fill(`127.0.0.1:${port}/version`);
+  expect(await failuresDuring(clients, runLines, /^1\.2\.[34]\n$/)).toEqual([]);
+  const good = ["1.2.4", "1.2.4"];
+  expect(seen).toEqual([good, ["oops", "1.2.4"], good, good]);
+  expect(containers.size, "only the image replaces members").toBe(2);
+  await project.expectNoChange(stack);
+}, 900_000);
+
+test("a handler that fails stops the change, and status and drift name the members", async () => {
+  const script = `#!/bin/sh
+version=$(cat)
+echo "$version" >> "$SERF_DATA/runs"
+[ "$version" != latest ] || { echo "no such version: $version" >&2; exit 1; }
+[ ! -d /www ] || echo "$version" > /www/version
+`;
+  project.write("handlers/deploy", script);
+  await set("hostAgentIn", "container");
+  await set("joiners", "1");
+  await set("handlers.deploy", "user:deploy");
+  await up();
+  await declare("latest");
+  const reviewed = await review();
+  expect(reviewed).toContain("The event deploy is rolled out.");
+  expect(reviewed).toMatch(/events +deploy 1\.2\.4 +deploy latest/);
+  expect(reviewed).toMatch(/web-2 +runs the events +step \d/);
+  const failure =
+    "for the event deploy, its handler deploy has failed: exit code 1: no such version";
+  for (const attempt of [1, 2])
+    expect(await pulumi.fail("up", ...atOnce), `attempt ${attempt}`).toContain(
+      `${named("seed")}: ${failure}`,
+    );
+  const status = await project.refuse("status", "--stack", stack);
+  expect(status).toContain(`${named("seed")}: ${failure}`);
+  for (const member of ["host", "joiner-1", "web-1"])
+    expect(status).toContain(`${named(member)}: it has not got the event deploy as it is declared`);
+  expect(await project.refuse("drift", "--stack", stack)).toContain(`events of ${named("seed")}`);
+}, 900_000);
+
+test("a member that restarts meanwhile keeps its version", async () => {
+  await inMember("joiner-1", 'rm "$SERF_DATA/runs"');
+  await docker(["restart", named("joiner-1")], 60_000);
+  await expect.poll(() => inMember("joiner-1", 'cat "$SERF_DATA/runs"')).toBe("1.2.4\n");
+});
+
+test("a saved plan fixes it, and each member runs the new version once", async () => {
+  await declare("1.2.5");
+  await project.succeed("preview", "--stack", stack, "--save-plan", "plan.json");
+  await project.succeed("start", "--stack", stack, "--plan", "plan.json");
+  await project.succeed("event", "--stack", stack, "deploy", "1.2.6", "--wait", "--no-coalesce");
+  for (const member of ["seed", "host", "joiner-1", "lb-1", "web-2"])
+    expect(await inMember(member, 'grep -F 1.2.5 "$SERF_DATA/runs"'), member).toBe("1.2.5\n");
+  await project.succeed("status", "--stack", stack);
+  await project.expectNoChange(stack);
+}, 900_000);
 
 test("a workload's $SERF_DATA is its own, and outlives its container and its user", async () => {
   await inMember("web-1", 'echo kept > "$SERF_DATA/note"');
-  declare("1.2.3", { groups: { web: { count: 1, workload: { ...workload, user: "1001" } } } });
-  expect(await review()).toContain("The event deploy is sent, because the members change.");
+  await set("maxUnavailable", "all");
+  await set("groups.web.workload.user", "root");
+  await up();
+  expect(await versions("web-1", "web-2")).toEqual(["1.2.5", "1.2.5"]);
+  await set("groups.web.workload.user", "1001");
+  await set("groups.web.workload.entrypoint", "sleep 99999");
+  await set("groups.web.handlers.deploy", "false");
+  for (const key of ["port", "checkCommand"])
+    await pulumi.succeed("config", "rm", "--path", `groups.web.workload.${key}`);
   await up();
   expect(await inMember("web-1", 'cd "$SERF_DATA" && echo more >> note && cat note')).toBe(
     "kept\nmore\n",
   );
-  expect(await inMember("web-1", "find /var/lib/serf /var/cache/serf -name version")).toBe(
-    `/var/cache/serf/${named("web-1")}/version\n`,
+  expect(await inMember("web-1", "find /var/lib/serf /var/cache/serf -name note")).toBe(
+    `/var/cache/serf/${named("web-1")}/note\n`,
   );
   expect(await project.refuse("backup", "--stack", stack, "web", "web.tar.gz")).toMatch(
     /must have volumes of its own/,
   );
-});
-
-test("a member that is stopped, one that is replaced and one that is added end on the next version", async () => {
-  await docker(["stop", named("joiner-2")], 60_000);
-  declare("1.2.4", { joiners: 3 });
-  expect(await review()).toContain("The event deploy is sent, because its payload changes.");
-  const before = await docker(["inspect", "--format={{.Id}}", named("web-1")]);
-  await up();
-  expect(await docker(["inspect", "--format={{.Id}}", named("web-1")])).not.toBe(before);
-  expect(new Set(await versions("joiner-3"))).toEqual(new Set(["1.2.4"]));
-});
-
-test("a version whose handler fails makes each up fail", async () => {
-  declare("latest", { joiners: 3 });
-  for (const attempt of [1, 2]) {
-    const output = await pulumi.fail("up", ...atOnce);
-    expect(output, `attempt ${attempt}`).toContain("Event deploy has not succeeded on 6 of the 6");
-    expect(output).toContain("no such version: latest");
-  }
-});
-
-test("reverting it sends the previous version again, also with a saved plan", async () => {
-  await inMember("joiner-1", 'echo broken > "$SERF_DATA/version"');
-  declare("1.2.4", { joiners: 3 });
-  expect(await project.succeed("preview", "--stack", stack, "--save-plan", "plan.json")).toContain(
-    "The event deploy is sent, because the last attempt has failed.",
-  );
-  await project.succeed("start", "--stack", stack, "--plan", "plan.json");
-  expect(new Set(await versions("joiner-3"))).toEqual(new Set(["1.2.4"]));
-  await project.expectNoChange(stack);
-});
+}, 900_000);
 
 test("a member that was stopped for a while catches up on other events without an up", async () => {
-  const stopped = ["joiner-2", "web-1"].map(named);
-  await docker(["stop", ...stopped], 60_000);
+  const stopped = ["joiner-1", "lb-1"];
+  await docker(["stop", ...stopped.map(named)], 60_000);
   await project.exit(1, "event", "--stack", stack, "deploy", "2", "--wait");
-  await docker(["start", ...stopped]);
-  await expect
-    .poll(() => versions(), { timeout: 60_000, interval: 1000 })
-    .toEqual(members.map(() => "2"));
+  await docker(["start", ...stopped.map(named)]);
+  for (const member of stopped)
+    await expect
+      .poll(() => inMember(member, 'grep -cx 2 "$SERF_DATA/runs"'), {
+        timeout: 60_000,
+        interval: 1000,
+      })
+      .toBe("1\n");
 });
 
 test("a destroy leaves no volume", async () => {

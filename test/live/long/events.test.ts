@@ -133,21 +133,21 @@ test("a query prints its answers, and fails if there are fewer than expected", a
   expect(output).toContain("error: 3 answered, --expect 4 requires 4");
 });
 
-test("declared events are sent only when an up has changed the members", async () => {
+test("guests get a declared event only when it has changed", async () => {
   const monitor = await Monitor.start();
   const reloads = () =>
     monitor.lines.filter(({ type, name }) => type === "user" && name === "reload");
   const startWith = async (changes: object) => {
-    project.configure(stack, { ...config, ...changes });
+    project.configure(stack, { ...config, guests: ["monitor"], ...changes });
     return await project.succeed("start", "--stack", stack);
   };
   const events = [{ name: "reload", payload: "members" }];
   await startWith({ events });
   expect((await monitor.sees("user", "reload")).payload).toBe("members");
   expect(await startWith({ events })).toMatch(/Resources:\s+\d+ unchanged/);
-  expect(reloads()).toHaveLength(1);
-  await startWith({ events, tags: { rack: "a7" } });
-  await expect.poll(reloads, { timeout: 10_000 }).toHaveLength(2);
+  await startWith({ events, joiners: 3 });
+  await startWith({ events: [{ name: "reload", payload: "all" }] });
+  await expect.poll(() => reloads().map(({ payload }) => payload)).toEqual(["members", "all"]);
   await monitor.stop("SIGINT");
 });
 

@@ -38,7 +38,7 @@ function configure(): void {
     hostAgent: false,
     joiners: 0,
     ...(handlers && { handlerFolder: "./handlers", handlers: { note: "user:deploy" } }),
-    ...(version && { events: [{ name: "deploy", payload: `v${version}` }] }),
+    ...(handlers && version && { events: [{ name: "deploy", payload: `v${version}` }] }),
     ...(balancer && apps && { balancer: { port: "auto" } }),
     groups: {
       ...(apps && { web: { count: apps, app: { ...site, check: "/", stopTimeout: 1 } } }),

@@ -16,8 +16,10 @@ for (const kind of ["services", "engines"] as const) {
     const stack = `e2e-events-${kind}`;
     const { bed, project, onBed } = stackOnBed(stack, { engines: 2, managers: 1 });
     const whole = { seed: 1, host: 2, joiner: 2 };
+    // Swarm replaces a task for a new payload, and its files with it.
+    const second = kind === "services" ? "2" : "1 2";
 
-    function declare(payload: string): void {
+    function declare(payload: string, more = {}): void {
       project.configure(stack, {
         ...(kind === "services"
           ? bed.serviceSettings
@@ -26,6 +28,7 @@ for (const kind of ["services", "engines"] as const) {
         handlerFolder: "./handlers",
         handlers: { deploy: "user:deploy" },
         events: [{ name: "deploy", payload }],
+        ...more,
       });
     }
 
@@ -52,13 +55,15 @@ for (const kind of ["services", "engines"] as const) {
       await onBed.up(whole);
       await onBed.expectNoChange();
       declare("bad");
-      expect(await project.refuse("start", "--stack", stack)).toContain("on 5 of the 5 members");
+      expect(await project.refuse("start", "--stack", stack)).toContain(
+        "for the event deploy, its handler deploy has failed",
+      );
       declare("2");
       await onBed.up(whole);
-      expect(await versions()).toEqual(Array(5).fill("1 2"));
+      expect(await versions()).toEqual(Array(5).fill(second));
     }, 900_000);
 
-    test("a member that was lost gets it with the next up, and no earlier one", async () => {
+    test("the successor of a lost member runs it, and no earlier one", async () => {
       const engine = bed.engines[1]!;
       const [lost = ""] = await onBed.idsOn(engine, "joiner");
       await engine.docker(["stop", lost], 60_000);
@@ -66,8 +71,19 @@ for (const kind of ["services", "engines"] as const) {
       if (kind === "services") await onBed.becomes(whole, 120);
       await onBed.up(whole);
       const own = kind === "services" ? "2" : "1 2 2";
-      expect(await versions()).toEqual([...Array<string>(4).fill("1 2 2"), own]);
+      expect(await versions()).toEqual([...Array<string>(4).fill(second), own]);
       await onBed.expectNoChange();
     });
+
+    test("under maxUnavailable, a bad version stops the change, and its revert ends it", async () => {
+      declare("2", { maxUnavailable: 1 });
+      await onBed.up(whole);
+      declare("bad", { maxUnavailable: 1, convergenceTimeout: 60 });
+      await project.refuse("start", "--stack", stack);
+      declare("2", { maxUnavailable: 1 });
+      await onBed.up(whole);
+      expect((await versions()).map((all) => all.at(-1))).toEqual(Array(5).fill("2"));
+      await onBed.expectNoChange();
+    }, 900_000);
   });
 }

@@ -20,6 +20,7 @@ import (
 	"serf-member/internal/keyring"
 	"serf-member/internal/logs"
 	"serf-member/internal/proc"
+	"serf-member/internal/results"
 	"serf-member/internal/serfrpc"
 	"serf-member/internal/wait"
 )
@@ -49,6 +50,8 @@ type Agent struct {
 	hasEndpointTag bool
 	// See JoinedPeers.
 	joinedPeers atomic.Value
+	// Must be set before the start.
+	Events results.DeclaredEvents
 	// Closed when join has succeeded.
 	Joined chan struct{}
 	// Gets a value when the group's configuration has changed. Nil without a workload.

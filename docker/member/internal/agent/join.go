@@ -60,6 +60,14 @@ func joinMissing(known []string, replays bool) {
 	})
 }
 
+// AwaitOthers gives a new agent a moment to find its cluster. The first member of a stack has none.
+func (a *Agent) AwaitOthers() {
+	a.AwaitTags()
+	for deadline := time.Now().Add(2 * time.Second); len(aliveAddresses()) < 2 && time.Now().Before(deadline); {
+		time.Sleep(250 * time.Millisecond)
+	}
+}
+
 func aliveAddresses() []string {
 	members, _ := serfrpc.Local().Members()
 	return aliveAmong(members)

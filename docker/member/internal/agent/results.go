@@ -25,6 +25,6 @@ func (a *Agent) reportResults() {
 	connection, err := net.ListenPacket("udp4", address)
 	logs.WarnOf(err, "the results of handlers cannot be reported")
 	if err == nil {
-		go results.Serve(connection, a.Name(), agentConfigPath())
+		go results.Serve(connection, a.Name(), agentConfigPath(), a.Events)
 	}
 }

@@ -37,6 +37,12 @@ func BeginHandler() (end func()) {
 	}
 }
 
+// TakeTurn keeps the handlers of declared events, which lock exclusively, apart from those that Serf runs.
+func TakeTurn(how int) (end func() error) {
+	file, _ := disk.Lock(filepath.Join(container.RunFolder(), "handler-turn"), os.O_CREATE, how)
+	return file.Close
+}
+
 // EndHandlers waits for a running handler, and lets no other begin. The function keeps its result, and with it the lock.
 var EndHandlers = sync.OnceValue(func() *os.File { return lockHandlers(syscall.LOCK_EX) })
 

@@ -113,8 +113,7 @@ func Admit(handler string) bool {
 			}
 			record.advance(stats.EventClock)
 		}
-		// Names can be long, and need not be text.
-		key := fmt.Sprintf("%s %.8x", handler, sha256.Sum256([]byte(name)))
+		key := keyOf(handler, name)
 		record.Handled[key] = max(record.Handled[key], lamportTime)
 		record.advance(lamportTime + 1)
 		isAdmitted = !record.skips(lamportTime) && lamportTime > record.Earlier[key]
@@ -124,6 +123,21 @@ func Admit(handler string) bool {
 		}
 	})
 	return isAdmitted
+}
+
+// keyOf hashes the event's name, which can be long, and need not be text.
+func keyOf(handler, name string) string {
+	return fmt.Sprintf("%s %.8x", handler, sha256.Sum256([]byte(name)))
+}
+
+// SkipUpTo makes the handlers skip the events with this name, up to and including a Lamport time.
+func SkipUpTo(handlers []string, name string, lamportTime int) {
+	updateEventRecord(func(record *eventRecord) {
+		for _, handler := range handlers {
+			key := keyOf(handler, name)
+			record.Handled[key], record.Earlier[key] = max(record.Handled[key], lamportTime), max(record.Earlier[key], lamportTime)
+		}
+	})
 }
 
 // isDeclared reads the names in the setting events; see lib/cluster/configuration/roster.ts.

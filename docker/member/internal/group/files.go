@@ -35,6 +35,19 @@ func ReadTemplates(file string) (config Templates, err error) {
 	return config, disk.UnlessMissing(err)
 }
 
+// An Event is an entry of the setting events for which the group has handlers; see GroupEvent in lib/serf/config.ts.
+type Event struct {
+	Name, Payload string
+	// Their timeouts in seconds, by name.
+	Handlers map[string]int
+}
+
+// ReadEvents takes the name of the group's configuration.
+func ReadEvents(file string) (events []Event, err error) {
+	err = disk.ReadJSON(BesideConfig(file, ".events"), &events)
+	return events, disk.UnlessMissing(err)
+}
+
 // ReadDeclared returns the names of the stack's members by group; see declaredFile in lib/serf/config.ts.
 // It returns none for a stack without the setting metrics.
 func ReadDeclared() (groups map[string][]string, err error) {

@@ -31,14 +31,10 @@ import (
 // handler's standard output, which is the response to a query, only if the handler succeeds, and never its standard error.
 // Whoever has the gossip key can send a query, so secrets are masked here. The result is recorded for the command that has sent the event.
 func Run(arguments []string) int {
-	seconds := 0
-	if len(arguments) == 2 {
-		seconds, _ = strconv.Atoi(arguments[1])
-	}
-	if seconds <= 0 {
+	name, timeout := parseArguments(arguments)
+	if timeout <= 0 {
 		return exit.Usage("handle NAME SECONDS")
 	}
-	name := arguments[0]
 	defer events.BeginHandler()()
 	result, input, err := beginResult(name)
 	defer func() { result.Save() }()
@@ -46,25 +42,54 @@ func Run(arguments []string) int {
 	for container.HasWorkload() && !container.HasWorkloadStarted() {
 		time.Sleep(100 * time.Millisecond)
 	}
-	defer edition.Hold(name)()
+	defer events.TakeTurn(syscall.LOCK_SH)()
 	if !events.Admit(name) {
 		logs.Printf("INFO", "handler %s skips %s, which it has had, or which is from before this member met its sender", name, eventName())
 		result.State = "skipped"
 		return 0
 	}
-	var run handlerRun
-	if err == nil {
-		run, err = startHandler(filepath.Join(container.HandlerFolder, name), input)
-	}
 	if err != nil {
 		return fail(&result, name, exit.NotRun, "", []string{err.Error()})
 	}
+	return execute(&result, name, timeout, input)
+}
+
+// RunDeclared runs a handler for a declared event, which does not come from Serf. It prints why the handler has failed.
+func RunDeclared(arguments []string) int {
+	name, timeout := parseArguments(arguments)
+	defer events.BeginHandler()()
+	defer events.TakeTurn(syscall.LOCK_EX)()
+	var result results.Run
+	code := execute(&result, name, timeout, os.Stdin)
+	os.Stderr.Write(result.Output)
+	if result.State == "timed out" {
+		fmt.Fprintf(os.Stderr, "\ntimed out after %.0f s", timeout.Seconds())
+	}
+	return code
+}
+
+// parseArguments returns no timeout for invalid ones.
+func parseArguments(arguments []string) (name string, timeout time.Duration) {
+	if len(arguments) != 2 {
+		return "", 0
+	}
+	seconds, _ := strconv.Atoi(arguments[1])
+	return arguments[0], time.Duration(seconds) * time.Second
+}
+
+// execute runs the script, notes in the result how it has ended, and returns its exit code.
+func execute(result *results.Run, name string, timeout time.Duration, input *os.File) int {
+	defer edition.Hold(name)()
+	run, err := startHandler(filepath.Join(container.HandlerFolder, name), input)
+	if err != nil {
+		return fail(result, name, exit.NotRun, "", []string{err.Error()})
+	}
 	start := time.Now()
-	code, timedOut := run.finish(time.Duration(seconds) * time.Second)
+	code, timedOut := run.finish(timeout)
 	result.Seconds = time.Since(start).Seconds()
 	if code != 0 {
 		// Many scripts print the cause to standard output.
-		return fail(&result, name, code, timedOut, slices.Concat(lastLines(run.stdout), lastLines(run.stderr)))
+		return fail(result, name, code, timedOut, slices.Concat(lastLines(run.stdout), lastLines(run.stderr)))
 	}
 	response := masked(run.stdout)
 	result.State, result.Size = "succeeded", len(response)

@@ -11,6 +11,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net"
+	"strings"
 
 	"serf-member/internal/container"
 	"serf-member/internal/disk"
@@ -27,6 +28,34 @@ type question struct {
 	Payload string
 	// The sender's Lamport clock before and after the event. They differ by one, unless another event arrived at that moment.
 	From, To int
+	// Empty for a mere question.
+	Action Action
+}
+
+// An Action is what a deployment wants a member to do about the declared events; see lib/cluster/events/states.ts.
+type Action string
+
+// Any other one only repeats failed events at once.
+const (
+	Take            Action = "take"
+	WithdrawAndTake Action = "withdraw and take"
+	// The event of the question is about to be sent for the guests and other stacks, and the member has already run it.
+	Skip Action = "skip"
+)
+
+// Declared is a member's state in the declared events.
+type Declared struct {
+	// The name of the first event that the member has not taken as it is declared, and of the first taken one that has not succeeded.
+	Outdated, Due string
+	// Why the last attempt has failed, masked.
+	Failure string
+	// False while the events wait for the workload's start.
+	HasBegun bool
+}
+
+// A DeclaredEvents is the runner of the package declared.
+type DeclaredEvents interface {
+	Answer(Action) (*Declared, error)
 }
 
 // An Answer is what a member knows about the event of a question.
@@ -40,18 +69,19 @@ type Answer struct {
 	IsBusy bool
 	// Zero for Serf's default.
 	ResponseLimit int
+	Declared      *Declared
 }
 
 // More than Serf allows for an event's name.
 const maxQuestionSize = 16 << 10
 
 // Serve answers until the container stops. The path is that of the configuration which the agent has loaded.
-func Serve(connection net.PacketConn, member, configPath string) {
+func Serve(connection net.PacketConn, member, configPath string, declared DeclaredEvents) {
 	for packet := make([]byte, maxQuestionSize); ; {
 		size, sender, err := connection.ReadFrom(packet)
 		if err == nil {
 			var reply []byte
-			if reply, err = replyTo(packet[:size], member, configPath); reply != nil {
+			if reply, err = replyTo(packet[:size], member, configPath, declared); reply != nil {
 				_, err = connection.WriteTo(reply, sender)
 			}
 		}
@@ -60,7 +90,7 @@ func Serve(connection net.PacketConn, member, configPath string) {
 }
 
 // replyTo ignores a question for another member, which may have had this address. A reply fits only its own question.
-func replyTo(packet []byte, member, configPath string) ([]byte, error) {
+func replyTo(packet []byte, member, configPath string, declared DeclaredEvents) ([]byte, error) {
 	key, err := stackKey()
 	var asked question
 	if err != nil || unseal(key, packet, []byte(member), &asked) != nil {
@@ -72,6 +102,12 @@ func replyTo(packet []byte, member, configPath string) ([]byte, error) {
 		return nil, err
 	}
 	answer, event := Answer{Handlers: config.HandlersOf(asked.Event), ResponseLimit: config.ResponseLimit}, Digest([]byte(asked.Event))
+	if asked.Action == Skip {
+		events.SkipUpTo(answer.Handlers, strings.TrimPrefix(asked.Event, "user:"), asked.From)
+	}
+	if answer.Declared, err = declared.Answer(asked.Action); err != nil {
+		return nil, err
+	}
 	answer.IsBusy = events.AreHandlersBusy()
 	for _, run := range runs {
 		if run.Event == event && run.LamportTime >= asked.To {

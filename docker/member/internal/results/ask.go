@@ -27,6 +27,7 @@ type Request struct {
 	Event    string
 	Payload  []byte
 	From, To int
+	Action   Action
 	Members  []Member
 }
 
@@ -53,7 +54,7 @@ func Ask([]string) int {
 		if err := requests.Decode(&request); err != nil {
 			return exit.Of(err)
 		}
-		asked := question{request.Event, Digest(request.Payload), request.From, request.To}
+		asked := question{request.Event, Digest(request.Payload), request.From, request.To, request.Action}
 		replies := make([]Reply, len(request.Members))
 		wait.Each(request.Members, func(index int, member Member) {
 			slots <- struct{}{}

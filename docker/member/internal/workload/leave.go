@@ -1,6 +1,6 @@
 package workload
 
-// The member's part in a leaveCommand; see lib/cluster/rollout/handover.ts.
+// The member's part in a preStopCommand or a leaveCommand; see lib/cluster/rollout/handover.ts.
 
 import (
 	"io"
@@ -11,12 +11,13 @@ import (
 	"time"
 
 	"serf-member/internal/container"
+	"serf-member/internal/disk"
 	"serf-member/internal/logs"
 	"serf-member/internal/proc"
 	"serf-member/internal/wait"
 )
 
-// Tells `exec` that its command is a leaveCommand.
+// Tells `exec` that its command is one of the two, and has the name of the setting.
 const leavingVariable = "SERF_LEAVING"
 
 // How long a command has to clean up when it is stopped.
@@ -32,10 +33,21 @@ func (w *Workload) markAsReady() {
 	}
 }
 
+// lockLeaveCommands returns nil if it cannot.
+func lockLeaveCommands(how int) *os.File {
+	file, _ := disk.Lock(filepath.Join(container.RunFolder(), "leaving"), os.O_CREATE, how)
+	return file
+}
+
+// AwaitLeaveCommand lets a command finish that has stopped the workload itself, as the switchover of a database does.
+func AwaitLeaveCommand() { lockLeaveCommands(syscall.LOCK_EX).Close() }
+
 // runLeaveCommand stops the command when its own input ends. Docker cannot stop a command, but closes that input when the
 // deployment gives up or is killed. A member that stays must not go on draining.
 func runLeaveCommand(path string, arguments []string) (int, error) {
+	isForGood := os.Getenv(leavingVariable) == "leaveCommand"
 	os.Unsetenv(leavingVariable)
+	defer lockLeaveCommands(syscall.LOCK_SH).Close()
 	command := &exec.Cmd{Path: path, Args: arguments, Stdout: os.Stdout, Stderr: os.Stderr}
 	command.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	process, err := proc.Start(command)
@@ -48,7 +60,7 @@ func runLeaveCommand(path string, arguments []string) (int, error) {
 	case <-abandoned:
 		return 128 + int(syscall.SIGTERM), nil
 	case <-process.Exited:
-		if process.Code == 0 {
+		if process.Code == 0 && isForGood {
 			os.Remove(wasReadyPath())
 		}
 		return process.Code, nil

@@ -74,29 +74,65 @@ func (w *Workload) RestartUptime() {
 	RecordReadiness(w.sinceChange.reason)
 }
 
-func (w *Workload) currentReadiness() readiness {
+// Await counts like a failing check until it is called with the zero value. As after RestartUptime, a workload that is ready
+// keeps its tag.
+func (w *Workload) Await(reason Reason) {
 	w.checksMutex.Lock()
 	defer w.checksMutex.Unlock()
-	return w.sinceStart
+	if w.awaited = reason; !reason.isNone() {
+		w.sinceChange = w.newReadiness()
+		RecordReadiness(reason)
+	}
+	wait.Notify(w.checkRequests)
+}
+
+// How long a workload keeps serving after its agent has left, or has withdrawn it. Other agents collect membership events
+// for up to 3 s. Their handlers get the rest.
+const DrainTime = 4 * time.Second
+
+// Withdraw takes the workload out of the traffic until it is ready again, as at its start. It gets the tag if it has none.
+func (w *Workload) Withdraw() {
+	w.checksMutex.Lock()
+	wasServing := w.sinceStart.isReady()
+	w.sinceStart = w.newReadiness()
+	w.checksMutex.Unlock()
+	w.tagKeeper.Do(func() { go w.keepReadyTag() })
+	wait.Notify(w.tagRequests)
+	if wasServing {
+		wait.ClosesWithin(w.Exited, DrainTime)
+	}
+}
+
+// IsUp reports whether a deployment counts the workload as ready.
+func (w *Workload) IsUp() bool { return recordedReadiness().isNone() }
+
+func (w *Workload) currentReadiness() (sinceStart readiness, awaited Reason) {
+	w.checksMutex.Lock()
+	defer w.checksMutex.Unlock()
+	return w.sinceStart, w.awaited
 }
 
 // check records the result of one round of checks, and returns the pause until the next one.
 func (w *Workload) check() time.Duration {
 	// Without a tag only ReportReadiness needs further checks, and it runs them itself.
-	if !w.HasReadyTag() && recordedReadiness().isNone() {
+	if !w.HasReadyTag() && w.IsUp() {
 		return steadyInterval
 	}
 	begun := time.Now()
+	_, awaitedBefore := w.currentReadiness()
 	failure := w.RunChecks()
 	w.checksMutex.Lock()
 	defer w.checksMutex.Unlock()
 	if wait.IsClosed(w.Exited) {
 		return 0
 	}
-	now := time.Now()
-	pause := w.sinceStart.add(failure, now.Sub(begun), now)
-	w.sinceChange.add(failure, now.Sub(begun), now)
-	if reason := cmp.Or(w.sinceStart.reason, w.sinceChange.reason); reason != recordedReadiness() {
+	// A check says nothing about the handlers that have ended while it ran.
+	now, awaitedOrFailure := time.Now(), cmp.Or(w.awaited, awaitedBefore, failure)
+	if !w.sinceStart.wasReady {
+		failure = awaitedOrFailure
+	}
+	pause := min(w.sinceStart.add(failure, now.Sub(begun), now), w.sinceChange.add(awaitedOrFailure, now.Sub(begun), now))
+	if reason := cmp.Or(w.awaited, w.sinceStart.reason, w.sinceChange.reason); reason != recordedReadiness() {
 		RecordReadiness(reason)
 	}
 	return pause
@@ -105,43 +141,49 @@ func (w *Workload) check() time.Duration {
 // FollowChecks keeps the recorded readiness and the tag up to date while the workload runs.
 func (w *Workload) FollowChecks() {
 	w.RestartUptime()
-	updateTag := make(chan struct{}, 1)
 	if w.HasReadyTag() {
-		go w.keepReadyTag(updateTag)
+		w.tagKeeper.Do(func() { go w.keepReadyTag() })
 	}
-	for pause := time.Duration(0); !wait.ClosesWithin(w.Exited, pause); {
-		previous := w.currentReadiness()
+	for pause, isReady := time.Duration(0), false; ; {
+		select {
+		case <-w.Exited:
+			return
+		case <-w.checkRequests:
+		case <-time.After(pause):
+		}
 		pause = w.check()
-		state := w.currentReadiness()
-		if state.isReady() == previous.isReady() {
+		state, _ := w.currentReadiness()
+		if state.isReady() == isReady {
 			continue
 		}
-		if !previous.wasReady {
+		isReady = state.isReady()
+		wait.Notify(w.tagRequests)
+		if !wait.IsClosed(w.WasReady) {
 			go w.markAsReady()
 			close(w.WasReady)
 		}
 		if !w.HasReadyTag() {
 			continue
 		}
-		if state.isReady() {
+		if isReady {
 			logs.Printf("INFO", "the member is ready")
 		} else {
 			logs.Printf("WARN", "the member is no longer ready: %s", state.reason.Text)
 		}
-		wait.Notify(updateTag)
 	}
 }
 
 // keepReadyTag also compares the tag at intervals, because the workload can change any tag, and a reload sets them all.
-func (w *Workload) keepReadyTag(updates <-chan struct{}) {
+func (w *Workload) keepReadyTag() {
 	lastCause := ""
 	for ticks := time.Tick(steadyInterval); ; {
 		select {
-		case <-updates:
+		case <-w.tagRequests:
 		case <-ticks:
 		}
 		stats, err := serfrpc.Local().Stats()
-		if value := strconv.FormatBool(w.currentReadiness().isReady() && !wait.IsClosed(w.Exited)); err == nil && stats.Tags[group.ReadyTag] != value {
+		state, _ := w.currentReadiness()
+		if value := strconv.FormatBool(state.isReady() && !wait.IsClosed(w.Exited)); err == nil && stats.Tags[group.ReadyTag] != value {
 			err := serfrpc.Local().SetTag(group.ReadyTag, value)
 			// Serf also reports an error if it has set the tag, but was slow to gossip it.
 			if stats, statsErr := serfrpc.Local().Stats(); statsErr == nil && stats.Tags[group.ReadyTag] != value && err != nil && logs.CauseOf(err) != lastCause {

@@ -27,6 +27,7 @@ const (
 	Waiting     Kind = "waiting"
 	PortClosed  Kind = "portClosed"
 	CheckFailed Kind = "checkFailed"
+	EventFailed Kind = "eventFailed"
 	Exited      Kind = "exited"
 )
 

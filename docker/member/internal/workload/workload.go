@@ -79,7 +79,12 @@ type Workload struct {
 	WasReady chan struct{}
 	// The tag follows the first. A deployment waits for both; see RestartUptime.
 	sinceStart, sinceChange readiness
-	checksMutex             sync.Mutex
+	// What it is not ready without, beside its checks.
+	awaited     Reason
+	checksMutex sync.Mutex
+	// Get a value when the checks are to run at once, and when the tag is to be updated.
+	checkRequests, tagRequests chan struct{}
+	tagKeeper                  sync.Once
 	// The signals that wait for it to handle them.
 	keptSignals sync.Map
 	// When a signal first found a process that HandlesAll, by process ID.
@@ -90,6 +95,7 @@ type Workload struct {
 func Load() (*Workload, error) {
 	settings, err := readSettings()
 	loaded := &Workload{Settings: settings, WasReady: make(chan struct{}), sinceStart: settings.newReadiness()}
+	loaded.checkRequests, loaded.tagRequests = make(chan struct{}, 1), make(chan struct{}, 1)
 	if err := errors.Join(err, disk.ReadJSON(ImageProgramPath, &loaded.image)); err != nil {
 		return nil, err
 	}

@@ -13,7 +13,7 @@ import { projectWith } from "../../support/stack.ts";
 // previews a stack for each setting; here the independent settings share stacks. The tests run in order.
 
 const cases = [
-  ["e2e-released-ip", { ...onOneEngine["released-groups"], maxUnavailable: "all" }],
+  ["e2e-released-ip", { ...onOneEngine["released-groups"], maxUnavailable: "all", events: [] }],
   ["e2e-released-dns", { ...onOneEngine["released-container"], join: "dns" }],
   ["e2e-released-gateway", { ...onOneEngine["released-data"], join: "gateway" }],
 ] as const;

@@ -7,6 +7,7 @@ import {
   checkOutReleased,
   installReleasedTools,
   installTimeout,
+  releasedWithDeclaredEvents,
   releasedWithMetrics,
   releasedWithResults,
   releasedWithTemplates,
@@ -22,6 +23,7 @@ const releases = {
   "0.4.0": releasedWithTemplates,
   "0.5.0": releasedWithMetrics,
   "0.6.0": releasedWithResults,
+  "0.7.0": releasedWithDeclaredEvents,
 };
 
 for (const [version, commit] of Object.entries(releases)) {

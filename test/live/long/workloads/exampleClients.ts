@@ -16,17 +16,19 @@ export const hostileWeb = {
 /**
  * Runs a change under clients that open a connection for each request and never retry, and returns their failures.
  *
- * @param addresses the `host:port` for each client.
+ * @param addresses the `host:port` for each client, and perhaps a path.
+ * @param body what every response must match. Default: anything.
  */
 export async function failuresDuring(
   addresses: readonly string[],
   change: () => Promise<unknown>,
+  body = /^/,
 ): Promise<string[]> {
   const failures: string[] = [];
   const state = { isOver: false, requests: 0 };
   const client = async (address: string) => {
     while (!state.isOver) {
-      const answer = await statusAt(address).catch((error: unknown) =>
+      const answer = await statusAt(address, body).catch((error: unknown) =>
         String(error instanceof Error && error.cause instanceof Error ? error.cause : error),
       );
       state.requests++;
@@ -42,9 +44,9 @@ export async function failuresDuring(
   return failures;
 }
 
-async function statusAt(address: string): Promise<string> {
+async function statusAt(address: string, body: RegExp): Promise<string> {
   const options = { headers: { connection: "close" }, signal: AbortSignal.timeout(20_000) };
   const response = await fetch(`http://${address}`, options);
-  await response.text();
-  return String(response.status);
+  const text = await response.text();
+  return body.test(text) ? String(response.status) : `${response.status} ${text}`;
 }

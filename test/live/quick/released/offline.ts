@@ -49,7 +49,9 @@ export class Offline {
     const { config, deployment } = readRecorded(stack);
     const checkpoint = { stack: `organization/serf/${stack}`, latest: deployment };
     this.project.write(`${stacksFolder}/${stack}.json`, JSON.stringify({ version: 3, checkpoint }));
-    const values = Object.entries({ ...config, ...changes });
+    // The upgrade guide's step for an event that no member handles.
+    const guests = stack === "released-groups" && { guests: ["monitor"] };
+    const values = Object.entries({ ...config, ...guests, ...changes });
     const keys = values.map(([key, value]) => [`serf:${key}`, value] as const);
     // JSON is YAML.
     this.project.write(

@@ -34,6 +34,11 @@ const upgrades: Readonly<Record<string, { maxUnavailable?: number; verdict: stri
     maxUnavailable: 1,
     verdict: "6 members are replaced; at most 1 of 6 is down at a time",
   },
+  "released-events": {
+    maxUnavailable: 1,
+    verdict: "6 members are replaced; at most 1 of 6 is down at a time",
+  },
+  "released-site-070": { verdict: "5 members are replaced; at most 5 of 5 are down at a time" },
   "released-site-060": {
     maxUnavailable: 1,
     verdict: "8 members are replaced; at most 1 of 8 is down at a time",

@@ -71,5 +71,7 @@ test("a declared event may be as large as the raised limit", () => {
   expect(settingsErrorsOf({ events })).toEqual([
     expect.stringContaining("agent.user_event_size_limit"),
   ]);
-  expect(settingsErrorsOf({ events, agent: '{"user_event_size_limit":1024}' })).toEqual([]);
+  expect(
+    settingsErrorsOf({ events, guests: '["monitor"]', agent: '{"user_event_size_limit":1024}' }),
+  ).toEqual([]);
 });

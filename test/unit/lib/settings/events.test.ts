@@ -3,7 +3,10 @@ import { parseSettings } from "../../../../lib/settings/settings.ts";
 import { settingsErrorsOf, place } from "../../support/settings.ts";
 
 describe("events", () => {
-  const eventsOf = (events: unknown[]) => ({ events: JSON.stringify(events) });
+  const eventsOf = (events: unknown[]) => ({
+    events: JSON.stringify(events),
+    handlers: '{"load":"user"}',
+  });
 
   test("have a name and an optional payload", () => {
     const events = [{ name: "reload" }, { name: "deploy", payload: "1", coalesce: true }];
@@ -32,5 +35,28 @@ describe("events", () => {
     const errors = settingsErrorsOf(eventsOf([event]));
     expect(errors).toHaveLength(1);
     expect(errors[0]).toMatch(error);
+  });
+});
+
+describe("an event that nobody can handle", () => {
+  const config = {
+    events: '[{"name":"deplyo"}]',
+    handlers: '{"load":"user:deploy,query:deplyo"}',
+    groups: '{"web":{"count":0,"handlers":{"load":"user:reload"}}}',
+  };
+
+  test("is refused with the names that exist", () => {
+    expect(settingsErrorsOf(config)).toEqual([
+      'events has "deplyo", but no member has a handler for it; name one of deploy, reload, or add a handler for user:deplyo',
+    ]);
+  });
+
+  test.each([
+    { events: '[{"name":"reload"}]' },
+    { handlers: '{"load":"*"}' },
+    { guests: '["monitor-*"]' },
+    { advertise: "192.0.2.1" },
+  ])("is accepted with %j", (more) => {
+    expect(parseSettings({ ...config, ...more }, place).events).toHaveLength(1);
   });
 });

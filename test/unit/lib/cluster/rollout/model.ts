@@ -1,6 +1,8 @@
 /** A stack in memory, on a fake clock. It takes the place of Pulumi, Docker and Serf around the real scheduler and its driver. */
 import { afterEach, beforeEach, vi } from "vitest";
 import { readWorkloads } from "../../../../../lib/cluster/containers/workloadStates.ts";
+import { EventRollout } from "../../../../../lib/cluster/rollout/events.ts";
+import type { Request } from "../../../../../lib/cluster/results/relay.ts";
 import { drive } from "../../../../../lib/cluster/rollout/driver.ts";
 import { type Graph, inStages } from "../../../../../lib/cluster/rollout/graph.ts";
 import type { RolloutView } from "../../../../../lib/cluster/rollout/health.ts";
@@ -56,6 +58,16 @@ export interface Version {
   readonly isUncheckable?: boolean;
 }
 
+/** Of the declared event, for which every group has a handler. */
+export interface Payload {
+  readonly name: string;
+  /** `fails`: the handler does. `breaks`: it succeeds, and the workload then fails its check. */
+  readonly flaw?: "fails" | "breaks";
+}
+
+/** Seconds that the handler takes. */
+const handlerTime = 2;
+
 export interface Group {
   readonly count: number;
   readonly version: Version;
@@ -64,6 +76,7 @@ export interface Group {
   /** Whether it has no workload. */
   readonly isPlain?: boolean;
   readonly hasLeaveCommand?: boolean;
+  readonly hasPreStopCommand?: boolean;
   /** For the order in which groups leave: all that it follows, also through others. */
   readonly after?: readonly string[];
 }
@@ -80,6 +93,7 @@ export interface UserResource {
 export interface Config {
   readonly maxUnavailable: number;
   readonly groups: Readonly<Record<string, Group>>;
+  readonly payload?: Payload;
   /** A new one replaces the seed. Default: 0. */
   readonly seedVersion?: number;
   /** Whether a transform makes the change. */
@@ -109,6 +123,9 @@ interface Container {
   startedAt: number;
   restarts: number;
   passesSince: number | undefined;
+  /** The payload that it has taken, and since when its handler runs or has run. */
+  payload: Payload | undefined;
+  takenAt: number;
 }
 
 export const minUptime = 5;
@@ -133,6 +150,10 @@ class Model {
   failingRequests = 0;
   /** The `leaveCommand`, which throws if it fails. */
   onLeaveCommand: (name: string) => unknown = () => undefined;
+  /** The `preStopCommand` before a replacement, which throws if it fails. */
+  onPreStop: (name: string) => unknown = () => undefined;
+  /** Called right before a running member takes another payload. */
+  onPayload: (name: string, isWithdrawn: boolean) => unknown = () => undefined;
   /** The members that the last `up` has removed for good, in that order. */
   left: string[] = [];
   /** The graph of the last `up`, which a review gets too. */
@@ -146,6 +167,7 @@ class Model {
   announced: string[] = [];
   readonly #engine = new FakeEngine();
   #groups: Config["groups"] = {};
+  #payload: Payload | undefined;
   /** Also those that are gone. */
   readonly #lastGroups: Record<string, Group> = {};
   #seed = { version: -1, isRunning: false };
@@ -214,7 +236,7 @@ class Model {
     const seed = member("seed", !this.#seed.isRunning, seedVersion !== this.#seed.version);
     const after = seed.isExpected && !seed.isNew && maxUnavailable !== Infinity ? [] : ["seed"];
     const planned = Object.entries(groups).map(
-      ([name, { version, hasQuorum = false, isPlain }]) => {
+      ([name, { version, hasQuorum = false, hasPreStopCommand = false, isPlain }]) => {
         const found = this.membersOf(name).flatMap((member) => this.containers.get(member) ?? []);
         const old = found.filter((one) => this.#isRunning(one) && one.version !== version);
         const isReverted =
@@ -231,7 +253,7 @@ class Model {
           members,
           after,
           hasWorkload: !isPlain,
-          isSerial: hasQuorum,
+          isSerial: hasQuorum || hasPreStopCommand,
           isReverted,
           timeout,
           minUptime,
@@ -270,6 +292,7 @@ class Model {
     const { groups, seedVersion = 0 } = config;
     Object.assign(this, { taken: new Map(), announced: [], left: [] });
     this.#groups = groups;
+    this.#payload = config.payload;
     Object.assign(this.#lastGroups, groups);
     const graph = (this.graph = this.#graphOf(config));
     const schedule = new Schedule(graph);
@@ -295,9 +318,23 @@ class Model {
           ? seedVersion !== this.#seed.version
           : !this.#isKept(name, groups[group.name]!.version)),
     );
-    const change = async (member: ScheduledMember) => {
+    const handling = (config.payload ? Object.keys(groups) : [])
+      .flatMap((group) => this.membersOf(group))
+      .map((name) => ({ name, address: "", container: { name, engine: this.#engine }, timeout }));
+    const read = (members: readonly { name: string }[], request?: Request) =>
+      Promise.resolve(members.map(({ name }) => this.#eventState(name, request)));
+    const events = new EventRollout({ read }, handling);
+    const errors: string[] = [];
+    const change = (member: ScheduledMember) =>
+      changeOrFail(member).catch((error: unknown) => {
+        errors.push((error as Error).message);
+        return "rejected" as const;
+      });
+    const changeOrFail = async (member: ScheduledMember) => {
       const { name, group } = member;
-      if (!changed.includes(member) || run.hasFailed) return "unchanged";
+      if (run.hasFailed || member.planned.isSkipped) return "unchanged";
+      if (groups[group.name]?.hasPreStopCommand && member.isPlannedStop) this.onPreStop(name);
+      if (!changed.includes(member)) return (await events.apply(member)) ? "updated" : "unchanged";
       const found = this.containers.get(name);
       if (found ? this.#isRunning(found) : member.hasPermit) {
         this.taken.set(name, seconds());
@@ -312,7 +349,11 @@ class Model {
     };
     const observed = await drive(schedule, {
       prepared: pause(this.buildTime),
-      observe: observerOf({ labels, engines: [this.#engine], seed: { name: "seed", address: "" } }),
+      observe: observerOf(
+        { labels, engines: [this.#engine], seed: { name: "seed", address: "" } },
+        new Map(),
+        events,
+      ),
       change,
       run: () => Promise.resolve(true),
       announce: (members) => this.announced.push(describeProgress(schedule, members)),
@@ -326,7 +367,9 @@ class Model {
     if (!schedule.hasSucceeded) {
       const failures = await describeFailures(schedule, observed, seconds());
       throw new Error(
-        [...(isInterrupted ? [describeInterruption(schedule)] : []), ...failures].join("\n"),
+        [...(isInterrupted ? [describeInterruption(schedule)] : []), ...errors, ...failures].join(
+          "\n",
+        ),
       );
     }
     await Promise.all(userResources);
@@ -370,7 +413,8 @@ class Model {
     if (run.hasFailed) return;
     const [createdAt, startedAt] = [seconds(), seconds()];
     const start = { isKilled: false, restarts: 0, passesSince: undefined };
-    const container = { name, group, version, createdAt, startedAt, ...start };
+    const event = { payload: this.#payload, takenAt: startedAt };
+    const container = { name, group, version, createdAt, startedAt, ...start, ...event };
     this.containers.set(name, container);
     this.#engine.addContainer(name, {
       labels: { ...labels, "serf.role": "joiner", "serf.group": group, [workloadLabel]: "image" },
@@ -387,6 +431,36 @@ class Model {
       if (isMark && !this.wereReady.has(name)) throw new EngineError("HEAD", "no such file", 404);
       const stat = JSON.stringify({ mode: isMark ? 0o644 : 2 ** 31 + 0o755 });
       return { "x-docker-container-path-stat": Buffer.from(stat).toString("base64") };
+    };
+  }
+
+  /** Whether a member has succeeded on this payload. */
+  hasRun(name: string, payload: Payload | undefined): boolean {
+    const container = this.containers.get(name)!;
+    return container.payload === payload && this.#hasEnded(container) && payload?.flaw !== "fails";
+  }
+
+  #hasEnded({ payload, takenAt, startedAt }: Container): boolean {
+    return payload === undefined || seconds() >= Math.max(takenAt, startedAt) + handlerTime;
+  }
+
+  #eventState(name: string, { action }: Request = {}) {
+    const container = this.containers.get(name);
+    if (container === undefined || !this.#isRunning(container)) return undefined;
+    if (action !== undefined && !this.hasRun(name, this.#payload)) {
+      if (container.payload !== this.#payload) this.onPayload(name, action === "withdraw and take");
+      Object.assign(container, {
+        payload: this.#payload,
+        takenAt: seconds(),
+        passesSince: undefined,
+      });
+    }
+    const isDue = !this.hasRun(name, container.payload);
+    return {
+      Outdated: container.payload === this.#payload ? "" : "deploy",
+      Due: isDue ? "deploy" : "",
+      Failure: isDue && this.#hasEnded(container) ? "handler deploy has failed" : "",
+      HasBegun: true,
     };
   }
 
@@ -415,6 +489,8 @@ class Model {
       const peers = all.filter((other) => other.group === group && this.#hasStarted(other));
       const passes =
         peers.includes(container) &&
+        this.hasRun(container.name, container.payload) &&
+        container.payload?.flaw !== "breaks" &&
         (!hasQuorum || peers.length > count / 2) &&
         seconds() >= this.electionUntil &&
         !peers.some((other) => other.version.poisons && other.version !== version);

@@ -26,8 +26,9 @@ test("a workload's settings are read as those of an app", () => {
   });
   const [, { app } = {}, { workload } = {}] = parseSettings({ groups }, place).groups;
   expect(workload?.command).toEqual(["serve", "--name", "a b"]);
-  const { joinFirst, startTimeout, templates, leaveCommand } = workload!;
-  expect({ ...app, joinFirst, startTimeout, templates, leaveCommand }).toMatchObject(workload!);
+  const { joinFirst, startTimeout, templates, preStopCommand, leaveCommand } = workload!;
+  const own = { joinFirst, startTimeout, templates, preStopCommand, leaveCommand };
+  expect({ ...app, ...own }).toMatchObject(workload!);
 });
 
 test.for(Object.keys(appSettings).filter((key) => !(key in workloadSettings)))(

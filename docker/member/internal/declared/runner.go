@@ -1,0 +1,172 @@
+// Package declared runs the events of the setting events in this member: whenever its container starts, and when a
+// deployment gives it changed ones, which it does member by member; see lib/cluster/rollout/events.ts.
+package declared
+
+import (
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"serf-member/internal/group"
+	"serf-member/internal/logs"
+	"serf-member/internal/results"
+	"serf-member/internal/wait"
+	"serf-member/internal/workload"
+)
+
+// The pause before a failed event is run again doubles from the first to the last.
+const firstPause, lastPause = time.Second, 16 * time.Second
+
+// A Runner keeps running the events that the member has taken until they have succeeded.
+type Runner struct {
+	// The name of the group's configuration.
+	file string
+	// Nil without a workload.
+	program *workload.Workload
+	// Closed when the first attempt has ended, and the first successful one.
+	Tried, Succeeded chan struct{}
+	requests         chan struct{}
+
+	mutex sync.Mutex
+	// The events that the member is to run, and those that have succeeded since the container has started.
+	taken, done eventList
+	// Whether the workload leaves the traffic before the next attempt.
+	withdraws bool
+	hasBegun  bool
+	// Of the last attempt; empty once a deployment has asked for another.
+	failure string
+}
+
+// New returns a runner that has not begun.
+func New(file string, program *workload.Workload) (*Runner, error) {
+	declared, err := group.ReadEvents(file)
+	r := &Runner{
+		file: file, program: program, taken: keptOr(declared),
+		Tried: make(chan struct{}), Succeeded: make(chan struct{}), requests: make(chan struct{}, 1),
+	}
+	r.holdWorkloadBack(r.taken)
+	return r, err
+}
+
+// Answer carries out a deployment's request, and returns the member's state.
+func (r *Runner) Answer(request results.Action) (*results.Declared, error) {
+	declared, err := group.ReadEvents(r.file)
+	if err != nil {
+		return nil, err
+	}
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	if (request == results.Take || request == results.WithdrawAndTake) && len(r.taken.missing(declared)) > 0 {
+		r.taken, r.withdraws = declared, request == results.WithdrawAndTake
+		os.Remove(keptPath())
+	}
+	due := r.done.missing(r.taken.within(declared))
+	if request != "" && (len(due) > 0 || r.failure != "") {
+		r.failure = ""
+		wait.Notify(r.requests)
+	}
+	return &results.Declared{
+		Outdated: r.taken.missing(declared).firstName(), Due: due.firstName(), Failure: r.failure, HasBegun: r.hasBegun,
+	}, nil
+}
+
+// Run does not return.
+func (r *Runner) Run() {
+	markTried, markSucceeded := sync.OnceFunc(func() { close(r.Tried) }), sync.OnceFunc(func() { close(r.Succeeded) })
+	for pause := firstPause; ; {
+		hasSucceeded := r.attempt()
+		markTried()
+		if hasSucceeded {
+			markSucceeded()
+			r.keepUntilRequest()
+		}
+		if hasSucceeded || wait.ClosesWithin(r.requests, pause) {
+			pause = firstPause
+		} else {
+			pause = min(2*pause, lastPause)
+		}
+	}
+}
+
+// attempt runs the events that are due, in order.
+func (r *Runner) attempt() bool {
+	due, withdraws := r.begin()
+	if withdraws && r.program != nil {
+		r.program.Withdraw()
+	}
+	for index, event := range due {
+		err := runHandlers(event)
+		r.end(due[:index+1], due[index+1:], err)
+		if err != nil {
+			return false
+		}
+	}
+	r.holdWorkloadBack(nil)
+	return true
+}
+
+func (r *Runner) begin() (due eventList, withdraws bool) {
+	declared, err := group.ReadEvents(r.file)
+	logs.WarnOf(err, "an event that is no longer declared may run again")
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	if err == nil {
+		r.taken = r.taken.within(declared)
+	}
+	due, withdraws = r.done.missing(r.taken), r.withdraws
+	r.hasBegun, r.withdraws = true, false
+	// From here on, what an earlier payload has done may be undone.
+	r.done = slices.DeleteFunc(r.done, func(event group.Event) bool { return len(due.named(event.Name)) > 0 })
+	if len(due) == 0 {
+		r.failure = ""
+	}
+	// The reason of a failure stays while the event is repeated.
+	if r.failure == "" {
+		r.holdWorkloadBack(due)
+	}
+	return due, withdraws
+}
+
+// end records the result of the last event that was run. A name is done with the last of its events.
+func (r *Runner) end(run, rest eventList, err error) {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	switch name := run[len(run)-1].Name; {
+	case err == nil && len(rest.named(name)) == 0:
+		r.done, r.failure = append(r.done, run.named(name)...), ""
+	// A deployment that has asked meanwhile waits for the next attempt.
+	case err != nil && len(r.requests) == 0:
+		r.failure = err.Error()
+		if r.program != nil {
+			r.program.Await(workload.Because(workload.EventFailed, "waits for the event %s, whose %v", name, err))
+		}
+	}
+}
+
+// holdWorkloadBack keeps the workload from counting as ready while there are such events.
+func (r *Runner) holdWorkloadBack(due eventList) {
+	var reason workload.Reason
+	if len(due) > 0 {
+		reason = workload.Because(workload.Waiting, "waits for the handlers of the event %s", due.firstName())
+	}
+	if r.program != nil {
+		r.program.Await(reason)
+	}
+}
+
+// keepUntilRequest keeps the events for a restart as soon as the member is up with them. One that they keep from
+// starting thus gets the declared ones at its next start.
+func (r *Runner) keepUntilRequest() {
+	for r.program != nil && !r.program.IsUp() {
+		if wait.ClosesWithin(r.requests, time.Second/2) {
+			return
+		}
+	}
+	r.mutex.Lock()
+	if len(r.requests) == 0 {
+		keep(r.taken)
+	}
+	r.mutex.Unlock()
+	<-r.requests
+}

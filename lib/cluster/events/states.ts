@@ -1,0 +1,76 @@
+/** Asks members how far they are with the declared events, and makes them take changed ones; see docker/member/internal/declared. */
+import type { FoundContainer } from "../../docker/found.ts";
+import { onOneLine } from "../../output/printable.ts";
+import { type Addressee, type EventState, Relay, type Request } from "../results/relay.ts";
+
+type Container = Pick<FoundContainer, "name" | "engine">;
+
+export interface EventMember extends Addressee {
+  /** From which it can be asked if the hub does not reach it. Default: none. */
+  readonly container?: Container;
+}
+
+/** Undefined if the member has not answered. */
+export type KnownState = EventState | undefined;
+
+export class EventStates {
+  readonly #hub: Container;
+  readonly #relays = new Map<string, Promise<Relay>>();
+
+  /** @param hub one process in this container asks all members, which is much faster than one in each. */
+  constructor(hub: Container) {
+    this.#hub = hub;
+  }
+
+  /** @returns the states after the request, in the order of the members. */
+  async read(members: readonly EventMember[], request: Request = {}): Promise<KnownState[]> {
+    const states = members.length > 0 ? await this.#ask(this.#hub, members, request) : [];
+    const askDirectly = async (member: EventMember) =>
+      member.container && (await this.#ask(member.container, [member], request))[0];
+    return await Promise.all(
+      members.map(async (member, index) => states[index] ?? (await askDirectly(member))),
+    );
+  }
+
+  async close(): Promise<void> {
+    for (const relay of await Promise.allSettled(this.#relays.values()))
+      if (relay.status === "fulfilled") relay.value.close();
+  }
+
+  async #ask(
+    { name, engine }: Container,
+    members: readonly Addressee[],
+    request: Request,
+  ): Promise<KnownState[]> {
+    if (!this.#relays.has(name)) this.#relays.set(name, Relay.open(engine, name));
+    try {
+      const addressees = members.map(({ name, address }) => ({ name, address }));
+      const replies = await (await this.#relays.get(name)!).ask(request, addressees);
+      return replies.map(({ Answer }) => Answer?.Declared);
+    } catch {
+      // The container is down, or has been replaced.
+      this.#relays.delete(name);
+      return [];
+    }
+  }
+}
+
+export function hasSucceeded(state: KnownState): boolean {
+  return state !== undefined && state.Outdated === "" && state.Due === "";
+}
+
+export function hasFailed(state: KnownState): boolean {
+  return Boolean(state?.Due && state.Failure);
+}
+
+/** A sentence about a member that has not succeeded, without its period. */
+export function describeState(state: KnownState): string {
+  if (state === undefined) return "it does not say whether it has run the declared events";
+  const { Outdated: outdated, Due: due, Failure: failure } = state;
+  if (hasFailed(state)) return onOneLine(`for the event ${due}, its ${failure}`);
+  return onOneLine(
+    outdated === ""
+      ? `it has not finished the event ${due}`
+      : `it has not got the event ${outdated} as it is declared`,
+  );
+}

@@ -1,0 +1,77 @@
+/** What happens to a member while it is its turn: Pulumi may replace it, and otherwise it gets its group's edits. */
+import { engineNamed } from "../../docker/engine.ts";
+import { upCommand } from "../../output/advice.ts";
+import { eventsOf, runTimeOf } from "../../settings/groupEvents.ts";
+import { UserError } from "../../system/errors.ts";
+import { hasWorkload } from "../containers/readiness.ts";
+import type { DesiredStack } from "../desiredStack.ts";
+import { EventRollout } from "./events.ts";
+import { hubOf, plannedMembers } from "../events/members.ts";
+import { EventStates } from "../events/states.ts";
+import type { PlannedMember } from "../plan/agents.ts";
+import { applyTemplates } from "../templates/apply.ts";
+import { runInMember } from "./handover.ts";
+import { handoverOf } from "./leaveOrder.ts";
+import type { Outcome, ScheduledMember } from "./member.ts";
+import type { ChangeInput } from "./plan.ts";
+
+export class MemberUpdates {
+  readonly events: EventRollout;
+  readonly #input: ChangeInput & DesiredStack;
+  readonly #states: EventStates;
+
+  constructor(input: ChangeInput & DesiredStack, declared: readonly PlannedMember[]) {
+    const { settings } = input;
+    const members = plannedMembers(input, declared);
+    const handling = members.flatMap((member) => {
+      const runTime = runTimeOf(eventsOf(settings, member.group));
+      return runTime > 0 ? { ...member, timeout: settings.convergenceTimeout + runTime } : [];
+    });
+    this.#input = input;
+    this.#states = new EventStates(hubOf(members));
+    this.events = new EventRollout(this.#states, handling);
+  }
+
+  /**
+   * Runs the `preStopCommand` of a member that serves, and that Pulumi is going to replace.
+   *
+   * @throws UserError if it fails.
+   */
+  async prepareStop(scheduled: ScheduledMember, member: PlannedMember): Promise<undefined> {
+    const { name, group, container } = member;
+    const { generations, settings } = this.#input;
+    const handover = handoverOf(container.workload, settings);
+    const found = generations.container(name);
+    // A group that is getting its first workload still has plain agents.
+    if (!scheduled.isPlannedStop || !handover || !found || !hasWorkload(found)) return;
+    const problem = await runInMember(found, group, "preStopCommand", handover);
+    if (problem === undefined) return;
+    throw new UserError(
+      `${name} stays, because groups.${group}.workload.preStopCommand ${problem}\n${upCommand()} runs it again. To ` +
+        `replace the member without it, first run \`docker stop ${name}\` on its Docker engine.`,
+    );
+  }
+
+  /**
+   * For a member that has kept its container.
+   *
+   * @throws Error if an edited template or a handler fails.
+   */
+  async applyEdits(scheduled: ScheduledMember, member: PlannedMember): Promise<Outcome> {
+    const { agents, engines } = this.#input;
+    const { name, group, engine } = member;
+    const templates = agents.joinerGroups.find((config) => config.group === group)?.templates;
+    const isReloaded =
+      templates !== undefined &&
+      (await applyTemplates(
+        { name, engine: engineNamed(engines, engine) },
+        { setting: `groups.${group}.workload`, startTimeout: templates.startTimeout },
+      ));
+    if (await this.events.apply(scheduled)) return "updated";
+    return isReloaded ? "reloaded" : "unchanged";
+  }
+
+  close(): Promise<void> {
+    return this.#states.close();
+  }
+}
