@@ -29,7 +29,7 @@ beforeAll(async () => {
   await operateIn(tools, "npm", "install", "--prefix=.", "@yarnpkg/cli-dist@4");
   const registry = (await run("npm", ["config", "get", "registry"])).trim();
   await origin.begin({
-    Dockerfile: 'ARG RUNTIME_IMAGE=busybox:1.37\nFROM ${RUNTIME_IMAGE}\nCMD ["httpd", "-f"]\n',
+    Dockerfile: 'ARG RUNTIME_IMAGE=busybox:1.37\nFROM ${RUNTIME_IMAGE}\nCMD ["sh"]\n',
     ".gitignore": ".yarn\n",
     ".yarnrc.yml": `nodeLinker: node-modules\nenableScripts: true\nnpmRegistryServer: ${registry}\n`,
     "package.json": JSON.stringify({ scripts: { postinstall: `touch ${mark}` } }),
