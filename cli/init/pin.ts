@@ -16,7 +16,7 @@ export function pinCheck(): string {
   const { name, pin } = packageManager();
   if (pin === undefined) return "";
   const manifest = besideLockFile("package.json");
-  const error = `packageManager in package.json must name the version of ${name} that wrote the lock file.`;
+  const error = `packageManager in package.json must name the version of ${name} that wrote the lock file. If that has changed, run init --github --force.`;
   return `grep -Eq '"packageManager": *"${pin}' ${manifest} || { echo "::error::${error}"; exit 1; }\n`;
 }
 
