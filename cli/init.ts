@@ -11,7 +11,6 @@ import { toolCommands } from "./commandLines/tools.ts";
 import { main } from "./setup/main.ts";
 import { requireInstallation } from "./init/installation.ts";
 import { addIgnoreRules, projectFiles } from "./init/newProject.ts";
-import { pinnedManifest } from "./init/pin.ts";
 import { outdatedFiles, requireCommitted, workflowFiles } from "./init/workflows.ts";
 
 await main(async () => {
@@ -36,8 +35,7 @@ await main(async () => {
     );
   }
   requireInstallation();
-  const files = { ...project, ...(withWorkflows && workflowFiles()) };
-  const pinned = withWorkflows ? await pinnedManifest() : {};
+  const files = { ...project, ...(withWorkflows && (await workflowFiles())) };
   const outdated = outdatedFiles(files);
   if (outdated.length > 0 && !args.includes("--force")) {
     throw new UserError(
@@ -55,10 +53,6 @@ await main(async () => {
   if (created.length > 0) print(`Wrote ${created.join(", ")}. Commit these files.`);
   if (outdated.length > 0) print(`Overwrote ${outdated.join(", ")}. Commit these files.`);
   if (created.length + outdated.length === 0) print("The workflows are up to date.");
-  for (const [file, text] of Object.entries(pinned)) {
-    await writeFile(file, text);
-    print(`Added packageManager to ${file}, for the workflows. Commit that file.`);
-  }
   for (const [file, rules] of await addIgnoreRules())
     print(`Added to ${file}: ${rules.join(", ")}.`);
   if (keepsProject) return 0;

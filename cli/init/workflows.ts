@@ -8,8 +8,8 @@ import { readText } from "../../lib/system/localFiles.ts";
 import { findUpwards, packageManager } from "../../lib/system/packageManager.ts";
 import { run } from "../../lib/system/run.ts";
 import { installedFolder } from "./installation.ts";
+import { installScript } from "./installScript.ts";
 import { repositoryRoot } from "./newProject.ts";
-import { pinCheck } from "./pin.ts";
 
 const workflows = [
   ...["preview", "preview-comment", "deploy", "deploy-stack", "drift"],
@@ -23,15 +23,15 @@ const installStep = ["runs", "steps", 1];
 const readOwn = (file: string): string => readFileSync(join(packageFolder, file), "utf8");
 
 /** The contents by path from the current folder. GitHub reads them only in the repository's root. */
-export function workflowFiles(): Record<string, string> {
+export async function workflowFiles(): Promise<Record<string, string>> {
   const root = repositoryRoot();
-  const { name, install } = packageManager();
+  const { name } = packageManager();
   const installed = installedFolder("serf-cluster")!;
   if (name !== "npm") refuseGitSource(name);
   refuseOtherProject(root);
   const action = parseDocument(readOwn(actionFile));
   action.setIn([...installStep, "working-directory"], relative(root, ".") || ".");
-  action.setIn([...installStep, "run"], `${pinCheck()}${install}\n${installed}/.ci/prepare-job\n`);
+  action.setIn([...installStep, "run"], `${await installScript()}\n${installed}/.ci/prepare-job\n`);
   return {
     ...Object.fromEntries(workflows.map((file) => [join(root, file), readOwn(file)])),
     [join(root, actionFile)]: action.toString({ lineWidth: 0 }),

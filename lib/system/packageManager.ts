@@ -13,23 +13,22 @@ interface PackageManager {
   readonly name: "npm" | "pnpm" | "yarn";
   /** From the current folder. In a workspace it is further up. */
   readonly lockFile: string;
-  /** The command that installs exactly the locked packages, and runs none of their scripts. */
-  readonly install: string;
+  /** The arguments that install exactly the locked packages, and run none of their scripts. */
+  readonly installArgs: string;
   /** How `packageManager` in package.json begins if it fits the lock file, as a pattern for JavaScript and `grep -E`. */
   readonly pin?: string;
 }
 
-/** Corepack comes with Node.js 24, and provides the version that `packageManager` in package.json names. */
 export function packageManager(): PackageManager {
   const lockFile =
     findUpwards(["pnpm-lock.yaml", "yarn.lock", "package-lock.json"]) ?? "package-lock.json";
   const frozen = "install --frozen-lockfile --ignore-scripts";
   if (lockFile.endsWith("pnpm-lock.yaml"))
-    return { name: "pnpm", lockFile, install: `corepack pnpm ${frozen}`, pin: "pnpm@[0-9]" };
+    return { name: "pnpm", lockFile, installArgs: frozen, pin: "pnpm@[0-9]" };
   if (!lockFile.endsWith("yarn.lock"))
-    return { name: "npm", lockFile, install: "npm ci --ignore-scripts --loglevel=error" };
+    return { name: "npm", lockFile, installArgs: "ci --ignore-scripts --loglevel=error" };
   const isClassic = !/^__metadata:/m.test(readFileSync(lockFile, "utf8"));
-  const args = isClassic ? frozen : "install --immutable --mode=skip-build";
+  const installArgs = isClassic ? frozen : "install --immutable --mode=skip-build";
   const pin = isClassic ? "yarn@1[.]" : "yarn@([2-9]|1[0-9])";
-  return { name: "yarn", lockFile, install: `corepack yarn ${args}`, pin };
+  return { name: "yarn", lockFile, installArgs, pin };
 }

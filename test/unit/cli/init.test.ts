@@ -99,11 +99,11 @@ test.for([
   ["yarn@4.9.2", yarn("4.9.2")],
   ["pnpm@9.15.0", pnpm("packageManager: pnpm@9.15.0\n")],
   ["pnpm@11.0.0", pnpm('{\n  "packageManager": "pnpm@11.0.0",\n}')],
-] as const)("%s is pinned beside the lock file", ([pinned, files]) => {
-  const manifests = { "package.json": '{\n\t"name": "a"\n}\n', "infra/package.json": "{}" };
+] as const)("without packageManager, the action names %s", ([pinned, files]) => {
+  const manifests = { "package.json": "{}", "infra/package.json": "{}" };
   const { read, init } = repositoryWith({ ...manifests, ...files });
-  expect(init("infra").stdout).toContain("Added packageManager to ../package.json");
-  expect(read("package.json")).toBe(`{\n\t"name": "a",\n\t"packageManager": "${pinned}"\n}\n`);
+  expect([init("infra").status, read("package.json")]).toEqual([0, "{}"]);
+  expect(read(action)).toContain(`run: |\n        corepack ${pinned} install`);
 });
 
 test.for([
@@ -114,10 +114,4 @@ test.for([
   const { path, read, init } = repositoryWith({ "package.json": manifest, ...files });
   expect(init(".").stderr).toMatch(/packageManager in package.json must name .*@VERSION/);
   expect([read("package.json"), existsSync(path(".github"))]).toEqual([manifest, false]);
-});
-
-test("a pinned version stays", () => {
-  const manifest = '{"packageManager":"yarn@4.1.0"}';
-  const { read, init } = repositoryWith({ "package.json": manifest, ...yarn("4.9.2") });
-  expect([init(".").status, read("package.json")]).toEqual([0, manifest]);
 });

@@ -1,4 +1,4 @@
-import { cpSync, existsSync, readFileSync, renameSync } from "node:fs";
+import { cpSync, existsSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { run } from "../../../../lib/system/run.ts";
@@ -9,14 +9,13 @@ import {
   github,
   operateIn,
   origin,
-  outcome,
   pullRequest,
   runFile,
   stack,
   startApi,
 } from "./runs.ts";
 
-// A repository with Yarn 4 and no `packageManager` adds the workflows, before it has a backend. The tests run in order.
+// A repository with Yarn 4 and no `packageManager` adds the workflows, before it has a backend.
 
 const tools = temporaryFolder();
 const mark = join(tools, "script-has-run");
@@ -48,15 +47,4 @@ test("the pull request that adds the workflows passes, and runs no install scrip
   expectDone(results, "stacks", "fork", `build (${stack})`, "comment");
   expect(github.commentsOf(1)[0]!.body).toMatch(/\d members join/);
   expect(existsSync(mark)).toBe(false);
-  await origin.git("merge", "--quiet", "--ff-only", change.merge);
 }, 1_200_000);
-
-test("one that removes the pinned version fails before it installs anything", async () => {
-  const manifest = JSON.parse(readFileSync(path("package.json"), "utf8")) as object;
-  const unpinned = JSON.stringify({ ...manifest, packageManager: undefined });
-  const change = await origin.propose({ "package.json": unpinned });
-  const results = await runFile("preview.yml", pullRequest(2, change), settings);
-  expect(outcome(results)).toEqual({ stacks: "failure", previews: "failure" });
-  expect(results["stacks"]!.log).toMatch(/^::error::packageManager/m);
-  expect(existsSync(mark)).toBe(false);
-});

@@ -11,7 +11,7 @@ import { temporaryFolder } from "../../support/temporaryFolder.ts";
 const own = process.cwd();
 
 /** What `init` writes in the folder `infra` of a repository with these files. */
-function writtenFor(files: Readonly<Record<string, string>>): Record<string, string> {
+function writtenFor(files: Readonly<Record<string, string>>): Promise<Record<string, string>> {
   process.chdir(temporaryFolder());
   onTestFinished(() => process.chdir(own));
   const all = { ".git/HEAD": "", "infra/package.json": "{}", ...files };
@@ -25,22 +25,33 @@ function writtenFor(files: Readonly<Record<string, string>>): Record<string, str
 
 const installed = { "infra/node_modules/serf-cluster/package.json": "{}" };
 
-function installStep(files: Readonly<Record<string, string>>) {
-  const text = writtenFor(files)["../.github/actions/serf-cluster/action.yml"]!;
+async function installStep(files: Readonly<Record<string, string>>) {
+  const text = (await writtenFor(files))["../.github/actions/serf-cluster/action.yml"]!;
   return (parse(text) as { readonly runs: Job }).runs.steps!.at(-1)!;
 }
 
+const manifestWith = (packageManager: string | undefined) =>
+  JSON.stringify({ packageManager }, null, 2);
+
 test.each([
-  ["package-lock.json", "", "npm ci --ignore-scripts --loglevel=error"],
-  ["pnpm-lock.yaml", "", "corepack pnpm install --frozen-lockfile --ignore-scripts"],
-  ["yarn.lock", "# yarn lockfile v1", "corepack yarn install --frozen-lockfile --ignore-scripts"],
-  ["yarn.lock", "\n__metadata:\n", "corepack yarn install --immutable --mode=skip-build"],
-])("the action installs from the nearest lock file, %s %j", (name, text, install) => {
+  ["package-lock.json", "", undefined, "npm ci --ignore-scripts --loglevel=error"],
+  ["pnpm-lock.yaml", "", "pnpm@10.1.0", "corepack pnpm install --frozen-lockfile --ignore-scripts"],
+  [
+    "yarn.lock",
+    "# yarn lockfile v1",
+    "yarn@1.22.22",
+    "corepack yarn install --frozen-lockfile --ignore-scripts",
+  ],
+  [
+    "yarn.lock",
+    "\n__metadata:\n",
+    "yarn@4.9.2",
+    "corepack yarn install --immutable --mode=skip-build",
+  ],
+])("the action installs from the nearest lock file, %s %j", async (name, text, pinned, install) => {
   const files = { ...installed, "pnpm-lock.yaml": "", [`infra/${name}`]: text };
-  const step = installStep(files);
-  expect(step).toMatchObject({
-    "working-directory": "infra",
-  });
+  const step = await installStep({ ...files, "infra/package.json": manifestWith(pinned) });
+  expect(step["working-directory"]).toBe("infra");
   expect(step.run!.split("\n").slice(-3)).toEqual([
     install,
     "node_modules/serf-cluster/.ci/prepare-job",
@@ -48,33 +59,35 @@ test.each([
   ]);
 });
 
-const berryLock = { "yarn.lock": "__metadata:\n" };
+const berry = { "yarn.lock": "__metadata:\n", "package.json": manifestWith("yarn@4.1.0") };
+const classic = { "yarn.lock": "", "package.json": manifestWith("yarn@1.22.0") };
+const pnpm = { "pnpm-lock.yaml": "", "package.json": manifestWith("pnpm@9.15.0") };
 
 test.each([
-  [berryLock, "yarn@4.9.2+sha512.abc", true],
-  [berryLock, undefined, false],
-  [berryLock, "yarn@1.22.22", false],
-  [{ "yarn.lock": "" }, "yarn@1.22.22", true],
-  [{ "yarn.lock": "" }, "yarn@4.9.2", false],
-  [{ "pnpm-lock.yaml": "" }, "pnpm@10.1.0", true],
-  [{ "pnpm-lock.yaml": "" }, undefined, false],
-  [{ "pnpm-lock.yaml": "" }, "npm@11.0.0", false],
-])("with %j and the packageManager %s, a job installs: %s", (lock, packageManager, installs) => {
-  const manifest = JSON.stringify({ packageManager }, null, 2);
-  const { run = "" } = installStep({ ...installed, ...lock, "package.json": manifest });
+  [berry, "yarn@4.9.2+sha512.abc", true],
+  [berry, undefined, false],
+  [berry, "yarn@1.22.22", false],
+  [classic, "yarn@1.22.22", true],
+  [classic, "yarn@4.9.2", false],
+  [pnpm, "pnpm@10.1.0", true],
+  [pnpm, undefined, false],
+  [pnpm, "npm@11.0.0", false],
+])("if %j later gets the packageManager %s, a job installs: %s", async (files, later, installs) => {
+  const { run = "" } = await installStep({ ...installed, ...files });
+  writeFileSync("../package.json", manifestWith(later));
   const script = `corepack() { echo installs; exit; }\n${run}`;
   const { stdout, status } = spawnSync("bash", ["-ec", script], { encoding: "utf8" });
   expect(stdout).toMatch(installs ? /^installs/ : /^::error::packageManager/);
   expect(status).toBe(installs ? 0 : 1);
 });
 
-test("the action finds a package that a workspace has hoisted", () => {
-  const step = installStep({ "node_modules/serf-cluster/package.json": "{}" });
+test("the action finds a package that a workspace has hoisted", async () => {
+  const step = await installStep({ "node_modules/serf-cluster/package.json": "{}" });
   expect(step.run).toContain("\n../node_modules/serf-cluster/.ci/prepare-job");
 });
 
-test("the workflows are ours, need no clone, and call only what is written", () => {
-  const files = writtenFor(installed);
+test("the workflows are ours, need no clone, and call only what is written", async () => {
+  const files = await writtenFor(installed);
   const workflows = Object.entries(files).filter(([path]) => path.includes("/workflows/"));
   expect(workflows).toHaveLength(8);
   for (const [path, text] of workflows) {
@@ -87,10 +100,10 @@ test("the workflows are ours, need no clone, and call only what is written", () 
 
 test.each(["git+https://example.com/serf-cluster", "github:acme/serf-cluster"])(
   "with pnpm, %s is refused, since no job could compile it",
-  (source) => {
+  async (source) => {
     const manifest = JSON.stringify({ dependencies: { "serf-cluster": source } });
     const files = { ...installed, "infra/package.json": manifest, "infra/pnpm-lock.yaml": "" };
-    expect(() => writtenFor(files)).toThrow("`pnpm add ./TARBALL`");
+    await expect(writtenFor(files)).rejects.toThrow("`pnpm add ./TARBALL`");
   },
 );
 
