@@ -63,13 +63,14 @@ func (v volume) putBack() error {
 
 func (v volume) discard() error { return removeAll(v.previous) }
 
-// removeAll removes many files at once, since each removal may wait for the disk. os.RemoveAll reports what that leaves.
+// removeAll removes many files at once, since each removal may wait for the disk.
 func removeAll(root string) error {
 	files := make(chan string)
 	var workers sync.WaitGroup
 	for range 16 {
 		workers.Go(func() {
 			for file := range files {
+				// os.RemoveAll reports what this leaves.
 				_ = syscall.Unlink(file)
 			}
 		})

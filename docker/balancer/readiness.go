@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"io/fs"
+	"log"
 	"os"
 	"sync/atomic"
 	"time"
@@ -28,8 +29,7 @@ func dataPath(name string) string {
 
 // prepareReadiness removes a marker that a crash left behind, and creates the folder for HAProxy's sockets.
 func prepareReadiness() error {
-	_ = os.Remove(dataPath(markerName))
-	return os.MkdirAll(dataPath(socketFolder), 0o711)
+	return errors.Join(disk.Remove(dataPath(markerName)), os.MkdirAll(dataPath(socketFolder), 0o711))
 }
 
 var isStopping atomic.Bool
@@ -48,7 +48,9 @@ func markReady() error {
 // markStopping removes the marker permanently.
 func markStopping() {
 	isStopping.Store(true)
-	_ = os.Remove(dataPath(markerName))
+	if err := disk.Remove(dataPath(markerName)); err != nil {
+		log.Printf("cannot withdraw the readiness marker: %s", err)
+	}
 }
 
 func isReady() bool { return disk.Exists(dataPath(markerName)) }

@@ -49,6 +49,7 @@ func validate(text string) (*refusal, error) {
 	if err != nil {
 		return nil, err
 	}
+	// A file that stays is harmless.
 	defer os.Remove(file.Name())
 	defer file.Close()
 	if _, err := file.WriteString(text); err != nil {

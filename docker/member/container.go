@@ -12,6 +12,7 @@ import (
 	"serf-member/internal/declared"
 	"serf-member/internal/edition"
 	"serf-member/internal/exit"
+	"serf-member/internal/proc"
 	"serf-member/internal/workload"
 )
 
@@ -20,6 +21,9 @@ import (
 func runAgent(arguments []string) int {
 	if len(arguments) == 0 {
 		return exit.Usage("agent FILE [ARGUMENT...] [-- COMMAND...]")
+	}
+	if err := proc.CheckSignals(); err != nil {
+		return exit.Of(err)
 	}
 	var command []string
 	if separator := slices.Index(arguments, "--"); separator > 0 {
@@ -73,6 +77,7 @@ func runAgent(arguments []string) int {
 // the container whenever another process there has used up the container's process limit.
 func reserveThreads() {
 	for range 4 {
+		// An interrupted sleep has made its thread too.
 		go syscall.Nanosleep(&syscall.Timespec{Nsec: int64(200 * time.Millisecond)}, nil)
 	}
 }

@@ -13,13 +13,15 @@ import (
 	"serf-member/internal/edition"
 	"serf-member/internal/exit"
 	"serf-member/internal/handler"
+	"serf-member/internal/proc"
 	"serf-member/internal/workload"
 )
 
 // install is the one step of a Dockerfile that turns any image into that of a member. For a workload, the build
 // argument WORKLOAD_PROGRAM has the workload.ImageProgram as JSON.
 func install([]string) int {
-	steps := []error{createFolders(), eachHandlerFile(handler.RepairScript), provideShell(), link("serf"), link("member-address")}
+	// A build is the last step before running members are replaced by ones that would refuse to start.
+	steps := []error{proc.CheckSignals(), createFolders(), eachHandlerFile(handler.RepairScript), provideShell(), link("serf"), link("member-address")}
 	if program := os.Getenv("WORKLOAD_PROGRAM"); program != "" {
 		steps = append(steps, installWorkload(program))
 	} else {
@@ -82,14 +84,12 @@ func provideShell() error {
 	if disk.Exists(container.ShellPath) {
 		return nil
 	}
-	os.Remove(container.ShellPath)
-	return errors.Join(os.MkdirAll(filepath.Dir(container.ShellPath), 0o755), os.Symlink(container.OwnPath, container.ShellPath))
+	return errors.Join(disk.Remove(container.ShellPath), os.MkdirAll(filepath.Dir(container.ShellPath), 0o755), os.Symlink(container.OwnPath, container.ShellPath))
 }
 
 func link(command string) error {
 	path := filepath.Join(container.LinkFolder, command)
-	os.Remove(path)
-	return os.Symlink(container.OwnPath, path)
+	return errors.Join(disk.Remove(path), os.Symlink(container.OwnPath, path))
 }
 
 // addUser names the agent's user and group, for handlers that look them up.

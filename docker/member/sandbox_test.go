@@ -160,6 +160,11 @@ func enterContainer(root string, arguments []string) error {
 	if err := errors.Join(append(steps, syscall.Chroot(root), os.Chdir("/"))...); err != nil {
 		return err
 	}
+	if os.Getenv(refusalVariable) != "" {
+		if err := refuseSignals(); err != nil {
+			return err
+		}
+	}
 	os.Setenv(stageVariable, "member")
 	return syscall.Exec(arguments[0], arguments, os.Environ())
 }

@@ -9,6 +9,7 @@ import {
   stateOf,
   stopContainer,
 } from "../../docker/requests.ts";
+import { keepsExiting } from "../../docker/restarts.ts";
 import { quoted } from "../../output/printable.ts";
 import { mapParallel, pause } from "../../system/run.ts";
 import {
@@ -160,6 +161,16 @@ export async function logsOfExited(engine: Engine, containers: readonly string[]
     descriptions.push(`\nThe container ${name} ${status}, and its log ${logTail}`);
   }
   return descriptions.join("");
+}
+
+/** Ends a wait for the cluster early, with the seed's log. */
+export async function failIfSeedKeepsExiting(engine: Engine, labels: Labels): Promise<void> {
+  const listed = listOwnContainers(engine, { ...labels, [roleLabel]: "seed" });
+  const [seed] = (await listed.catch(ignoreEngineError)) ?? [];
+  if (seed?.state !== "restarting") return;
+  const state = await stateOf(engine, seed.id).catch(ignoreEngineError);
+  if (state && keepsExiting(state.restarts))
+    throw new Error(`The cluster cannot form.${await logsOfExited(engine, [seed.id])}`);
 }
 
 // Containers that Docker failed to start after their host lost power.

@@ -26,7 +26,7 @@ import { type AgentStart, startArguments, gossipEndpoint } from "../../serf/star
 import type { StopMode } from "../../serf/stop.ts";
 import { type Labels, roleLabel } from "../../naming/labels.ts";
 import type { Member } from "../../serf/members.ts";
-import { logsOfExited, removeContainers } from "../containers/lifecycle.ts";
+import { failIfSeedKeepsExiting, logsOfExited, removeContainers } from "../containers/lifecycle.ts";
 import { listContainers, listOwnContainers } from "../../docker/inventory.ts";
 import { withContainer } from "../../docker/temporary.ts";
 import { printNote } from "../../output/printable.ts";
@@ -145,8 +145,13 @@ async function awaitJoin(engine: Engine, input: HostAgentInput, view: HostView):
   };
   // An agent only tries to join at startup. If all other members have been recreated since, the agent must be told
   // to join again.
-  const join = () =>
-    withAgent(view, (agent) => agent.join([input.join], false, 5000)).catch(() => undefined);
+  const join = async () => {
+    await failIfSeedKeepsExiting(engine, input.labels).catch(async (error: unknown) => {
+      await stopAgent(dir);
+      throw error;
+    });
+    await withAgent(view, (agent) => agent.join([input.join], false, 5000)).catch(() => undefined);
+  };
   const between = atMostEvery(joinInterval, join);
   if (
     await poll(hasJoined, { until: Boolean, timeout: input.timeout * 1000, interval: 50, between })

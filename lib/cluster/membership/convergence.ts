@@ -10,7 +10,7 @@ import type { Labels } from "../../naming/labels.ts";
 import type { ExpectedMember, Member } from "../../serf/members.ts";
 import { agentIn } from "../../serf/stackAgent.ts";
 import type { Profile } from "../../serf/start.ts";
-import { agentContainersOn, logsOfExited, reloadAgent } from "../containers/lifecycle.ts";
+import { agentContainersOn, failIfSeedKeepsExiting, logsOfExited, reloadAgent } from "../containers/lifecycle.ts";
 import { awaitWorkloads, hasWorkload, type ReadyTimeouts } from "../containers/readiness.ts";
 import {
   adviceOnUnexpected,
@@ -136,6 +136,7 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
       interval: (states) => (hasFormed(states) ? 0 : pollInterval),
       between: async (states) => {
         if (states.some(({ error }) => error !== undefined)) {
+          await failIfSeedKeepsExiting(engines[0], input.labels);
           const remainingTime = Math.max(shortestTimeout, deadline - Date.now());
           viewTimeout = Math.min(2 * viewTimeout, longestTimeout, remainingTime);
         }

@@ -82,6 +82,7 @@ const timerSlack = 2 * time.Millisecond
 // Start runs Serf with additional environment variables.
 func (a *Agent) Start(output *os.File, variables ...string) (err error) {
 	prepareDataFolder()
+	// Writing the configuration fails if this does.
 	os.MkdirAll(container.RunFolder(), 0o700)
 	forgetPreviousStack()
 	if err := keyring.Copy(); err != nil {
@@ -96,7 +97,7 @@ func (a *Agent) Start(output *os.File, variables ...string) (err error) {
 	followsEvents := !a.config.ReplayOnJoin
 	position, isAddedAgain := events.ReadPosition()
 	if !followsEvents {
-		os.Remove(events.PositionPath())
+		logs.WarnOf(disk.Remove(events.PositionPath()), "the position in the events stays")
 	} else if isAddedAgain {
 		a.forgetEvents()
 	}

@@ -13,6 +13,7 @@ import (
 // prepareDataFolder lets programs of other users, such as a name server, read the file of the handler "hosts".
 func prepareDataFolder() {
 	folder := container.DataFolder()
+	// The agent fails if this does. The other steps fail for a user who does not own the folder, whose owner has taken them.
 	os.MkdirAll(folder, 0o711)
 	if !container.HasWorkload() {
 		os.Chmod(folder, 0o711)

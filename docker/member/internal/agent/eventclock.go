@@ -5,8 +5,10 @@ import (
 	"os"
 	"time"
 
+	"serf-member/internal/disk"
 	"serf-member/internal/events"
 	"serf-member/internal/gossip"
+	"serf-member/internal/logs"
 	"serf-member/internal/serfrpc"
 	"serf-member/internal/wait"
 )
@@ -40,7 +42,7 @@ func (a *Agent) forgetEvents() {
 	forgetCluster()
 	// The seed is only added with a new stack, whose clock goes on: handlers may have kept Lamport times in the retained data.
 	if !a.isSeed(a.config) {
-		os.Remove(a.snapshotPath())
+		logs.WarnOf(disk.Remove(a.snapshotPath()), "the snapshot of the previous member stays")
 	}
 }
 

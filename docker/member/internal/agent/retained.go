@@ -30,6 +30,6 @@ func forgetPreviousStack() {
 
 func forgetCluster() {
 	for _, file := range []string{advertisedSnapshotPath(), knownPath(), keyring.RotatedPath(), events.LegacyClockPath()} {
-		os.Remove(file)
+		logs.WarnOf(disk.Remove(file), "a file of the previous cluster stays")
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"serf-member/internal/container"
 	"serf-member/internal/disk"
+	"serf-member/internal/logs"
 )
 
 func advertisedSnapshotPath() string {
@@ -67,7 +68,9 @@ func prepareSnapshot(path string, mayJoin bool) []string {
 	content, _ := os.ReadFile(path)
 	parsed := parseSnapshot(content)
 	// Half a line would swallow the next one. Cutting it off needs no space on the disk.
-	os.Truncate(path, int64(parsed.length))
+	if parsed.length < len(content) {
+		logs.WarnOf(os.Truncate(path, int64(parsed.length)), "the snapshot keeps an unfinished line")
+	}
 	if !mayJoin {
 		parsed.known = withholdKnown(path, content[:parsed.length], parsed.known)
 	}
@@ -92,11 +95,11 @@ func withholdKnown(snapshotPath string, content []byte, known []string) []string
 			clocks = append(clocks, line...)
 		}
 	}
-	disk.ReplaceFile(snapshotPath, clocks, 0o644)
+	logs.WarnOf(disk.ReplaceFile(snapshotPath, clocks, 0o644), "the agent may join before its workload has started")
 	path := knownPath()
 	// An agent that never joined has recorded only itself.
 	if len(known) > 1 {
-		disk.ReplaceFile(path, []byte(strings.Join(known, "\n")), 0o644)
+		logs.WarnOf(disk.ReplaceFile(path, []byte(strings.Join(known, "\n")), 0o644), "the known members are not saved")
 		return known
 	}
 	withheld, _ := os.ReadFile(path)

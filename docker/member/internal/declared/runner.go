@@ -3,11 +3,11 @@
 package declared
 
 import (
-	"os"
 	"slices"
 	"sync"
 	"time"
 
+	"serf-member/internal/disk"
 	"serf-member/internal/group"
 	"serf-member/internal/logs"
 	"serf-member/internal/results"
@@ -59,7 +59,7 @@ func (r *Runner) Answer(request results.Action) (*results.Declared, error) {
 	defer r.mutex.Unlock()
 	if (request == results.Take || request == results.WithdrawAndTake) && len(r.taken.missing(declared)) > 0 {
 		r.taken, r.withdraws = declared, request == results.WithdrawAndTake
-		os.Remove(keptPath())
+		logs.WarnOf(disk.Remove(keptPath()), "the previous events may return after a restart")
 	}
 	due := r.done.missing(r.taken.within(declared))
 	if request != "" && (len(due) > 0 || r.failure != "") {

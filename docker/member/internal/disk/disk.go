@@ -16,11 +16,15 @@ func Sibling(path, suffix string) string {
 	return filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+"."+suffix)
 }
 
+// Remove succeeds if the file does not exist.
+func Remove(path string) error { return UnlessMissing(os.Remove(path)) }
+
 // ReplaceFile writes a file so that its readers never see a part of it, not even after a power loss.
 func ReplaceFile(path string, content []byte, mode os.FileMode) error {
 	temporary := Sibling(path, strconv.Itoa(os.Getpid()))
+	// It is gone after a success.
 	defer os.Remove(temporary)
-	// Follows no link, which another member may have put into a shared folder.
+	// Follows no link, which another member may have put into a shared folder. The creation fails if this does.
 	os.Remove(temporary)
 	file, err := os.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {

@@ -41,6 +41,7 @@ func declared() string {
 func Follow(file string) {
 	reloads := make(chan os.Signal, 1)
 	signal.Notify(reloads, container.ReloadSignal)
+	// The link fails if this does.
 	os.MkdirAll(container.RunFolder(), 0o700)
 	report(replaceWithLink(pointerPath(), group.BesideConfig(file, ".edition")))
 	report(Switch())

@@ -109,8 +109,7 @@ func isFolder(entry fs.DirEntry) bool { return entry != nil && entry.IsDir() }
 func makeWritable(path string, present fs.DirEntry) error {
 	const mayWrite = 2
 	if !isFolder(present) {
-		os.Remove(path)
-		return os.Mkdir(path, 0o755)
+		return errors.Join(disk.Remove(path), os.Mkdir(path, 0o755))
 	}
 	if syscall.Access(path, mayWrite) == nil {
 		return nil
@@ -129,11 +128,12 @@ func replaceWithLink(path, target string) error {
 		return nil
 	}
 	temporary := disk.Sibling(path, "new")
+	// The link fails if this does.
 	os.Remove(temporary)
 	if err := os.Symlink(target, temporary); err != nil {
 		return err
 	}
-	// A file cannot be renamed to a folder's name.
+	// A file cannot be renamed to a folder's name. So the rename fails if this does.
 	if info, err := os.Lstat(path); err == nil && info.IsDir() {
 		os.RemoveAll(path)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"serf-member/internal/container"
 	"serf-member/internal/disk"
+	"serf-member/internal/logs"
 )
 
 // Serf does not tell which events wait for a handler. So each handler locks a file while it runs, and touches it afterwards.
@@ -32,7 +33,7 @@ func lockHandlers(how int) *os.File {
 func BeginHandler() (end func()) {
 	lock := lockHandlers(syscall.LOCK_SH)
 	return func() {
-		os.Chtimes(handlersPath(), time.Time{}, time.Now())
+		logs.WarnOf(os.Chtimes(handlersPath(), time.Time{}, time.Now()), "the end of a handler is not recorded")
 		lock.Close()
 	}
 }

@@ -67,7 +67,7 @@ func CreateRecord(position Position) error {
 		position.Handled = map[string]int{}
 	}
 	position.save()
-	os.Remove(LegacyClockPath())
+	logs.WarnOf(disk.Remove(LegacyClockPath()), "an outdated event clock stays")
 	record := eventRecord{Position: position, Earlier: position.Handled}
 	return errors.Join(os.WriteFile(handlersPath(), nil, 0o600), disk.WriteJSON(eventRecordPath(), record, 0o600))
 }

@@ -85,7 +85,7 @@ func rotatedKeysOr(declared []string) []string {
 	if json.Unmarshal(content, &saved) == nil && saved.Origin == originOf(declared) && len(saved.Keys) > 0 {
 		return saved.Keys
 	}
-	os.Remove(RotatedPath())
+	logs.WarnOf(disk.Remove(RotatedPath()), "the keys of an earlier rotation stay")
 	return declared
 }
 
@@ -101,7 +101,7 @@ func saveRotatedKeys(previous, declared []string) []string {
 		return previous
 	}
 	if slices.Equal(own, declared) {
-		os.Remove(RotatedPath())
+		logs.WarnOf(disk.Remove(RotatedPath()), "the keys of an earlier rotation stay")
 	} else if !slices.Equal(own, previous) {
 		if err := disk.WriteJSON(RotatedPath(), rotatedKeys{originOf(declared), own}, 0o600); err != nil {
 			if !slices.Equal(own, unsavedKeys) {

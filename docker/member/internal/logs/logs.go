@@ -84,6 +84,7 @@ func Share() (*Shared, error) {
 	log.WorkloadOut, log.workloadOutCopied, outErr = pipeTo(log.stdout.writeWorkload)
 	log.WorkloadErr, log.workloadErrCopied, errErr = pipeTo(log.stderr.writeWorkload)
 	log.Agent, log.agentCopied, agentErr = pipeTo(log.writeAgent)
+	// Opening the pipe fails if one of these does, unless it exists already.
 	os.MkdirAll(container.RunFolder(), 0o700)
 	syscall.Mkfifo(logPipePath(), 0o600)
 	// Also for writing, or else it would end with its first writer.
@@ -122,6 +123,7 @@ func (l *Shared) Close() {
 	const timeout = 2 * time.Second
 	l.AwaitWorkload(200 * time.Millisecond)
 	if os.Getpid() == 1 {
+		// If this fails, the waits below time out, and the exit ends them.
 		syscall.Kill(-1, syscall.SIGKILL)
 	}
 	l.Agent.Close()

@@ -40,7 +40,7 @@ func RunPrepared(command *exec.Cmd, timeout time.Duration) error {
 		return err
 	}
 	hasExited := wait.ClosesWithin(run.Exited, timeout)
-	syscall.Kill(-run.PID, syscall.SIGKILL)
+	Send(-run.PID, syscall.SIGKILL)
 	reason := fmt.Sprintf("timed out after %v s", timeout.Seconds())
 	if hasExited {
 		if run.Code == 0 {

@@ -19,6 +19,7 @@ import (
 
 	"serf-member/internal/container"
 	"serf-member/internal/disk"
+	"serf-member/internal/logs"
 )
 
 // Far more IDs than a start takes. Skipping one costs a failed exec.
@@ -31,12 +32,13 @@ func SkipIDs() {
 	if first == int(disk.NumberIn(path, "")) {
 		first += blockSize
 	}
-	disk.ReplaceFile(path, []byte(strconv.Itoa(first)), 0o644)
+	logs.WarnOf(disk.ReplaceFile(path, []byte(strconv.Itoa(first)), 0o644), "the workload may get the same process ID after a restart")
 	// The reaper would compete with ForkExec for the failed children.
 	children.Lock()
 	defer children.Unlock()
 	// The limit is for a kernel that does not tell the last ID, and for one whose IDs wrap around.
 	for limit := 2 * blockSize; limit > 0 && lastProcessID() < first-1; limit-- {
+		// It is meant to fail.
 		syscall.ForkExec("", nil, nil)
 	}
 }

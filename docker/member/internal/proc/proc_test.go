@@ -1,6 +1,8 @@
 package proc
 
 import (
+	"io"
+	"os"
 	"os/exec"
 	"strconv"
 	"strings"
@@ -8,6 +10,7 @@ import (
 	"testing"
 
 	"serf-member/internal/expect"
+	"serf-member/internal/logs"
 )
 
 func TestEveryStopSignalIsKnown(t *testing.T) {
@@ -23,6 +26,20 @@ func TestEveryStopSignalIsKnown(t *testing.T) {
 	for name, signal := range want {
 		expect.Equal(t, name, ParseSignal(name), signal)
 	}
+}
+
+func TestASignalThatFailsIsLoggedUnlessTheProcessIsGone(t *testing.T) {
+	var log strings.Builder
+	previous := logs.Writer
+	defer func() { logs.Writer = previous }()
+	logs.Writer = func() io.Writer { return &log }
+	const noProcess, noSignal = 1<<22 + 1, 99
+
+	expect.Equal(t, "a signal to nobody", Send(noProcess, 0), false)
+	expect.Equal(t, "a signal to this process", Send(os.Getpid(), 0), true)
+	expect.Equal(t, "the log", log.String(), "")
+	expect.Equal(t, "an invalid signal", Send(os.Getpid(), noSignal), false)
+	expect.Text(t, log.String(), "[ERR] the signal 99")
 }
 
 func TestParseSignal(t *testing.T) {

@@ -57,6 +57,7 @@ func reap() {
 	defer children.Unlock()
 	for {
 		var status syscall.WaitStatus
+		// It fails only if there is no child.
 		pid, _ := syscall.Wait4(-1, &status, syscall.WNOHANG, nil)
 		if pid <= 0 {
 			return
@@ -79,7 +80,7 @@ func (p *Process) Signal(signal syscall.Signal) {
 	children.Lock()
 	defer children.Unlock()
 	if !wait.IsClosed(p.Exited) {
-		syscall.Kill(p.PID, signal)
+		Send(p.PID, signal)
 	}
 }
 
@@ -97,10 +98,10 @@ func (p *Process) Stop(signal syscall.Signal) int {
 
 // EndGroup sends a signal to the group of a process that leads one, and kills what is left of it after the grace.
 func (p *Process) EndGroup(signal syscall.Signal, grace time.Duration) {
-	syscall.Kill(-p.PID, signal)
-	for deadline := time.Now().Add(grace); syscall.Kill(-p.PID, 0) == nil; time.Sleep(20 * time.Millisecond) {
+	Send(-p.PID, signal)
+	for deadline := time.Now().Add(grace); Send(-p.PID, 0); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			syscall.Kill(-p.PID, syscall.SIGKILL)
+			Send(-p.PID, syscall.SIGKILL)
 			return
 		}
 	}

@@ -1,10 +1,37 @@
 package proc
 
 import (
+	"fmt"
+	"os"
 	"strconv"
 	"strings"
 	"syscall"
+
+	"serf-member/internal/logs"
 )
+
+// CheckSignals fails where a container's processes cannot signal each other. A reload would have no effect there, and every
+// stop would end in a kill. Only a real signal tells: AppArmor has another rule for the signal 0, and a fixed Docker has the
+// same label as a faulty one (https://github.com/moby/moby/issues/54099).
+func CheckSignals() error {
+	// Go's runtime sends SIGURG to itself anyway.
+	if err := syscall.Kill(os.Getpid(), syscall.SIGURG); err != nil {
+		return fmt.Errorf("this Docker host forbids signals within a container (%w), so a member could be neither reloaded nor stopped cleanly. "+
+			"AppArmor does that on Ubuntu 26.04 before Docker 29.10.1: upgrade Docker, and reboot. "+
+			"Elsewhere, allow signals in the engine's AppArmor or seccomp profile", err)
+	}
+	return nil
+}
+
+// Send signals a process, or the group of a negative ID, and logs a failure. It reports whether the signal was sent.
+func Send(pid int, signal syscall.Signal) bool {
+	err := syscall.Kill(pid, signal)
+	// A process may exit at any moment.
+	if err != nil && err != syscall.ESRCH {
+		logs.Printf("ERR", "the signal %d (%v) cannot be sent to the process %d: %v", signal, signal, pid, err)
+	}
+	return err == nil
+}
 
 // The names that Docker accepts, without SIG; see signal(7). RTMIN is that of glibc, which keeps two signals for itself.
 var SignalsByName = map[string]syscall.Signal{

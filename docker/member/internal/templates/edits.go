@@ -32,7 +32,9 @@ type applyResult struct {
 
 // apply makes the container's first process take the declared templates, and prints an applyResult.
 func apply() error {
-	os.Remove(keptPath())
+	if err := disk.Remove(keptPath()); err != nil {
+		return err
+	}
 	connection, err := net.Dial("unix", socketPath())
 	// It has not read any yet.
 	if errors.Is(err, fs.ErrNotExist) {
@@ -48,6 +50,7 @@ func apply() error {
 
 // listen returns the connections of apply.
 func listen() (<-chan net.Conn, error) {
+	// Listening fails if this does.
 	os.Remove(socketPath())
 	listener, err := net.Listen("unix", socketPath())
 	if err != nil {
@@ -82,7 +85,7 @@ func (t *templates) readConfig(holdsEditsBack bool) (group.Templates, error) {
 	if err != nil {
 		return config, err
 	}
-	os.Remove(keptPath())
+	logs.WarnOf(disk.Remove(keptPath()), "the previous templates may return after a restart")
 	if holdsEditsBack && len(config.Files) > 0 && config.Revision != t.config.Revision {
 		config.Files, config.Revision = t.config.Files, t.config.Revision
 		// A workload that cannot start with these gets the declared ones at its next attempt.

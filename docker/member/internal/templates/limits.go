@@ -53,7 +53,7 @@ func renderWithLimits(request render.Request) (result render.Result) {
 
 // RunRender is the other side of renderWithLimits.
 func RunRender([]string) int {
-	// If the container runs out of memory first, the kernel is to kill this process and not the workload.
+	// If the container runs out of memory first, the kernel is to kill this process and not the workload. A refusal leaves the limits below.
 	os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0)
 	var request render.Request
 	if err := json.NewDecoder(os.Stdin).Decode(&request); err != nil {
@@ -71,6 +71,7 @@ func awaitLimit() string {
 		time.Sleep(5 * time.Millisecond)
 		var usage syscall.Rusage
 		var memory runtime.MemStats
+		// It fails only for invalid arguments.
 		syscall.Getrusage(syscall.RUSAGE_SELF, &usage)
 		runtime.ReadMemStats(&memory)
 		if time.Duration(usage.Utime.Nano()) > maxRenderTime {

@@ -46,6 +46,7 @@ func replaceChecked(target string, content []byte, check []string, checksOnly bo
 	if err != nil {
 		return err
 	}
+	// It is gone after a success.
 	defer os.Remove(candidate.Name())
 	mode := os.FileMode(0o644)
 	if info, err := os.Stat(target); err == nil {
@@ -75,6 +76,7 @@ func createBeside(target, suffix string, mode os.FileMode) (*os.File, error) {
 		return nil, err
 	}
 	path := disk.Sibling(target, suffix)
+	// The creation fails if this does.
 	os.Remove(path)
 	return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 }

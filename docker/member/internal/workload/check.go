@@ -58,6 +58,7 @@ func (s Settings) dialPort(dialer net.Dialer) (*net.TCPConn, Reason) {
 // see checkPort in docker/proxy/instance.go.
 func (s Settings) checkPort() Reason {
 	connection, failure := s.dialPort(net.Dialer{Control: func(_, _ string, raw syscall.RawConn) error {
+		// A refusal only lets the workload see the connection.
 		return raw.Control(func(socket uintptr) { syscall.SetsockoptInt(int(socket), syscall.IPPROTO_TCP, syscall.TCP_QUICKACK, 0) })
 	}})
 	if failure.isNone() {

@@ -122,7 +122,7 @@ func (w *Workload) Terminate() int {
 	w.Process.Signal(signal)
 	signalAll(programs, signal)
 	deadline := time.Now().Add(time.Duration(w.StopTimeout) * time.Second)
-	isRunning := func(pid int) bool { return syscall.Kill(pid, 0) == nil }
+	isRunning := func(pid int) bool { return proc.Send(pid, 0) }
 	for !wait.ClosesWithin(w.Exited, time.Until(deadline)) || slices.ContainsFunc(programs, isRunning) {
 		if !time.Now().Before(deadline) {
 			logs.Printf("WARN", "the workload is killed, because it has not exited %d s after its stop signal (setting stopTimeout)", w.StopTimeout)
@@ -136,6 +136,6 @@ func (w *Workload) Terminate() int {
 
 func signalAll(pids []int, signal syscall.Signal) {
 	for _, pid := range pids {
-		syscall.Kill(pid, signal)
+		proc.Send(pid, signal)
 	}
 }

@@ -61,7 +61,7 @@ func runLeaveCommand(path string, arguments []string) (int, error) {
 		return 128 + int(syscall.SIGTERM), nil
 	case <-process.Exited:
 		if process.Code == 0 && isForGood {
-			os.Remove(wasReadyPath())
+			logs.WarnOf(disk.Remove(wasReadyPath()), "the leaveCommand may have to succeed again")
 		}
 		return process.Code, nil
 	}
