@@ -1,10 +1,12 @@
 /** `npm run drift`: lists differences between the configuration, the state, the engine and the members. */
 import { keptVolumeNotes, describeOwner } from "../lib/cluster/observe/leftovers.ts";
+import { adviceOnUnanswered } from "../lib/cluster/observe/unanswered.ts";
 import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 import { requireEngine } from "../lib/docker/engine.ts";
 import { stackTitle } from "../lib/output/advice.ts";
 import { print, printHighlighted, printNote } from "../lib/output/printable.ts";
 import { formatTable, wrapCells } from "../lib/output/table.ts";
+import { UserError } from "../lib/system/errors.ts";
 import { inspectCommands } from "./commandLines/cluster.ts";
 import { healthRows, staleKeyNote } from "./drift/health.ts";
 import { unrecorded } from "./drift/inspect.ts";
@@ -45,6 +47,10 @@ async function findDrift(selected: CommandStack) {
   // Preview first: Pulumi keeps the CPUs busy, so agents might time out if they were queried at the same time.
   const planned = await plannedChanges(target, await refreshOptions(engine, resources));
   const observed = await topologyOf(target).inspect(true);
+  if (observed.unanswered) {
+    const advice = adviceOnUnanswered(observed.unanswered);
+    throw new UserError(`Drift could not be determined, because no agent answers. ${advice}`);
+  }
   const staleKey = await staleKeyNote(observed);
   if (staleKey !== undefined) printNote(staleKey);
   return [

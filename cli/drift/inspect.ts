@@ -1,4 +1,5 @@
 /** Inspects a cluster for `status` and `drift`. topology.ts chooses between containers and Swarm services. */
+import { findPaused } from "../../lib/cluster/data/backup/pause.ts";
 import { recordedDataVolumes } from "../../lib/cluster/data/groupVolumes.ts";
 import { foundMember, hubOf } from "../../lib/cluster/events/members.ts";
 import { type EventProblem, findEventProblems } from "../../lib/cluster/events/problems.ts";
@@ -51,6 +52,10 @@ export interface DriftObservation {
   readonly expected: readonly ExpectedMember[];
   /** The stack's members according to the first agent that responds; undefined if none responds. */
   readonly members: readonly OwnMember[] | undefined;
+  /** The running members, if none of their agents answers. Nothing else has then been compared. Default: one answers, or none runs. */
+  readonly unanswered?: readonly string[];
+  /** The names of containers. Default: none. */
+  readonly pausedByBackup?: readonly string[];
   /** The members with which the stack shares its cluster. Default: it is not advertised. */
   readonly others?: readonly Member[] | undefined;
   /** Default: the stack has none. */
@@ -78,21 +83,33 @@ export async function inspectContainers(
   const { stack, engine, engines } = target;
   const names = namesOf(currentProject(), stack);
   const host = hostView(names, declared.host?.rpcPort ?? 0);
-  const inventory = await readInventories(engines, ownerOf(target));
-  const snapshot = await observeCluster(inventory, {
-    host,
-    expectedFor: ({ name }) => declared.agents.get(name),
-    guests: declared.guests,
-    declared: declared.expected,
-  });
-  const { containers } = inventory;
-  const { members, others } = snapshot;
+  const [inventory, paused] = await Promise.all([
+    readInventories(engines, ownerOf(target)),
+    findPaused(engines),
+  ]);
+  const isPaused = ({ id }: FoundContainer) => paused.includes(id);
+  const containers = inventory.containers.map((found) =>
+    isPaused(found) ? { ...found, isRunning: false, state: "paused" } : found,
+  );
+  const snapshot = await observeCluster(
+    { ...inventory, containers },
+    {
+      host,
+      expectedFor: ({ name }) => declared.agents.get(name),
+      guests: declared.guests,
+      declared: declared.expected,
+    },
+  );
+  const { members, others, unanswered } = snapshot;
+  const expected = declared.expected ?? [];
+  // Further questions would only time out too.
+  if (unanswered)
+    return { expected, members, unanswered, containers, views: [], balancers: [], faults: [] };
   const hasKeys = comparesKeys && declared.storage?.gossipKey !== noKey;
   const keys =
     hasKeys && members
       ? await listGossipKeys(engine, stack, members.length + (others?.length ?? 0))
       : undefined;
-  const expected = declared.expected ?? [];
   const views = [
     ...runningAgentContainers(containers).map(containerView),
     ...(snapshot.host ? [host] : []),
@@ -107,6 +124,7 @@ export async function inspectContainers(
     templateProblems: await findTemplateProblems(containers, declared.storage?.groupConfigs),
     eventProblems: await eventProblemsIn(containers, declared),
     containers,
+    pausedByBackup: containers.filter(isPaused).map(({ name }) => name),
     views,
     balancers: runningAgentContainers(containers).filter(
       ({ labels }) => labels[groupLabel] === balancerGroup,

@@ -16,6 +16,7 @@ export function withoutRepeats(status: Status): Pick<Status, "waiting" | "faults
     unhealthy = [],
     restarted = [],
     unbound = [],
+    pausedByBackup = [],
   } = status;
   const isStopped = (name: string) =>
     groups.some(({ group, app }) => group === name && app?.running === 0);
@@ -30,6 +31,7 @@ export function withoutRepeats(status: Status): Pick<Status, "waiting" | "faults
   const noted = [
     ...unready.map(({ member }) => member),
     ...unbound.map(({ name }) => name),
+    ...pausedByBackup,
     ...members
       .filter(
         ({ group, status: state }) =>

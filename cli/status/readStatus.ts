@@ -90,6 +90,18 @@ async function statusOf(
   meter?: RateMeter,
 ): Promise<Status> {
   const { members = [], others, peers = [], containers, views, balancers, faults } = observed;
+  const { unanswered, pausedByBackup = [] } = observed;
+  if (unanswered) {
+    const unready = unanswered.map((member) => ({ member, failure: "cannot be checked" }));
+    const unasked = { ...observed, servers: undefined, unready };
+    return {
+      groups: groupsOf(unasked),
+      members: membersOf(unasked, new Map()),
+      unanswered,
+      waiting: [],
+      faults,
+    };
+  }
   const schedulers = containers.filter(
     ({ labels, isRunning }) => labels[roleLabel] === schedulerRole && isRunning,
   );
@@ -119,6 +131,7 @@ async function statusOf(
     groups: groupsOf(withServers),
     members: membersOf(withServers, reachability),
     otherMembers: others,
+    ...(pausedByBackup.length > 0 && { pausedByBackup }),
     ...(peers.length > 0 && { peers }),
     ...(staleKey !== undefined && { staleKey }),
     templateProblems: observed.templateProblems ?? [],

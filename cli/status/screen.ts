@@ -3,6 +3,7 @@ import { unretiredWarning } from "../../lib/apps/compose/containers.ts";
 import { isOverdue } from "../../lib/apps/servers.ts";
 import { lateAddressAdvice } from "../../lib/cluster/containers/lateAddress.ts";
 import { peerNotes } from "../../lib/cluster/membership/peers.ts";
+import { adviceOnUnanswered } from "../../lib/cluster/observe/unanswered.ts";
 import { describeTemplateProblems } from "../../lib/cluster/templates/report.ts";
 import { ownCommand, stackTitle, upCommand } from "../../lib/output/advice.ts";
 import { onOneLine } from "../../lib/output/printable.ts";
@@ -51,6 +52,13 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
   const { unfinished = [], unreleased = [], rejected = [], unconfigured = [] } = status;
   const notes: Note[] = [];
   const addNote = (text: string, details: Note["details"] = []) => notes.push({ text, details });
+  const { unanswered, pausedByBackup } = status;
+  if (unanswered)
+    addNote(
+      `No agent answers, so the members' state is unknown. ${adviceOnUnanswered(unanswered)}`,
+    );
+  if (pausedByBackup)
+    addNote(`A backup has paused ${summarizeNames(pausedByBackup)} until its copy is complete.`);
   if (status.isSiteDown) {
     const reason = pausedIn(balancerGroup, status) ?? "the balancer does not run";
     addNote(`The site is down: ${reason}. ${upCommand()} brings it back.`);
@@ -68,7 +76,7 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
     addNote(
       unconfigured.includes(balancer)
         ? `${balancer} serves nothing until a release has succeeded.`
-        : `${balancer} runs, but HAProxy does not answer in it, and so clients get no answer either; ` +
+        : `${balancer} runs, but HAProxy does not answer in time, so it is unknown whether clients are served. Unless the host is overloaded, ` +
             `${ownCommand("logs", "balancer")} shows why.`,
     );
   }
@@ -82,7 +90,7 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
     // The group that it succeeds may still answer them.
     if (app?.up === 0 && app.running !== 0 && !unreleased.includes(group))
       addNote(`Nothing answers the requests for ${group}.`);
-    if (app?.running !== 0) continue;
+    if (app?.running !== 0 || (pausedByBackup && pausedIn(group, status))) continue;
     addNote(
       unreleased.includes(group)
         ? `${group} has not been released yet. Fix the error that the last \`up\` reported, and run ${upCommand()} again.`
@@ -180,13 +188,15 @@ function namesByAddress(found: readonly Pick<Member, "name" | "address">[] = [])
 }
 
 export function formatHeadline(stack: string, status: Status): string {
+  if (status.unanswered) return `${stackTitle(stack)} does not answer.`;
   return `${stackTitle(stack)} is ${isHealthy(status) ? "healthy" : "unhealthy"}.`;
 }
 
 /** The status as text for people. {@link statusNotes} describes the last argument, which is false by default. */
 export function formatStatus(stack: string, status: Status, isUnderMaintenance = false): string {
   const { groups, jobs = [], otherMembers = [], restarted = [], volumes = [] } = status;
-  const parts = [formatHeadline(stack, status), formatTable(groupRows(groups))];
+  const parts = [formatHeadline(stack, status)];
+  if (!status.unanswered) parts.push(formatTable(groupRows(groups)));
   if (otherMembers.length > 0) parts.push(formatTable(otherMemberRows(otherMembers)));
   if (restarted.length > 0) {
     const rows = restarted.map(({ member, restarts }) => [member, String(restarts)]);

@@ -19,6 +19,10 @@ import type { MemberStatus } from "./members.ts";
 export interface Status extends Partial<OpenReleases> {
   readonly groups: readonly GroupStatus[];
   readonly members: readonly MemberStatus[];
+  /** The running members, if none of their agents answers. Default: one answers, or none runs. */
+  readonly unanswered?: readonly string[];
+  /** The containers that a backup is pausing. Default: none. */
+  readonly pausedByBackup?: readonly string[];
   /** The members with which the stack shares its cluster. Default: it is not advertised. */
   readonly otherMembers?: readonly Member[] | undefined;
   /** Those of them that have failed, if that counts as unhealthy. Default: it does not. */

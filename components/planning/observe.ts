@@ -8,6 +8,7 @@ import { hostView } from "../../lib/cluster/membership/views.ts";
 import { recreationReasons } from "../../lib/cluster/observe/generations.ts";
 import { observeCluster } from "../../lib/cluster/observe/observe.ts";
 import { describeEdits, type ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
+import { adviceOnUnanswered } from "../../lib/cluster/observe/unanswered.ts";
 import { containersOf, memberPlanner, specOf } from "../../lib/cluster/plan/agents.ts";
 import { offlineEngine, offlineVariable } from "../../lib/cluster/preflight/offline.ts";
 import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
@@ -21,6 +22,7 @@ import { specLabel } from "../../lib/naming/labels.ts";
 import { recordFact } from "../../lib/review/facts.ts";
 import { defaultGroup } from "../../lib/settings/groups.ts";
 import { busyboxImageIn } from "../../lib/migrations/busyboxMembers.ts";
+import { isRefreshOrDestroy } from "../runtime/runMode.ts";
 
 /** @param advice a sentence appended to the error if the Docker engine is unreachable, which fails an `up`. */
 export async function isEngineReachable(engine: Engine, advice?: string): Promise<boolean> {
@@ -75,7 +77,12 @@ export async function observeContainers(
   });
   // Their agents cannot be asked, which does not mean that they are down. All are replaced anyway.
   if (busyboxImageIn(recorded.resources)) return { ...observed, drifted: new Map() };
-  const { drifted = [], host } = observed;
+  const { drifted = [], host, unanswered } = observed;
+  if (unanswered && !isRefreshOrDestroy()) {
+    throw new pulumi.RunError(
+      `No agent answers, so the members' state is unknown, and none was changed. ${adviceOnUnanswered(unanswered)}`,
+    );
+  }
   const hostDrift = host === undefined ? [] : [[host.name, host.drift] as const];
   for (const [name, edits] of [...drifted, ...hostDrift]) {
     if (edits.length === 0) continue;

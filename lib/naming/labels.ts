@@ -79,6 +79,9 @@ export const creatorLabel = "serf.creator";
 /** On the temporary container through which a backup or a restore reaches volumes. */
 export const copierLabel = "serf.copier";
 
+/** On the temporary container with which a backup pauses another: the ID of that one. */
+export const pausesLabel = "serf.pauses";
+
 /** On the volume that holds the record of a restore, and on the container that keeps it; see `lib/cluster/data/backup/journal.ts`. */
 export const restoreLabel = "serf.restore";
 

@@ -23,9 +23,10 @@ export function rolloutSteps(
   const paused = membersOf(graph).filter(({ wasPaused }) => wasPaused);
   const changed = new Map<string, Health>();
   for (const { name, outcome, isSilent, hasEditedTemplates, runsEvents } of changes) {
-    const isUnready = isSilent || paused.some((member) => member.name === name);
+    const isPaused = paused.some((member) => member.name === name);
     const health = hasEditedTemplates || runsEvents ? "up" : healthBefore[outcome];
-    if (health !== undefined) changed.set(name, isUnready ? "unready" : health);
+    if (health === undefined) continue;
+    changed.set(name, isSilent ? "unknown" : isPaused ? "unready" : health);
   }
   const byName = new Map(changes.map((change) => [change.name, change]));
   const displaced = new Map(membersOf(graph).map(({ name, displaces = [] }) => [name, displaces]));

@@ -44,13 +44,50 @@ test("only the members that have stopped, or whose agent does not answer, are re
   const [, , stopped, silent] = engine.containers;
   stopped!.state = "exited";
   delete silent!.serve;
-  const { declared } = await deploy({ config: { joiners: "3" }, state, engines: [engine] });
+  const { declared } = await deploy({
+    config: { joiners: "3" },
+    state,
+    engines: [engine],
+    preview: true,
+  });
   expect(Object.keys(ofType(declared, types.container))).toHaveLength(4);
   expect(generationsIn(declared)).toMatchObject({
     seed: "4",
     "joiner-1": "4",
     "joiner-2": "5",
     "joiner-3": "5",
+  });
+});
+
+describe("if no agent answers", () => {
+  function overloaded() {
+    const engine = new FakeEngine();
+    const state = stateOf([
+      provider,
+      addMember(engine, "seed", "seed", "172.30.0.2"),
+      addMember(engine, "joiner", "joiner-1", "172.30.0.3"),
+    ]);
+    for (const container of engine.containers) delete container.serve;
+    return { config: { joiners: "1" }, state, engines: [engine] };
+  }
+
+  test.each([false, true])("no member is declared or changed (preview: %s)", async (preview) => {
+    const [stack, declared] = [overloaded(), [] as Declared[]];
+    await expect(deploy({ ...stack, preview }, declared)).rejects.toThrow("state is unknown");
+    expect(declared.map(({ type }) => type)).toEqual([types.provider]);
+    expect(stack.engines[0]!.changes).toEqual([]);
+  });
+
+  test("the members that the error says to stop are then replaced", async () => {
+    const stack = overloaded();
+    const error = await deploy(stack).then(() => "", String);
+    const names = /`docker stop (.+?)`/.exec(error)![1]!.split(" ");
+    for (const found of stack.engines[0]!.containers)
+      if (names.includes(found.name)) found.state = "exited";
+    expect(generationsIn((await deploy(stack)).declared)).toMatchObject({
+      seed: "5",
+      "joiner-1": "5",
+    });
   });
 });
 

@@ -165,8 +165,8 @@ export async function logsOfExited(engine: Engine, containers: readonly string[]
 
 /** Ends a wait for the cluster early, with the seed's log. */
 export async function failIfSeedKeepsExiting(engine: Engine, labels: Labels): Promise<void> {
-  const listed = listOwnContainers(engine, { ...labels, [roleLabel]: "seed" });
-  const [seed] = (await listed.catch(ignoreEngineError)) ?? [];
+  const containers = await listOwnContainers(engine, labels).catch(ignoreEngineError);
+  const seed = containers?.find((found) => found.labels[roleLabel] === "seed");
   if (seed?.state !== "restarting") return;
   const state = await stateOf(engine, seed.id).catch(ignoreEngineError);
   if (state && keepsExiting(state.restarts))

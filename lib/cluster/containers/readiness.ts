@@ -62,7 +62,7 @@ export async function whyWorkloadIsNotReady({
     return { kind, text: onOneLine(mask(text)) };
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
-    return { kind: "uncheckable", text: "its workload is not running, or cannot be checked" };
+    return { kind: "uncheckable", text: "its workload cannot be checked" };
   }
 }
 

@@ -10,7 +10,12 @@ import type { Labels } from "../../naming/labels.ts";
 import type { ExpectedMember, Member } from "../../serf/members.ts";
 import { agentIn } from "../../serf/stackAgent.ts";
 import type { Profile } from "../../serf/start.ts";
-import { agentContainersOn, failIfSeedKeepsExiting, logsOfExited, reloadAgent } from "../containers/lifecycle.ts";
+import {
+  agentContainersOn,
+  failIfSeedKeepsExiting,
+  logsOfExited,
+  reloadAgent,
+} from "../containers/lifecycle.ts";
 import { awaitWorkloads, hasWorkload, type ReadyTimeouts } from "../containers/readiness.ts";
 import {
   adviceOnUnexpected,

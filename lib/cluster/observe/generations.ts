@@ -12,7 +12,7 @@ import type { Edit } from "../containers/edits.ts";
 import { compareMembers, findUnexpectedMembers } from "../membership/compare.ts";
 import type { Secrets } from "../configuration/configurations.ts";
 import type { RecordedState } from "../state/recorded.ts";
-import { hasSecrets, type ObservedCluster } from "./observedCluster.ts";
+import { agentDrift, hasSecrets, type ObservedCluster } from "./observedCluster.ts";
 
 /**
  * Decides what has to be recreated, by means of generations.
@@ -70,6 +70,11 @@ export class Generations {
     const found = this.#running(name);
     if (found === undefined) return false;
     return found.labels[specLabel] !== spec || labelledGeneration(found) !== this.ofContainer(name);
+  }
+
+  /** Whether a member runs, but its agent has not answered. */
+  isSilent(name: string): boolean {
+    return this.#found.drifted?.get(name)?.includes(agentDrift.silent) ?? false;
   }
 
   get ofNeighbourTable(): string {

@@ -40,19 +40,19 @@ interface KnownCluster {
   readonly declared?: readonly NamedAgent[] | undefined;
 }
 
-/** Milliseconds until an agent must answer. */
-const answerTimeout = 3000;
+/** Milliseconds until an agent must answer, on an idle host and on an overloaded one. */
+const [answerTimeout, overloadedTimeout] = [3000, 30_000];
 
-/** The same if no agent has answered in that time. An overloaded host must not get all of its members recreated. */
-const overloadedTimeout = 30_000;
+/** An agent counts as hung once it has had this many times as long as the first one took. */
+const patienceFactor = 10;
 
-/** How many agents are asked before the cluster counts as not answering. */
+/** How many agents are asked one after the other. */
 const maxAgentsQueried = 3;
 
 /** How many requests are sent to the engine at once. */
 const maxConcurrentRequests = 16;
 
-/** @throws EngineError if the Docker engine does not respond. An unresponsive agent is reported as drift instead. */
+/** @throws EngineError if the Docker engine does not respond. An unresponsive agent is drift, but only if another one answers. */
 export async function observeCluster(
   inventory: Inventory,
   { host, expectedFor, guests = [], declared = [] }: KnownCluster,
@@ -76,7 +76,8 @@ export async function observeCluster(
   const seen = byName(ownMembers(view?.members ?? [], named));
   const isAlive = ({ name }: { readonly name: string }) => seen.get(name)?.status === "alive";
   // Only members that the others do not see have to be asked themselves.
-  const lost = agents.filter((agent) => !isAlive(agent));
+  const lost = firstView ? agents.filter((agent) => !isAlive(agent)) : [];
+  const unanswered = firstView ? [] : agents.map(({ name }) => name);
   const keys = new Map<string, readonly string[] | undefined>();
   const views = view ? [view] : [];
   await mapParallel(lost, maxConcurrentRequests, async (agent) => {
@@ -104,10 +105,15 @@ export async function observeCluster(
     inventory,
     drifted,
     members,
+    ...(unanswered.length > 0 && { unanswered }),
     ...(isShared && { others: otherMembers(view?.members ?? [], named) }),
     keys: view?.keys ?? [],
     files,
-    host: await observeHost(host, isAlive(host), common ?? view?.keys),
+    host: await observeHost(
+      host,
+      common ?? view?.keys,
+      isAlive(host) || unanswered.length > 0 ? undefined : timeout,
+    ),
   };
 }
 
@@ -144,13 +150,20 @@ function firstResponse<T>(
 
 /** The view of any agent, and how many milliseconds the other agents get to answer. */
 async function readFirstView(agents: readonly FoundContainer[]) {
-  const view = await firstResponse(agents, readViewQuickly);
-  if (view !== undefined) return { view, timeout: answerTimeout };
-  const slowViews = agents
-    .slice(0, maxAgentsQueried)
-    .map((agent) => readAgentView(agent, overloadedTimeout));
-  const slowView = await Promise.any(slowViews).catch(() => undefined);
-  return { view: slowView, timeout: slowView ? overloadedTimeout : answerTimeout };
+  const read = async (agent: FoundContainer, timeout: number) => {
+    const start = Date.now();
+    const view = await readAgentView(agent, timeout);
+    const scaled = Math.max(patienceFactor * (Date.now() - start), answerTimeout);
+    return { view, timeout: Math.min(scaled, overloadedTimeout) };
+  };
+  const readSlowly = (agent: FoundContainer) => read(agent, overloadedTimeout);
+  return (
+    (await firstResponse(agents, (agent) => read(agent, answerTimeout))) ??
+    (await Promise.any(agents.slice(0, maxConcurrentRequests).map(readSlowly)).catch(() => ({
+      view: undefined,
+      timeout: answerTimeout,
+    })))
+  );
 }
 
 function readViewQuickly(agent: FoundContainer): Promise<AgentView> {
@@ -202,10 +215,11 @@ function hasAnyOf(keys: readonly string[], common: readonly string[] | undefined
   return common.length === 0 ? keys.length === 0 : keys.some((key) => common.includes(key));
 }
 
+/** @param timeout milliseconds until it must answer; undefined if it is not asked. */
 async function observeHost(
   view: HostView,
-  isAlive: boolean,
   common: readonly string[] | undefined,
+  timeout: number | undefined,
 ): Promise<ObservedCluster["host"]> {
   const { name, dir } = view;
   const agent = readRunningAgent(dir);
@@ -214,8 +228,8 @@ async function observeHost(
   const drift: Edit[] = [];
   if (runsInAnotherFolder(dir)) drift.push(agentDrift.otherFolder);
   else if (!hasAnyOf(keys, common)) drift.push(agentDrift.otherKey);
-  else if (!isAlive) {
-    await membersSeenBy(view, answerTimeout).catch(() => drift.push(agentDrift.silent));
+  else if (timeout !== undefined) {
+    await membersSeenBy(view, timeout).catch(() => drift.push(agentDrift.silent));
   }
   return { name, generation: agent.generation, drift };
 }

@@ -15,6 +15,8 @@ export interface ObservedCluster {
   readonly drifted?: ReadonlyMap<string, readonly Edit[]>;
   /** The stack's members as the first agent that answers sees them. Default: none answers. */
   readonly members?: readonly OwnMember[] | undefined;
+  /** The running members, if none of their agents answers. Their state is then unknown. Default: one answers, or none runs. */
+  readonly unanswered?: readonly string[];
   /** The members with which the stack shares its cluster. Default: it is not advertised. */
   readonly others?: readonly Member[];
   /** The keys of this agent, the encrypting one first. Default: none is known. */

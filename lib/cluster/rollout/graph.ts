@@ -51,7 +51,7 @@ export interface GraphGroup {
   readonly name: string;
   readonly members: readonly GraphMember[];
   readonly hasWorkload: boolean;
-  /** Whether it has one permit, whatever `maxUnavailable` allows: it has data or a `preStopCommand`, or its members stand in for each other. */
+  /** Whether it has one permit, whatever `maxUnavailable` allows: it has data or a `preStopCommand`, its members stand in for each other, or one does not answer. */
   readonly isSerial: boolean;
   /** The groups and tasks that must be complete before any of its members is created or replaced. */
   readonly after: readonly string[];

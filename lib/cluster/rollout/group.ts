@@ -10,11 +10,12 @@ export interface Group extends Omit<GraphGroup, "members"> {
 
 export const isWaiting = ({ phase }: ScheduledMember): boolean => phase === "waiting";
 export const isUnready = (member: ScheduledMember): boolean =>
-  isWaiting(member) && member.health === "unready";
+  isWaiting(member) && ["unready", "unknown"].includes(member.health);
 
 /**
  * The next members that run but are not ready. If more are down than the group has permits, the cause may be temporary, or
- * a member may be starting, so they first get time to recover.
+ * a member may be starting, so they first get time to recover. One whose state is unknown may still serve, so it
+ * waits while another is known to be down.
  */
 export function repairsOf(
   { members, permits, hasWorkload, settleTime }: Group,
@@ -25,13 +26,18 @@ export function repairsOf(
   const hasSettled = (member: ScheduledMember) =>
     member.phase !== "changing" && member.downTime(now) > settleTime;
   const mayGo = !hasWorkload || down.length <= permits || down.every(hasSettled);
-  return mayGo ? members.filter(isUnready).sort(byPriority).slice(0, permits) : [];
+  const isKnownDown = ({ phase, health }: ScheduledMember) =>
+    phase === "changing" || health !== "unknown";
+  const due = down.some(isKnownDown) ? down.filter(isKnownDown) : down;
+  return mayGo ? due.filter(isUnready).sort(byPriority).slice(0, permits) : [];
 }
 
 /** The next members as far as their own group is concerned. Members that serve together go only while all of them are up. */
 export function candidatesOf(group: Group, now: number): ScheduledMember[] {
   const { members, permits, hasWorkload, isSerial } = group;
-  const waiting = members.filter((member) => isWaiting(member) && member.health !== "paused");
+  const waiting = members.filter(
+    (member) => isWaiting(member) && !["paused", "unanswered"].includes(member.health),
+  );
   if (permits === Infinity) return waiting;
   const isWhole = !members.some(({ isDown }) => isDown);
   if ((hasWorkload || isSerial) && !isWhole && !isToBlame(group, now)) return [];

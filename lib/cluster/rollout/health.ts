@@ -53,18 +53,23 @@ export function healthOf(
   const trusted = readyViews.filter(
     ({ viewer }) => established.includes(viewer) && !isCutOff(viewer, readyViews),
   );
+  const isUnanswered = views.length > 0 && views.every(({ seen }) => seen === undefined);
   const judge = (member: PresentMember, mustSee: readonly string[]) => {
     const container = containers.get(member.name);
     const [health, reason] = containerProblem(member, container) ??
       gossipProblem(member.name, readyViews, trusted, mustSee) ??
       recoveryOf(member, container) ?? ["up"];
-    return [member.name, { restarts: 0, ...container, health, reason }] as const;
+    const isOpen = isUnanswered && health !== "broken" && health !== "paused";
+    const verdict = isOpen ? noAnswer : { health, reason };
+    return [member.name, { restarts: 0, ...container, ...verdict }] as const;
   };
   const among = (names: readonly string[]) => names.flatMap((name) => found.get(name) ?? []);
   const judged = among(established).map((member) => judge(member, []));
   const up = judged.filter(([, { health }]) => health === "up").map(([name]) => name);
   return new Map([...judged, ...among(others).map((member) => judge(member, up))]);
 }
+
+const noAnswer = { health: "unanswered", reason: "no agent answers" } as const;
 
 type Problem = readonly [health: Health, reason: string] | undefined;
 
@@ -76,7 +81,8 @@ function containerProblem(
   if (!isRunning) return ["broken", notRunning.text];
   if (container?.reason === undefined) return undefined;
   const isCrashing = container.isCrashLooping && keepsExiting(container.restarts);
-  return [isCrashing ? "broken" : "unready", container.reason];
+  if (isCrashing) return ["broken", container.reason];
+  return [container.kind === "uncheckable" ? "unknown" : "unready", container.reason];
 }
 
 function gossipProblem(
@@ -86,7 +92,7 @@ function gossipProblem(
   mustSee: readonly string[],
 ): Problem {
   const own = views.find(({ viewer }) => viewer === name);
-  if (own !== undefined && own.seen === undefined) return ["unready", "its agent does not answer"];
+  if (own !== undefined && own.seen === undefined) return ["unknown", "its agent does not answer"];
   const isAlone = isCutOff(name, views);
   const doubter = (isAlone ? views : trusted).find((view) => isMissingFrom(view, name));
   if (doubter !== undefined) {

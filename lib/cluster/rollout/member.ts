@@ -5,10 +5,21 @@ import type { GraphGroup, GraphMember } from "./graph.ts";
 /**
  * - `recovering`: ready, but Docker has restarted it too recently for it to count as stable.
  * - `disputed`: ready, but the members do not agree that it is alive.
- * - `unready`: runs, and may serve, but is not ready, cannot be checked, or is cut off from all others.
+ * - `unknown`: runs, but has not answered. It may be up, so it goes only with the care that a member gets that is.
+ * - `unanswered`: runs, but no agent at all has answered. The host is probably overloaded, so it does not go.
+ * - `unready`: runs, and may serve, but is not ready, or is cut off from all others.
  * - `broken`: its container is stopped, or keeps exiting.
  */
-export type Health = "up" | "recovering" | "disputed" | "paused" | "unready" | "broken" | "gone";
+export type Health =
+  | "up"
+  | "recovering"
+  | "disputed"
+  | "paused"
+  | "unknown"
+  | "unanswered"
+  | "unready"
+  | "broken"
+  | "gone";
 
 export interface MemberState {
   readonly health: Health;
@@ -41,7 +52,7 @@ export class ScheduledMember {
   health: Health;
   restarts = 0;
   hasPermit = false;
-  /** Whether it was up when it got its permit. Its failure is then this change's doing. */
+  /** Whether it was up when it got its permit, or may have been. Its failure is then this change's doing. */
   wasUp = false;
   /** Whether it has been up since it was changed. */
   hasComeUp = false;
@@ -144,7 +155,7 @@ export class ScheduledMember {
 
   grant(witnesses: readonly ScheduledMember[]): void {
     this.hasPermit = true;
-    this.wasUp = !this.isDown;
+    this.wasUp = !this.isDown || this.health === "unknown";
     this.witnesses = this.wasUp ? witnesses : [];
   }
 

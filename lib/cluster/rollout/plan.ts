@@ -107,6 +107,7 @@ export function planGraph(
         isSerial:
           own.some((member) => hasData(input, member)) ||
           whyNotReady !== undefined ||
+          (own.length > 1 && own.some(({ name }) => generations.isSilent(name))) ||
           Boolean(workload?.preStopCommand.length),
         after: upstreamOf(input, own, seed),
         timeout:

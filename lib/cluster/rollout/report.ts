@@ -3,6 +3,7 @@ import { howOften } from "../../docker/restarts.ts";
 import { upCommand } from "../../output/advice.ts";
 import { summarizeNames } from "../../serf/members.ts";
 import { adviceOnExits, adviceOnLateWorkload, describeWorkloads } from "../containers/readiness.ts";
+import { adviceOnUnanswered } from "../observe/unanswered.ts";
 import type { ObservedMembers } from "./health.ts";
 import type { ScheduledMember } from "./member.ts";
 import type { Schedule } from "./schedule.ts";
@@ -96,11 +97,24 @@ export async function describeFailures(
   now: number,
 ): Promise<string[]> {
   const paragraphs: string[] = [];
+  // The host agent may have no container to stop.
+  const unknown = schedule.members.filter(
+    ({ health, isChanged, group }) =>
+      !isChanged && group.name !== "host" && (health === "unknown" || health === "unanswered"),
+  );
   for (const members of Map.groupBy(schedule.members, ({ group }) => group).values()) {
     const failed = members.filter(({ failure }) => failure !== undefined);
-    const overdue = members.filter((member) => member.isDown && member.isOverdue(now));
+    const overdue = members.filter(
+      (member) => member.isDown && member.isOverdue(now) && !unknown.includes(member),
+    );
     if (failed.length > 0) paragraphs.push(await describeStop(schedule, failed, observed));
     else if (overdue.length > 0) paragraphs.push(await describeDown(schedule, overdue, observed));
+  }
+  if (unknown.length > 0) {
+    const advice = adviceOnUnanswered(unknown.map(({ name }) => name));
+    paragraphs.push(
+      `There is no answer from ${namesOf(unknown)}, whose state is therefore unknown. ${advice}`,
+    );
   }
   return [...paragraphs, ...describeDisplaced(schedule), ...describeHeldBack(schedule)];
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { verifyArchive } from "../../../lib/cluster/data/backup/archive.ts";
 import { type BackupSource, writeBackup } from "../../../lib/cluster/data/backup/backup.ts";
-import { pauseProcesses } from "../../../lib/cluster/data/backup/pause.ts";
+import { findPaused, pauseProcesses } from "../../../lib/cluster/data/backup/pause.ts";
 import { clientEngine, type Engine } from "../../../lib/docker/engine.ts";
 import { inspect } from "../../../lib/docker/inventory.ts";
 import { pause, run } from "../../../lib/system/run.ts";
@@ -119,9 +119,10 @@ test("a paused container writes nothing, and goes on afterwards", async () => {
   );
   const atPause = await counter();
   await pause(500);
-  const later = await counter();
+  const [later, paused] = [await counter(), await findPaused([engine])];
   expect(await resume()).toBe(true);
   expect(later).toBe(atPause);
+  expect(paused).toContain((await inspect(engine, writer)).Id);
   await expect.poll(counter).not.toBe(atPause);
 });
 

@@ -50,6 +50,14 @@ test("without differences the exit code is 0", async () => {
   expect(printed).toEqual(["Stack test is as declared, nothing differs."]);
 });
 
+test("if no agent answers, there is no verdict", async () => {
+  found.observed = { unanswered: ["web-1"] };
+  await expect(invoke("drift", ["--json"], { engines: [engine], resources })).rejects.toThrow(
+    /could not be determined.*`docker stop web-1`/,
+  );
+  expect(printed).toEqual([]);
+});
+
 test.each<[string, string, () => unknown]>([
   ["a planned change", row.what, () => (found.planned = [row])],
   ["a failure", row.what, () => (found.observed = { faults: [row] })],

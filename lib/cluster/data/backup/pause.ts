@@ -6,10 +6,12 @@
  */
 import { on } from "node:events";
 import { addAbortSignal } from "node:stream";
-import type { Engine } from "../../../docker/engine.ts";
+import { type Engine, type Engines, listOnEach } from "../../../docker/engine.ts";
 import { frameReader } from "../../../docker/frames.ts";
+import { findContainers } from "../../../docker/inventory.ts";
 import { startContainer } from "../../../docker/requests.ts";
 import { createTemporary, removeTemporary } from "../../../docker/temporary.ts";
+import { pausesLabel } from "../../../naming/labels.ts";
 import type { Claim } from "../claim.ts";
 import { helperSpec } from "./transfer.ts";
 
@@ -30,6 +32,7 @@ export async function pauseProcesses(
   const spec = helperSpec(claim, {
     Image: image,
     Cmd: ["pause", container],
+    Labels: { [pausesLabel]: container },
     // The input ends with the connection, so also when this process is killed.
     OpenStdin: true,
     StdinOnce: true,
@@ -60,6 +63,14 @@ export async function pauseProcesses(
     await end();
     throw error;
   }
+}
+
+/** The IDs of the containers that backups are pausing. Docker lists them as running, and an `exec` in them would hang. */
+export async function findPaused(engines: Engines): Promise<string[]> {
+  const helpers = await listOnEach(engines, (engine) =>
+    findContainers(engine, { label: [pausesLabel] }, false),
+  );
+  return helpers.map(({ labels }) => labels[pausesLabel]!);
 }
 
 async function attach(engine: Engine, helper: string, signal: AbortSignal | undefined) {

@@ -55,11 +55,15 @@ export async function withVolumes<T>(
 /** A container that can exist only as long as the claim does. */
 export function helperSpec(
   claim: Claim,
-  spec: Pick<TemporarySpec, "Image" | "HostConfig"> & Readonly<Record<string, unknown>>,
+  spec: Pick<TemporarySpec, "Image" | "HostConfig"> & Partial<TemporarySpec>,
 ): TemporarySpec {
   // The claim comes first, since the engine creates the volumes of the mounts in their order.
   const Mounts = [...claim.mounts, ...(spec.HostConfig?.Mounts ?? [])];
-  return { ...spec, Labels: { [copierLabel]: "true" }, HostConfig: { ...spec.HostConfig, Mounts } };
+  return {
+    ...spec,
+    Labels: { ...spec.Labels, [copierLabel]: "true" },
+    HostConfig: { ...spec.HostConfig, Mounts },
+  };
 }
 
 /** Runs `docker cp`, where `-` stands for a tar archive on the streams that `work` gets. */

@@ -57,8 +57,8 @@ test("repairs give a reason, and members that are down come first", () => {
     "MEMBER  WHAT HAPPENS  WHEN    WHY",
     "a       is recreated  step 1  not running",
     "c       is recreated  step 1  not running",
-    "d       is recreated  step 1  agent is not answering instead of answering",
-    "b       is replaced   step 2  memory is 64 MiB instead of 128 MiB",
+    "d       is recreated  step 2  agent is not answering instead of answering",
+    "b       is replaced   step 3  memory is 64 MiB instead of 128 MiB",
     "Resources: 4 to replace.",
   ]);
 });

@@ -145,8 +145,8 @@ test.each([
   ],
   [
     { silent: ["serf-dev-balancer-1"] },
-    "serf-dev-balancer-1 runs, but HAProxy does not answer in it, and so clients get no answer either; " +
-      "`npm run logs -- balancer` shows why.",
+    "serf-dev-balancer-1 runs, but HAProxy does not answer in time, so it is unknown whether clients are served. " +
+      "Unless the host is overloaded, `npm run logs -- balancer` shows why.",
   ],
 ])("a cluster is unhealthy when its balancer is not: %o", (found, sentence) => {
   const status = { ...noStatus, ...found };

@@ -64,7 +64,7 @@ test("a workload is ready only if its check runs and has no objection", async ()
   const reasons = engine.containers.map(({ name }) => whyWorkloadIsNotReady({ name, engine }));
   const unknown = {
     kind: "uncheckable",
-    text: "its workload is not running, or cannot be checked",
+    text: "its workload cannot be checked",
   };
   expect(await Promise.all(reasons)).toEqual([
     undefined,

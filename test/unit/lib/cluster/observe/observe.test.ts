@@ -53,6 +53,29 @@ test("a member that the others do not see has drifted only if it is silent or ha
   });
 });
 
+test("if no agent answers, none has drifted", async () => {
+  for (const name of ["a", "b", "c", "d"]) delete addMember(name, "key").serve;
+  expect(await observe()).toMatchObject({ drifted: new Map(), unanswered: ["a", "b", "c", "d"] });
+});
+
+test("any agent that answers speaks for the members that it sees alive", async () => {
+  for (const name of ["a", "b", "c"]) delete addMember(name, "key").serve;
+  addMember("d", "key");
+  expect(await observe()).not.toHaveProperty("unanswered");
+  expect(await drifted()).toEqual({});
+});
+
+test("the slower the first agent is, the longer the others may take", async () => {
+  for (const [container, delay] of [
+    [addMember("a", "key"), 600],
+    [addMember("b", "key", "failed"), 3300],
+  ] as const) {
+    const { serve } = container;
+    container.serve = (...call) => void setTimeout(() => serve!(...call), delay);
+  }
+  expect(await drifted()).toEqual({});
+});
+
 function writeKeyring(key: string): void {
   const files = new Map([["keyring", keyringFile([key])]]);
   files.set(sealFile("members"), createSeal(files, ["keyring"], "1"));

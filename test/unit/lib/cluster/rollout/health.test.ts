@@ -46,11 +46,11 @@ const alone = look("a", { seed: "failed", b: "failed", c: "failed" });
 
 test.each<[string, MembersView[], string[]]>([
   ["all see each other", names.map((name) => look(name)), []],
-  ["one does not answer", [look("seed"), silent("b")], ["b unready: its agent does not answer"]],
+  ["one does not answer", [look("seed"), silent("b")], ["b unknown: its agent does not answer"]],
   [
     "the only one that is asked does not answer",
     [silent("seed")],
-    ["seed unready: its agent does not answer"],
+    names.map((name) => `${name} unanswered: no agent answers`),
   ],
   ["the views differ", [look("seed", failed), look("b")], ["a disputed: seed sees it as failed"]],
   [
@@ -81,7 +81,7 @@ test("a stopped member is broken, but a paused one is not", () => {
 });
 
 test.each<[string, MembersView[]]>([
-  ["unready: its agent does not answer", [look("seed"), silent("a")]],
+  ["unknown: its agent does not answer", [look("seed"), silent("a")]],
   ["disputed: b sees it as left", [look("seed"), look("b", { a: "left" }), look("a")]],
   ["disputed: seed sees it as missing", [look("seed", unknown), look("a")]],
   [
@@ -99,7 +99,7 @@ test("does not blame the new member for another member's failure, or for members
 
 test("judges each of several new members by itself", () => {
   const views = [look("seed", { b: "left" }), look("a", { b: "left" }), silent("b")];
-  expect(problems(views, present(), ["a", "b"])).toEqual(["b unready: its agent does not answer"]);
+  expect(problems(views, present(), ["a", "b"])).toEqual(["b unknown: its agent does not answer"]);
 });
 
 test("summarizeNames lists the first of many, ordered by index", () => {

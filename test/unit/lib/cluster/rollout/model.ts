@@ -120,6 +120,8 @@ interface Container {
   isKilled: boolean;
   isPaused?: boolean;
   isCutOff?: boolean;
+  /** Whether every question to it times out, although it serves. */
+  isSilent?: boolean;
   startedAt: number;
   restarts: number;
   passesSince: number | undefined;
@@ -148,6 +150,8 @@ class Model {
   replaceTime: (name: string) => number = () => 2;
   /** How many of the next observations fail. */
   failingRequests = 0;
+  /** Whether every question to any member times out, although they serve. */
+  isOverloaded = false;
   /** The `leaveCommand`, which throws if it fails. */
   onLeaveCommand: (name: string) => unknown = () => undefined;
   /** The `preStopCommand` before a replacement, which throws if it fails. */
@@ -253,7 +257,7 @@ class Model {
           members,
           after,
           hasWorkload: !isPlain,
-          isSerial: hasQuorum || hasPreStopCommand,
+          isSerial: hasQuorum || hasPreStopCommand || found.some(({ isSilent }) => isSilent),
           isReverted,
           timeout,
           minUptime,
@@ -285,7 +289,9 @@ class Model {
 
   #isKept(name: string, version: Version): boolean {
     const found = this.containers.get(name);
-    return found?.version === version && this.#isRunning(found) && !found.isPaused;
+    return (
+      found?.version === version && this.#isRunning(found) && !found.isPaused && !found.isSilent
+    );
   }
 
   async #deploy(config: Config, run: Run): Promise<void> {
@@ -503,13 +509,19 @@ class Model {
     const { name, group, version, restarts, startedAt } = container;
     const isReady = this.#groups[group]?.isPlain ? this.#isRunning(container) : this.isReady(name);
     if (isReady) this.wereReady.add(name);
-    const isUnknown = this.#isRunning(container) && version.isUncheckable === true;
+    const isUnknown =
+      this.#isRunning(container) && (version.isUncheckable === true || this.#isSilent(name));
     return {
       engine: this.#engine,
       reason: isReady && !isUnknown ? undefined : "its workload is not ready",
+      kind: isUnknown ? ("uncheckable" as const) : undefined,
       restarts,
       isCrashLooping: restarts > 0 && seconds() - startedAt < Math.min(restarts, 6) * 10,
     };
+  }
+
+  #isSilent(name: string): boolean {
+    return this.isOverloaded || this.containers.get(name)?.isSilent === true;
   }
 
   /** A member that has not joined sees only itself. */
@@ -540,7 +552,10 @@ class Model {
       });
     const views = present
       .filter((member) => member.isRunning && asked.includes(member.name))
-      .map((member) => ({ viewer: member.name, seen: new Map(seenBy(member)) }));
+      .map((member) => ({
+        viewer: member.name,
+        seen: this.#isSilent(member.name) ? undefined : new Map(seenBy(member)),
+      }));
     return { present, views };
   }
 }

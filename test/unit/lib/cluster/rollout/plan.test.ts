@@ -4,6 +4,7 @@ import { planGraph } from "../../../../../lib/cluster/rollout/plan.ts";
 import { watchedCluster } from "../../../../../lib/cluster/rollout/watch.ts";
 import { simulate } from "../../../../../lib/cluster/rollout/simulate.ts";
 import { Generations } from "../../../../../lib/cluster/observe/generations.ts";
+import { agentDrift } from "../../../../../lib/cluster/observe/observedCluster.ts";
 import { containersOf, planAgents, specOf } from "../../../../../lib/cluster/plan/agents.ts";
 import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
 import { storedEngines } from "../../../../../lib/docker/storedEngines.ts";
@@ -91,6 +92,28 @@ const other = { spec: "former" };
 
 test("no member is changed when the cluster is as declared", () => {
   expect(changed()).toEqual([]);
+});
+
+test("without a limit too, members that do not answer are replaced one at a time", () => {
+  const input = inputOf({ joiners: "2" });
+  const silent = all.slice(0, 2);
+  const drifted = new Map(silent.map((name) => [name, [agentDrift.silent]]));
+  const containers = all.map((name) => ({
+    id: name,
+    name,
+    isRunning: true,
+    labels: {},
+    published: [],
+    engine: onlyEngine,
+  }));
+  const generations = new Generations(nothing, {
+    inventory: { ...emptyInventory, containers },
+    drifted,
+  });
+  const health = new Map(silent.map((name) => [name, "unknown" as const]));
+  expect(simulate(graphOf({ ...input, generations }), health)).toEqual(
+    silent.map((name) => [name]),
+  );
 });
 
 test("members with another description are replaced, the joiners first and the seed last", () => {

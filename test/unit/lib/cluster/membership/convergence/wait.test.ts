@@ -98,10 +98,13 @@ test("the error has the log of a member that has exited, from its engine", async
 test.each([
   [3, /^The cluster cannot form.*restarted 3 times.*forbids signals/s],
   [1, /has not formed within 20 s/],
-])("a seed that is at restart %i ends the wait early only in a crash loop", async (restarts, error) => {
-  Object.assign(seed, { state: "restarting", restarts, log: "this host forbids signals\n" });
-  await expect(wait()).rejects.toThrow(error);
-});
+])(
+  "a seed that is at restart %i ends the wait early only in a crash loop",
+  async (restarts, error) => {
+    Object.assign(seed, { state: "restarting", restarts, log: "this host forbids signals\n" });
+    await expect(wait()).rejects.toThrow(error);
+  },
+);
 
 test("another container that has joined is disconnected on its engine, and keeps running", async () => {
   vi.spyOn(console, "error").mockReturnValue();
