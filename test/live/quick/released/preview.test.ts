@@ -261,7 +261,6 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "update api-templates (stdin)",
     "update api-workload-templates (stdin)",
     "update image-trial (stdin)",
-    ...["host-config", "joiners"].map((name) => `update ${name} (environment.SERF_CONFIGURATIONS)`),
   ],
   // The app and the job with an env file stay.
   "released-site-060": [
@@ -280,6 +279,38 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "update host (stdin)",
     "update image-trial (stdin)",
     "update joiners (environment.SERF_CONFIGURATIONS)",
+    "update release (stdin)",
+  ],
+  "released-events": [
+    ...newImage,
+    ...["seed", "host", "joiner-1"].map(
+      (member) => `replace ${member} (image, labels[5], labels[6])`,
+    ),
+    "replace api-1 (image, labels[5], labels[8], volumes)",
+    ...["cache-1", "db-1"].map(
+      (member) => `replace ${member} (image, labels[5], labels[7], volumes)`,
+    ),
+    ...["api", "cache", "db"].flatMap((group) => [
+      ...newWorkloadImage(group),
+      `update ${group}-1-preparation (stdin)`,
+      `update ${group}-workload-handlers (stdin)`,
+    ]),
+    ...["agents-convergence", "convergence"].map((check) => `update ${check} (create, stdin)`),
+    "update api-templates (stdin)",
+    "update api-workload-templates (stdin)",
+    "update image-handlers (stdin)",
+    "update image-trial (stdin)",
+  ],
+  "released-site-070": [
+    ...newImage,
+    ...["seed", "api-1", "db-1", "balancer-1"].map(
+      (member) => `replace ${member} (image, labels[4], labels[5])`,
+    ),
+    "replace balancer-image (build.buildArgs.SERF_IMAGE, name)",
+    "replace balancer-image-removal (stdin, triggers[0])",
+    "update convergence (create, stdin)",
+    "update host (stdin)",
+    ...["joiners", "storage"].map((name) => `update ${name} (environment.SERF_CONFIGURATIONS)`),
     "update release (stdin)",
   ],
 };

@@ -56,15 +56,15 @@ const idOf = (member: string) => docker(["inspect", "--format={{.Id}} {{.Restart
 async function expectNoLossDuring(change: () => Promise<unknown>): Promise<void> {
   await sql("drop table if exists rows; create table rows (id int)");
   await inPool("rm", "-f", "/tmp/stop");
+  const start = Date.now() / 1000;
   const client = inPool("/client");
   await change().finally(() => inPool("touch", "/tmp/stop"));
   const end = Date.now() / 1000;
   const output = await client;
   const writes = [...output.matchAll(/^wrote (\d+) (\S+)$/gm)];
-  expect(writes.length).toBeGreaterThan(20);
   const stored = (await sql("select id from rows")).split("\n");
   expect(writes.map(([, id]) => id!).filter((id) => !stored.includes(id))).toEqual([]);
-  const times = [...writes.map(([, , time]) => Number(time)), end];
+  const times = [start, ...writes.map(([, , time]) => Number(time)), end];
   const longestWait = Math.max(...times.slice(1).map((time, index) => time - times[index]!));
   console.log(`${writes.length} writes; the longest wait was ${longestWait.toFixed(1)} s`);
   expect(longestWait).toBeLessThan(5);
