@@ -1,6 +1,7 @@
 /** `npm run pulumi -- ARGS`: any Pulumi command with the project's toolchain and backend. */
 import { buffer } from "node:stream/consumers";
 import { clientEngine } from "../lib/docker/engine.ts";
+import { destroyCommands } from "../lib/pulumi/pulumiCommand.ts";
 import { UserError } from "../lib/system/errors.ts";
 import { main } from "./setup/main.ts";
 import { rejectOptionsConsumedByNpm } from "./setup/npmOptions.ts";
@@ -15,6 +16,7 @@ import {
   refuseUnprotected,
   removeForeignSalts,
 } from "./pulumi/configuring.ts";
+import { runDestroy } from "./pulumi/destroy.ts";
 import { pulumi, withInput } from "./pulumi/run.ts";
 import { printNote } from "../lib/output/printable.ts";
 import { parseArguments } from "./pulumi/arguments.ts";
@@ -46,7 +48,7 @@ await main(async () => {
   await refuseMisplaced(args, env);
   await refuseLarge(args, env);
   for (const warning of secretArgumentWarnings(args)) printNote(`warning: ${warning}`);
-  const { created, "copy-config-from": source } = parseArguments(args);
+  const { group, help, cwd, created, "copy-config-from": source } = parseArguments(args);
   // The workflows create a stack this way, and then save a plan.
   if (created && !source) return await keepingStackFile(created, env, () => pulumi(args, env));
   await removeForeignSalts(env);
@@ -55,7 +57,8 @@ await main(async () => {
     const value = await buffer(process.stdin);
     return await pulumi([...args, ...flagsFor(value)], env, withInput(value));
   }
-  return await pulumi(args, env);
+  const isDestroy = destroyCommands.includes(group) && (help ?? cwd) === undefined;
+  return await (isDestroy ? runDestroy(args, env) : pulumi(args, env));
 });
 
 /** An invalid choice of the docker client's engine must not prevent commands such as `config set dockerHost`. */

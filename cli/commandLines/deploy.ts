@@ -126,6 +126,7 @@ export const appCommands = {
     example: "db db.tar.gz --stack shop",
     positionals: ["GROUP", "FILE"],
     state: "usable",
+    takesInvalidState: true,
   },
   restore: {
     name: "restore",
@@ -140,6 +141,7 @@ export const appCommands = {
       yes: { help: "with --in-place: does not ask" },
     },
     state: "usable",
+    takesInvalidState: true,
     changesStack: true,
   },
 } as const satisfies Record<string, CommandLine>;

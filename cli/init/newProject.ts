@@ -1,9 +1,11 @@
 /** The files of a project in a site's own repository. */
+import { randomUUID } from "node:crypto";
 import { existsSync, readdirSync } from "node:fs";
 import { appendFile, readFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import { readText } from "../../lib/system/localFiles.ts";
 import { ownFolder } from "../../lib/pulumi/ownFolder.ts";
+import { generatedIdPrefix, projectIdKey } from "../../lib/pulumi/projectFiles.ts";
 import { entryFile } from "../../lib/pulumi/usage.ts";
 import { project } from "../../lib/naming/names.ts";
 import { findUpwards } from "../../lib/system/packageManager.ts";
@@ -20,6 +22,8 @@ export function projectFiles(): Readonly<Record<string, string>> {
   return {
     "Pulumi.yaml": `name: ${project}
 description: A site on a Serf cluster of Docker containers
+# Keeps other projects away from this one's stacks. Change it only in a copy that becomes another project.
+${projectIdKey}: ${generatedIdPrefix}${randomUUID()}
 runtime:
   name: nodejs
   options:

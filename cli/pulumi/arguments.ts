@@ -14,6 +14,8 @@ export function parseArguments(args: readonly string[]) {
     color: { type: "string" },
     "secrets-provider": { type: "string" },
     "copy-config-from": { type: "string" },
+    target: { type: "string", short: "t", multiple: true },
+    exclude: { type: "string", short: "x", multiple: true },
     secret: { type: "boolean" },
     help: { type: "boolean", short: "h" },
   } as const;

@@ -8,6 +8,7 @@ import { ownFolder } from "../../lib/pulumi/ownFolder.ts";
 import { printNote } from "../../lib/output/printable.ts";
 import { decodedText } from "../../lib/system/localFiles.ts";
 import { stackFileOf, configFiles } from "../../lib/pulumi/projectFiles.ts";
+import { parsePulumiArguments } from "../../lib/pulumi/pulumiCommand.ts";
 import { SettingsError } from "../../lib/settings/settings.ts";
 import { respellingsIn, stackFileErrors } from "../../lib/settings/stackFile.ts";
 import { passphraseSource, refuseEmptyPassphrase } from "../stack/passphrase.ts";
@@ -62,9 +63,8 @@ export async function refuseMisplaced(
   // Asking for the selected stack takes as long as many of Pulumi's commands.
   const hasFindings = (file: string) =>
     decodedText(file) === undefined || stackFileErrors(file).length > 0;
-  if (!configFiles().some(hasFindings)) return;
-  const file = stackFileOf(await stackOf(args, env));
-  const errors = stackFileErrors(file, overwrittenSetting(args));
+  if (!otherFileIn(args, env) && !configFiles().some(hasFindings)) return;
+  const errors = stackFileErrors(await fileOf(args, env), overwrittenSetting(args));
   if (errors.length > 0) throw new SettingsError(errors);
 }
 
@@ -85,7 +85,16 @@ export async function refuseUnprotected(
   const hasOtherProvider = !["passphrase", "default"].includes(String(provider));
   if (!lacksPassphraseOnCi(env) || hasOtherProvider || command === "stack change-secrets-provider")
     return;
-  refuseEmptyPassphrase(created ?? (await stackOf(args, env)), env);
+  refuseEmptyPassphrase(created ? stackFileOf(created) : await fileOf(args, env), env);
+}
+
+function otherFileIn(args: readonly string[], env: NodeJS.ProcessEnv): string | undefined {
+  return parsePulumiArguments(args, env).configFile;
+}
+
+/** The configuration file that Pulumi uses with these arguments. */
+async function fileOf(args: readonly string[], env: NodeJS.ProcessEnv): Promise<string> {
+  return otherFileIn(args, env) || stackFileOf(await stackOf(args, env));
 }
 
 /** The stack that the arguments name, or else the selected one; empty if there is none. */

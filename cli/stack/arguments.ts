@@ -10,6 +10,7 @@ import { backendAddress, backendName, hasOrganizations } from "../../lib/pulumi/
 import { UserError } from "../../lib/system/errors.ts";
 import { commandStackVariable, parseStackName } from "../../lib/pulumi/organization.ts";
 import { print } from "../../lib/output/printable.ts";
+import { stackFileOf } from "../../lib/pulumi/projectFiles.ts";
 import { isInOtherProgram } from "../../lib/pulumi/usage.ts";
 import { allowedStackNames, isStackName, project } from "../../lib/naming/names.ts";
 import { formatFlag, help } from "../commandLines/help.ts";
@@ -25,6 +26,8 @@ import {
   noState,
   readProgramState,
   readStack,
+  refuseInvalid,
+  refuseOtherProject,
   refuseUnusable,
   refuseWrongPassphrase,
   type Stack,
@@ -183,12 +186,14 @@ async function loadProjectStack(parsed: Arguments, line: CommandLine): Promise<C
         `Pulumi Cloud, or use --stack ${stack}.`,
     );
   }
-  refuseEmptyPassphrase(stack, env);
+  refuseEmptyPassphrase(stackFileOf(stack), env);
   const configured = await readStack(stack, env, {
     needsState: line.state !== undefined,
     decrypts: !holds(line.skipsSecrets, parsed),
     ignoresProviderEngine: line.ignoresProviderEngine === true,
   });
+  await refuseOtherProject(stack, env, configured);
+  if (!line.takesInvalidState) refuseInvalid(configured);
   const engines = await enginesOf(stack, configured.settings, holds(line.isOffline, parsed));
   const target = { ...configured, ...engines, env: pulumiEnvironment(env, engines) };
   const needs = imageNeeds(target.settings, line.bringsUp === true);

@@ -51,8 +51,8 @@ export function requirePassphrase(env: NodeJS.ProcessEnv): void {
   );
 }
 
-export function refuseEmptyPassphrase(stack: string, env: NodeJS.ProcessEnv): void {
-  const error = emptyPassphraseError(stack, env);
+export function refuseEmptyPassphrase(file: string, env: NodeJS.ProcessEnv): void {
+  const error = emptyPassphraseError(file, env);
   if (error !== undefined) throw new UserError(error);
 }
 

@@ -1,6 +1,7 @@
 /** Reads a stack's state through Pulumi. If that fails, says why and what the user can do. */
 import { join } from "node:path";
 import { isDataVolume } from "../../lib/cluster/observe/leftovers.ts";
+import { otherProjectError } from "../../lib/cluster/state/otherProject.ts";
 import { labelledResources } from "../../lib/cluster/state/ownResources.ts";
 import {
   deployedEngine,
@@ -17,7 +18,7 @@ import { CommandError } from "../../lib/system/run.ts";
 import { isInOtherProgram } from "../../lib/pulumi/usage.ts";
 import type { Owner } from "../../lib/naming/labels.ts";
 import { namePart, namesFromLabels, project, volumesOn } from "../../lib/naming/names.ts";
-import { type RecordedResource, volumeType } from "../../lib/naming/resourceTypes.ts";
+import { nameFromUrn, type RecordedResource, volumeType } from "../../lib/naming/resourceTypes.ts";
 import { privateVolumeOf } from "../../lib/naming/volumes.ts";
 import { withTemporaryFolder } from "../../lib/system/writtenFiles.ts";
 import { exposedStateError, passphraseError, passphraseSource } from "./passphrase.ts";
@@ -220,6 +221,33 @@ export function refuseUnusable({ stack, resources, stateError }: Stack): void {
       `Rename it back: ${ownCommand("pulumi", `stack rename ${previousName} --stack ${stack}`)}. Or recreate it: ` +
       `${ownCommand("stop", `--stack ${stack}`)}, then ${ownCommand("start", `--stack ${stack}`)}.`,
   );
+}
+
+/** The state's passphrase may be that of the other project too, and is not needed to see that. */
+export async function refuseOtherProject(
+  stack: string,
+  env: NodeJS.ProcessEnv,
+  state: StackState,
+): Promise<void> {
+  const { resources } = state.stateError === undefined ? state : await readState(stack, env, false);
+  const error = otherProjectError(readRecordedState(resources));
+  if (error !== undefined) throw new UserError(error);
+}
+
+/** Pulumi exports such a state, but answers anything else with a stack trace and "snapshot integrity failure". */
+export function refuseInvalid({ stack, resources }: ConfiguredStack): void {
+  const earlier = new Set<string>();
+  for (const { urn, parent, dependencies = [], deletedWith } of resources) {
+    const missing = [parent, ...dependencies, deletedWith].find(
+      (other) => other && !earlier.has(other),
+    );
+    earlier.add(urn);
+    if (missing === undefined) continue;
+    throw new UserError(
+      `The state of stack ${stack} is invalid: ${nameFromUrn(urn)} refers to ${nameFromUrn(missing)}, which is ` +
+        `missing or out of order. Run ${ownCommand("pulumi", `state repair --yes --stack ${stack}`)}, and then this command again.`,
+    );
+  }
 }
 
 export function notUpError(stack: string): UserError {

@@ -1,6 +1,7 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { generationLabel, labelList, ownershipLabels } from "../../lib/naming/labels.ts";
+import { ownershipType } from "../../lib/naming/resourceTypes.ts";
 import type { StackPlan } from "../planning/model/stackPlan.ts";
 
 /**
@@ -8,7 +9,7 @@ import type { StackPlan } from "../planning/model/stackPlan.ts";
  */
 export class Ownership extends pulumi.ComponentResource {
   constructor(name: string, plan: StackPlan, opts: pulumi.ComponentResourceOptions) {
-    super("serf:cluster:Lease", name, plan.ownership, opts);
+    super(ownershipType, name, plan.ownership, opts);
 
     const volume = plan.names.ownership;
     const generation = plan.generations.ofVolume(volume);
@@ -18,6 +19,6 @@ export class Ownership extends pulumi.ComponentResource {
     });
     // The new volume has the same name as the old one.
     new docker.Volume(name, { name: volume, labels }, { parent: this, deleteBeforeReplace: true });
-    this.registerOutputs();
+    this.registerOutputs({ projectId: plan.cluster.projectId });
   }
 }

@@ -4,13 +4,13 @@ import type { UserTasks } from "../../lib/cluster/rollout/userTasks.ts";
 import type { Engines } from "../../lib/docker/engine.ts";
 import type { RecordedResource } from "../../lib/naming/resourceTypes.ts";
 import { adviseForStack, withoutProject } from "../../lib/pulumi/organization.ts";
-import { declaredKeys, stackFileOf } from "../../lib/pulumi/projectFiles.ts";
+import { declaredKeys, projectId } from "../../lib/pulumi/projectFiles.ts";
 import type { RegistryLogin } from "../../lib/docker/images/logins.ts";
 import { selectEngines } from "../../lib/settings/settings.ts";
 import { stackFileErrors } from "../../lib/settings/stackFile.ts";
 import { table } from "../../lib/settings/table.ts";
 import { secretConfigKeys } from "./pulumiInternals.ts";
-import { qualifiedStackName } from "./runMode.ts";
+import { configFile, qualifiedStackName } from "./runMode.ts";
 
 /**
  * One cluster of a program. It alone determines names, labels, resources, settings, state and Docker engine, so that a
@@ -20,6 +20,8 @@ export interface Cluster {
   /** The first two parts of Docker object names, and the values of the labels `serf.project` and `serf.stack`. */
   readonly project: string;
   readonly stack: string;
+  /** Tells the projects named `serf` apart. Default: none; another program has a name of its own. */
+  readonly projectId?: string;
   /** The prefix of the cluster's Pulumi resource names. */
   readonly resourcePrefix: string;
   /** Whether the host agent may be a process, or have been one. */
@@ -72,6 +74,7 @@ export function stackCluster(): Cluster {
   return {
     project,
     stack,
+    projectId: projectId(),
     resourcePrefix: "",
     mayHaveProcess: true,
     options: {},
@@ -81,7 +84,7 @@ export function stackCluster(): Cluster {
       values,
       ownValues: Object.fromEntries(entries.filter(([key]) => isUsersOwn(key))),
       isSecret: (key) => secretKeys.includes(`${namespace}${key}`),
-      fileErrors: stackFileErrors(stackFileOf(stack)),
+      fileErrors: stackFileErrors(configFile()),
     },
     engines: selectEngines(values),
   };

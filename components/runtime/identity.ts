@@ -9,6 +9,7 @@ import {
   readRecordedState,
   recordedOwner,
 } from "../../lib/cluster/state/recorded.ts";
+import { otherProjectError } from "../../lib/cluster/state/otherProject.ts";
 import type { Cluster } from "./cluster.ts";
 import { readStackResources } from "./pulumiInternals.ts";
 import { isUnitTest, qualifiedStackName } from "./runMode.ts";
@@ -51,9 +52,11 @@ export function userToRecord({ labels }: Pick<Owner, "labels">): string {
   return labels[stateLabel] === unknownValue ? unknownValue : currentUser();
 }
 
-/** @throws pulumi.RunError if the stack or its project has been renamed, which changes nothing on the engine. */
+/** @throws pulumi.RunError if the state is another project's, or after a rename, which changes nothing on the engine. */
 export async function readClusterState(cluster: Cluster): Promise<RecordedState> {
   const recorded = readRecordedState(cluster.ownResources(await readResources()));
+  const refusal = cluster.projectId === undefined ? undefined : otherProjectError(recorded);
+  if (refusal !== undefined) throw new pulumi.RunError(refusal);
   rememberRuns(recorded.resources, cluster.resourcePrefix);
   const { project = cluster.project, stack = cluster.stack } = recorded;
   if (project === cluster.project && stack === cluster.stack) return recorded;

@@ -266,8 +266,9 @@ export function pulumiCommand(): PulumiCommand {
     );
   }
   const { args = [], folder = "." } = ancestor || {};
-  const { planFile, ...others } = parsePulumiArguments(args, process.env);
-  return (command = { ...others, planFile: planFile ? resolve(folder, planFile) : undefined });
+  const { planFile, configFile, ...others } = parsePulumiArguments(args, process.env);
+  const pathOf = (file?: string) => (file ? resolve(folder, file) : undefined);
+  return (command = { ...others, planFile: pathOf(planFile), configFile: pathOf(configFile) });
 }
 
 /**

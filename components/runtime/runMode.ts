@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { readSavedPlan } from "../../lib/docker/images/savedPlan.ts";
+import { stackFileOf } from "../../lib/pulumi/projectFiles.ts";
 import { hasMocks, pulumiCommand } from "./pulumiInternals.ts";
 
 /**
@@ -14,6 +15,11 @@ export function isUnitTest(): boolean {
 export function qualifiedStackName(): string {
   if (isUnitTest()) return pulumi.getStack();
   return [pulumi.getOrganization(), pulumi.getProject(), pulumi.getStack()].join("/");
+}
+
+/** The file from which Pulumi has read the stack's configuration. */
+export function configFile(): string {
+  return pulumiCommand().configFile ?? stackFileOf(pulumi.getStack());
 }
 
 /** Whether the program must have no side effects, which is true for everything but an `up`. */

@@ -15,6 +15,6 @@ export class SwarmOwnership extends pulumi.ComponentResource {
     const data = Buffer.from(owner).toString("base64");
     const labels = labelList(ownershipLabels(plan.labels, record));
     new docker.ServiceConfig(name, { data, labels }, { parent: this });
-    this.registerOutputs();
+    this.registerOutputs({ projectId: plan.cluster.projectId });
   }
 }

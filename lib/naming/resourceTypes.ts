@@ -27,6 +27,7 @@ export const hostContainerType = "serf:cluster:HostContainer";
 export const memberEventsType = "serf:cluster:MemberEvents";
 export const neighbourTableType = "serf:cluster:NeighbourTable";
 export const noticeType = "serf:cluster:Notice";
+export const ownershipType = "serf:cluster:Lease";
 export const protectionType = "serf:cluster:Protection";
 export const seedType = "serf:cluster:Seed";
 export const serfImageType = "serf:cluster:SerfImage";
@@ -47,6 +48,10 @@ export interface RecordedResource {
   readonly retainOnDelete?: boolean;
   /** Whether the resource has been replaced and is pending deletion. Default: false. */
   readonly delete?: boolean;
+  /** The URNs of the resources that precede it in a valid state. */
+  readonly parent?: string;
+  readonly dependencies?: readonly string[];
+  readonly deletedWith?: string;
 }
 
 export type Outputs = Readonly<Record<string, unknown>>;

@@ -7,7 +7,7 @@ import { backendAddress, backendName, backendUrl, hasOrganizations } from "./bac
 import { githubRunner } from "../system/githubRunner.ts";
 import { tryReadFile } from "../system/optionalFiles.ts";
 import { ownFolder } from "./ownFolder.ts";
-import { readYaml, stackFileOf } from "./projectFiles.ts";
+import { readYaml } from "./projectFiles.ts";
 
 export const passphraseVariable = "PULUMI_CONFIG_PASSPHRASE";
 
@@ -18,9 +18,9 @@ export function lacksPassphraseOnCi(env: NodeJS.ProcessEnv): boolean {
   return isCi(env) && passphraseIn(env) === "" && !isOwnBackend();
 }
 
-/** Why a CI job must not work on the stack; undefined if it may. */
-export function emptyPassphraseError(stack: string, env: NodeJS.ProcessEnv): string | undefined {
-  if (!lacksPassphraseOnCi(env) || !usesPassphrase(stack, env)) return undefined;
+/** Why a CI job must not work on the stack with this configuration file; undefined if it may. */
+export function emptyPassphraseError(file: string, env: NodeJS.ProcessEnv): string | undefined {
+  if (!lacksPassphraseOnCi(env) || !usesPassphrase(file, env)) return undefined;
   const source = env[passphraseVariable] === undefined ? "The file in " : "";
   const variable = source === "" ? passphraseVariable : `${passphraseVariable}_FILE`;
   return (
@@ -45,8 +45,7 @@ function passphraseIn(env: NodeJS.ProcessEnv): string | undefined {
 }
 
 /** Pulumi Cloud has keys of its own, and a stack's file can name another secrets provider. */
-function usesPassphrase(stack: string, env: NodeJS.ProcessEnv): boolean {
-  const file = stackFileOf(stack);
+function usesPassphrase(file: string, env: NodeJS.ProcessEnv): boolean {
   const content = (existsSync(file) ? parse(readYaml(file), { logLevel: "silent" }) : null) as {
     readonly secretsprovider?: string;
     readonly encryptionsalt?: string;

@@ -4,10 +4,19 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { parse } from "yaml";
 import { UserError } from "../system/errors.ts";
-import { decodedText } from "../system/localFiles.ts";
+import { parseJson } from "../system/json.ts";
+import { decodedText, readText } from "../system/localFiles.ts";
+import { findUpwards } from "../system/packageManager.ts";
 import { parseStackName } from "./organization.ts";
 
+/** A key of Pulumi.yaml that Pulumi ignores. It is no setting, since no stack may override it. */
+export const projectIdKey = "serfProjectId";
+
+/** No name of a package begins like this. */
+export const generatedIdPrefix = "init:";
+
 interface ProjectFile {
+  readonly [projectIdKey]?: string | number | null;
   readonly name: string;
   readonly backend?: { readonly url?: string } | null;
   readonly stackConfigDir?: string | null;
@@ -55,6 +64,16 @@ export function projectName(): string {
     );
   }
   return readProjectFile().name;
+}
+
+/** What tells this project from others of the same name. It is in committed files, so any checkout has it, in any folder. */
+export function projectId(): string {
+  return String(readProjectFile()[projectIdKey] ?? packageName());
+}
+
+export function packageName(): string {
+  const manifest = parseJson(readText(findUpwards(["package.json"]) ?? "package.json") ?? "");
+  return (manifest as { readonly name?: string } | null | undefined)?.name ?? "unnamed";
 }
 
 export function stackFileOf(stack: string): string {

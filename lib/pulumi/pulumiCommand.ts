@@ -5,6 +5,8 @@ export interface PulumiCommand {
   readonly operation: "refresh" | "destroy" | undefined;
   /** The file of the saved plan that an `up` applies. */
   readonly planFile: string | undefined;
+  /** The file that replaces the stack's. Default: none. */
+  readonly configFile?: string | undefined;
   /** The URNs and patterns of `--replace` and `--target-replace`. */
   readonly replaced: readonly string[];
   /** Whether it works on only some of the resources. Default: false. */
@@ -55,6 +57,7 @@ export function parsePulumiArguments(
   return {
     operation: mayBeUp ? undefined : operation,
     planFile: given("--plan").at(-1) ?? env[planVariable],
+    configFile: given("--config-file").at(-1) ?? env[variableOf("--config-file")],
     replaced,
     ...(targets.length + excluded.length > 0 && { isTargeted: true }),
     ...(targets.length > 0 && !hasDependents && { targets: [...targets, ...replaced] }),

@@ -18,6 +18,7 @@ import { defaultGroup } from "./groups.ts";
 import { unhandledEventErrors } from "./groupEvents.ts";
 import { groupHandlerErrors, parseHandlers } from "./handlers.ts";
 import { contradictions, groupContradictions, servicePorts, workloadErrors } from "./rules.ts";
+import { withoutFollowUps } from "./stackFile.ts";
 import { table } from "./table.ts";
 import { withTemplateTexts } from "./program/templates.ts";
 import { topologyErrors } from "./topologyRules.ts";
@@ -76,7 +77,7 @@ export function parseSettings(
     ...workloadErrors(settings, facts),
     ...topologyErrors(settings, values, facts.isSecret),
   ];
-  if (errors.length > 0) throw new SettingsError(errors);
+  if (errors.length > 0) throw new SettingsError(withoutFollowUps(errors));
   return settings;
 }
 

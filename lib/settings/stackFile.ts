@@ -29,7 +29,13 @@ export function errorsIn(file: string, text: string, overwritten?: string): stri
   const changed = respellingsIn(text).filter(
     ({ setting }) => !overwritten || !`${setting}.`.startsWith(`${overwritten}.`),
   );
-  return [...misplaced, ...changed.map(({ message }) => message)];
+  return [...misplaced, ...changed.map(({ message }) => `in ${file}, ${message}`)];
+}
+
+/** Leaves out the errors about a value that YAML has respelled, whose cause is among the errors too. */
+export function withoutFollowUps(errors: readonly string[]): string[] {
+  const respelled = errors.map((error) => /, (\S+) has \S+, which YAML turns/.exec(error)?.[1]);
+  return errors.filter((error) => !respelled.includes(error.replace(/\[\d+\]| .*/gs, "")));
 }
 
 function topLevelKeys(text: string): string[] {

@@ -26,13 +26,18 @@ import type { Layer } from "../model/layer.ts";
 import type { WantedStack } from "../model/stackPlan.ts";
 import { knownValue } from "../../runtime/outputValues.ts";
 import { pulumiCommand } from "../../runtime/pulumiInternals.ts";
-import { isRefreshOrDestroy, isUnitTest, qualifiedStackName } from "../../runtime/runMode.ts";
+import {
+  configFile,
+  isRefreshOrDestroy,
+  isUnitTest,
+  qualifiedStackName,
+} from "../../runtime/runMode.ts";
 import { unrollableErrors } from "../../../lib/migrations/busyboxMembers.ts";
 
 /** Refuses an empty passphrase on a CI runner, before any secret reaches the state or a plan. */
 export function checkPassphrase(): void {
   if (isUnitTest() || isRefreshOrDestroy()) return;
-  const error = emptyPassphraseError(pulumi.getStack(), process.env);
+  const error = emptyPassphraseError(configFile(), process.env);
   if (error !== undefined) throw new pulumi.RunError(error);
 }
 

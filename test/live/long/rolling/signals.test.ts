@@ -1,5 +1,5 @@
 import { type ChildProcessWithoutNullStreams as Child, spawn } from "node:child_process";
-import { globSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { existsSync, globSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { beforeAll, expect, test, vi } from "vitest";
 import { pause } from "../../../../lib/system/run.ts";
@@ -76,8 +76,12 @@ const ways = {
 };
 type Way = keyof typeof ways;
 
-/** Runs an npm script, interrupts it, and expects that it leaves no process and no lock. Returns its output. */
-async function interrupt(script: string, way: Way, moment: Promise<unknown>): Promise<string> {
+/**
+ * Runs an npm script, interrupts it, and expects that it leaves no process, and no lock that the next one keeps.
+ *
+ * @param moment an event, or what the script has printed by then.
+ */
+async function interrupt(script: string, way: Way, moment: Promise<unknown> | RegExp) {
   const line = `exec npm run ${script} --stack ${stack}`;
   const inherited = Object.entries(process.env).filter(
     ([name]) => !/^(PULUMI_|CI$|npm_)/.test(name),
@@ -92,19 +96,23 @@ async function interrupt(script: string, way: Way, moment: Promise<unknown>): Pr
   const child = way.includes("terminal")
     ? spawn(
         "script",
-        ["--quiet", "--command", `stty cols 200 rows 50; ${line}`, "/dev/null"],
+        ["--quiet", "--return", "--command", `stty cols 200 rows 50; ${line}`, "/dev/null"],
         options,
       )
     : spawn("sh", ["-c", line], options);
   let output = "";
   for (const stream of [child.stdout, child.stderr])
     stream.on("data", (text: Buffer) => (output += text.toString()));
-  await Promise.race([moment, new Promise((resolve) => child.once("exit", resolve))]);
+  const reached =
+    moment instanceof RegExp
+      ? vi.waitUntil(() => moment.test(output), { timeout: 180_000, interval: 10 })
+      : moment;
+  await Promise.race([reached, new Promise((resolve) => child.once("exit", resolve))]);
   expect(child.exitCode, output).toBeNull();
   ways[way](child);
   await expect.poll(processes, { timeout: 180_000, interval: 1000 }).toEqual([]);
-  expect(locks(), output).toEqual([]);
-  return output;
+  if (!existsSync(project.path(".serf", `killed-${stack}`))) expect(locks(), output).toEqual([]);
+  return { output, code: child.exitCode };
 }
 
 const within = (seconds: number) => () => pause(random() * seconds * 1000);
@@ -131,13 +139,15 @@ describeUnless(
       await project.succeed("start", "--stack", stack);
     });
 
-    test("a signal just after Pulumi has taken the lock leaves none", async () => {
+    test("the next start releases the lock with which a signal has killed Pulumi", async () => {
       const isLocked = () => locks().length > 0;
       await interrupt(
         "start --",
         "SIGTERM to the group",
         vi.waitUntil(isLocked, { timeout: 120_000, interval: 2 }),
       );
+      await project.succeed("start", "--stack", stack);
+      expect(locks()).toEqual([]);
     });
 
     test.each(Object.keys(ways) as Way[])(
@@ -146,7 +156,7 @@ describeUnless(
         versions.db++;
         configure();
         const before = await running();
-        const output = await interrupt(
+        const { output } = await interrupt(
           "start --",
           way,
           dockerEvent("kill", /db-\d 15/).then(within(3)),
@@ -174,7 +184,23 @@ describeUnless(
       await project.expectNoChange(stack);
     });
 
+    // The Docker provider finishes its step, so no resource fails. Pulumi itself then fails only a run that has a program.
+    test.each([
+      ["up", /Container.*deleting/],
+      ["destroy", /Network.*deleting/],
+    ])("Ctrl-C in Pulumi's tree fails `%s` while it deletes", async (command, moment) => {
+      project.configure(stack, { joiners: 3, hostAgent: false });
+      await project.succeed("start", "--stack", stack);
+      project.configure(stack, { joiners: 0, hostAgent: false });
+      const script = `pulumi -- ${command} --yes --skip-preview --parallel 1`;
+      const { code, output } = await interrupt(script, "Ctrl-C in the terminal", moment);
+      expect(output).toContain("^C received");
+      expect(output).not.toContain("deleting failed");
+      expect(code, output).toBe(1);
+    });
+
     test("a stop can be repeated after the terminal was closed", async () => {
+      await project.succeed("start", "--stack", stack);
       await interrupt("stop -- --yes", "closing the terminal", dockerEvent("die", /./));
       await project.succeed("stop", "--yes", "--stack", stack);
       expect(await remainsOf(stack)).toEqual([]);

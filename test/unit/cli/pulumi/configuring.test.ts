@@ -1,12 +1,15 @@
-import { expect, test } from "vitest";
+import { writeFileSync } from "node:fs";
+import { expect, onTestFinished, test } from "vitest";
 import {
   flagsFor,
   overwrittenSetting,
+  refuseMisplaced,
   secretArgumentWarnings,
   takesValueFromInput,
 } from "../../../../cli/pulumi/configuring.ts";
 import { parseArguments } from "../../../../cli/pulumi/arguments.ts";
 import { errorsIn } from "../../../../lib/settings/stackFile.ts";
+import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 test.each([
   ["config set --stack edge joiners 5", "edge"],
@@ -79,4 +82,16 @@ test.each([
   const text = "config:\n  serf:tags: { id: 9007199254740993 }\n";
   const errors = errorsIn("file", text, overwrittenSetting(command.split(" ")));
   expect(errors).toHaveLength(mayRun ? 0 : 1);
+});
+
+test("only the file that Pulumi uses is checked", async () => {
+  const before = process.cwd();
+  onTestFinished(() => process.chdir(before));
+  process.chdir(temporaryFolder());
+  for (const file of ["Pulumi.dev.yaml", "bad.yaml"]) writeFileSync(file, "config: { owner: 007 }");
+  writeFileSync("good.yaml", "config: {}");
+  const check = (...options: string[]) => refuseMisplaced(["up", "--stack=dev", ...options], {});
+  await expect(check()).rejects.toThrow("in Pulumi.dev.yaml, owner has 007");
+  await expect(check("--config-file", "bad.yaml")).rejects.toThrow("in bad.yaml, owner has 007");
+  await expect(check("--config-file=good.yaml")).resolves.toBeUndefined();
 });

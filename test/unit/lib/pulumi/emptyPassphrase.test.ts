@@ -14,7 +14,7 @@ const cloud = { PULUMI_BACKEND_URL: "https://api.pulumi.com" };
 
 function errorWith(env: NodeJS.ProcessEnv, stackFile = "config: {}"): string | undefined {
   writeFileSync("Pulumi.prod.yaml", stackFile);
-  return emptyPassphraseError("prod", { ...forgotten, ...env });
+  return emptyPassphraseError("Pulumi.prod.yaml", { ...forgotten, ...env });
 }
 
 test("the error names the secret and the backend", () => {

@@ -50,7 +50,7 @@ test.each([
     expect(errorsOfGroup(`${kind}: ${program}`)).toEqual(
       ["environment.ID", "command"].map(
         (entry) =>
-          `groups.web.${kind}.${entry} has ${text}, which YAML turns into ${value}; quote it`,
+          `in ${file}, groups.web.${kind}.${entry} has ${text}, which YAML turns into ${value}; quote it`,
       ),
     );
   }
@@ -67,7 +67,7 @@ test.each([
   const group = `{ count: 1, app: { environment: { A: ${text} } } }`;
   writeFileSync(path, `config:\n  serf:groups: { web: ${group} }\n`);
   expect(stackFileErrors(path)).toEqual([
-    `groups.web.app.environment.A has ${text}, which YAML turns into ${value}; quote it`,
+    `in ${path}, groups.web.app.environment.A has ${text}, which YAML turns into ${value}; quote it`,
   ]);
 });
 
@@ -86,7 +86,7 @@ test.each([
 test("so is a setting of the stack, and a value that an anchor provides", () => {
   const text = `shared: &shared { UMASK: 0022 }\nunused: 0022
 config: { owner: 007, serf:groups: { web: { count: 1, app: { environment: { <<: *shared } } } } }`;
-  expect(errorsIn(file, text).map((error) => error.split(",")[0])).toEqual([
+  expect(errorsIn(file, text).map((error) => error.split(", ")[1])).toEqual([
     "shared.UMASK has 0022",
     "owner has 007",
   ]);
