@@ -361,7 +361,8 @@ test.concurrent.for(recordedStacks)("%s changes only as listed", async (stack, {
   expect(review).toContain(upgrade.verdict);
   expect(review).toContain("the upgrade replaces every member once");
   expect(review).not.toContain("The handler");
-  if (!stack.includes("site")) return;
+  // The proxies and the scheduler are as in 0.7.0.
+  if (!stack.includes("site") || stack === "released-site-070") return;
   expect(review).toContain("The proxy of web is replaced");
   expect(review).toContain("The job scheduler is replaced");
 });
