@@ -13,9 +13,14 @@ export interface EventMember extends Addressee {
 /** Undefined if the member has not answered. */
 export type KnownState = EventState | undefined;
 
+/** Milliseconds. After a resource has failed, the program ends only when nothing is open any more. */
+const maxIdleTime = 3000;
+
 export class EventStates {
   readonly #hub: Container;
   readonly #relays = new Map<string, Promise<Relay>>();
+  #requests = 0;
+  #idleTimer: NodeJS.Timeout | undefined;
 
   /** @param hub one process in this container asks all members, which is much faster than one in each. */
   constructor(hub: Container) {
@@ -33,8 +38,10 @@ export class EventStates {
   }
 
   async close(): Promise<void> {
-    for (const relay of await Promise.allSettled(this.#relays.values()))
-      if (relay.status === "fulfilled") relay.value.close();
+    clearTimeout(this.#idleTimer);
+    const relays = Promise.allSettled(this.#relays.values());
+    this.#relays.clear();
+    for (const relay of await relays) if (relay.status === "fulfilled") relay.value.close();
   }
 
   async #ask(
@@ -42,6 +49,8 @@ export class EventStates {
     members: readonly Addressee[],
     request: Request,
   ): Promise<KnownState[]> {
+    this.#requests++;
+    clearTimeout(this.#idleTimer);
     if (!this.#relays.has(name)) this.#relays.set(name, Relay.open(engine, name));
     try {
       const addressees = members.map(({ name, address }) => ({ name, address }));
@@ -51,6 +60,9 @@ export class EventStates {
       // The container is down, or has been replaced.
       this.#relays.delete(name);
       return [];
+    } finally {
+      if (--this.#requests === 0)
+        this.#idleTimer = setTimeout(() => void this.close(), maxIdleTime);
     }
   }
 }

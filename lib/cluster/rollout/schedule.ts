@@ -157,9 +157,9 @@ export class Schedule {
     const isGivenUp = (member: ScheduledMember) =>
       member.isOverdue(now) ||
       failed.some(({ group, witnesses }) => group === member.group || witnesses.includes(member));
-    return (
-      this.#progressAt !== undefined && this.members.filter(({ isDown }) => isDown).every(isGivenUp)
-    );
+    // A member can reject a change in a cluster that is never observed, because none is watched.
+    const hasBegun = this.#progressAt !== undefined || failed.length > 0;
+    return hasBegun && this.members.filter(({ isDown }) => isDown).every(isGivenUp);
   }
 
   #hasTask(...phases: ScheduledTask["phase"][]): boolean {

@@ -2,6 +2,7 @@ import { createInterface } from "node:readline";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { findEventProblems } from "../../../../../lib/cluster/events/problems.ts";
 import { sendEvents, type SentEvents } from "../../../../../lib/cluster/events/send.ts";
+import { EventStates } from "../../../../../lib/cluster/events/states.ts";
 import { closeViews } from "../../../../../lib/cluster/membership/views.ts";
 import type { Addressee, EventState, Request } from "../../../../../lib/cluster/results/relay.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
@@ -31,6 +32,7 @@ class Stack {
   };
   /** The requests and the gossiped events. */
   log: string[] = [];
+  openRelays = 0;
   onRequest: (request: Request) => unknown = () => undefined;
   readonly engine = new FakeEngine();
   #sent: SentEvents = {};
@@ -54,6 +56,8 @@ class Stack {
   addRelay(container: string) {
     const relay = this.engine.addContainer(container, {});
     relay.serve = (_, stdio) => {
+      this.openRelays++;
+      stdio.on("close", () => this.openRelays--).on("end", () => stdio.destroy());
       stdio.write("tunnel: connected\n");
       const lines = createInterface({ input: stdio }).on("error", () => undefined);
       lines.on("line", (line) => {
@@ -129,4 +133,14 @@ test("a member is asked from its own container if the hub is down", async () => 
   stack.addRelay("web-1");
   const member = { name: "web-1", address: "", container: { name: "web-1", engine } };
   expect(await findEventProblems({ name: "gone", engine }, [member])).toEqual([]);
+});
+
+test("an idle connection closes by itself, so that the program can end after a resource has failed", async () => {
+  const stack = new Stack();
+  const states = new EventStates({ name: "seed", engine: stack.engine });
+  const read = () => states.read([{ name: "web-1", address: "" }]);
+  await read();
+  await expect.poll(() => stack.openRelays, { timeout: 10_000 }).toBe(0);
+  expect(await read()).toEqual([succeeded]);
+  await states.close();
 });

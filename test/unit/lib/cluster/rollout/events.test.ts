@@ -49,6 +49,14 @@ describe("a changed payload", () => {
     expect(having(v1)).toHaveLength(3);
   });
 
+  test("that fails ends a change in which no member is watched", async () => {
+    const config = { maxUnavailable: Infinity, groups: { web: { ...web, isPlain: true } } };
+    await model().up({ ...config, payload: v1 });
+    expect(await model().up({ ...config, payload: failing })).toContain("deploy has failed");
+    expect(await model().up({ ...config, payload: v2 })).toBeUndefined();
+    expect(having(v2)).toHaveLength(3);
+  });
+
   test("repairs a plain member that has failed before it reaches the others", async () => {
     const config = { maxUnavailable: 2, groups: { web: { ...web, isPlain: true } } };
     await model().up({ ...config, payload: v1 });
@@ -82,7 +90,7 @@ const seeds = Array.from({ length: 12 }, (_, index) => firstSeed + index);
 test.each(seeds)("the invariants hold in the random walk %d", async (seed) => {
   const random = randomNumbers(seed);
   const pick = <T>(...choices: T[]) => choices[Math.floor(random() * choices.length)]!;
-  const maxUnavailable = pick(1, 2);
+  const maxUnavailable = pick(1, 2, Infinity);
   const groups: Record<string, Group> = {
     plain: { count: 3, version: {}, isPlain: true },
     web: { count: 3, version: {} },
