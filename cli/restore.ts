@@ -3,9 +3,10 @@ import { isNamedAfter, verifyArchive } from "../lib/cluster/data/backup/archive.
 import { restoreInPlace } from "../lib/cluster/data/backup/inPlace.ts";
 import { volumesToRestore } from "../lib/cluster/data/backup/selection.ts";
 import type { Claim } from "../lib/cluster/data/claim.ts";
+import { deletedVolumes } from "../lib/cluster/data/usedVolumes.ts";
 import { betweenChanges } from "../lib/apps/release/lock.ts";
 import type { Engine } from "../lib/docker/engine.ts";
-import { listContainers } from "../lib/docker/inventory.ts";
+import { listContainers, readInventories } from "../lib/docker/inventory.ts";
 import { ownCommand, upCommand } from "../lib/output/advice.ts";
 import { backendName, currentUser } from "../lib/pulumi/backend.ts";
 import { UserError } from "../lib/system/errors.ts";
@@ -70,9 +71,18 @@ await command(
         return { engine, ...volumesToRestore({ labels, groups }, containers, manifest, group) };
       }),
     );
-    const parts = selected.flatMap(({ engine, part }) =>
-      part.volumes.length > 0 ? { engine, manifest: part } : [],
+    const deleted = deletedVolumes(
+      target.resources,
+      await readInventories(target.engines, ownerOf(target)),
     );
+    const isDeleted = (volume: { readonly name: string }) =>
+      deleted.some(({ name }) => name === `${prefix}-${volume.name}`);
+    // Beside a deleted volume, the group's others have newer data than the backup.
+    const isPartial = !isInPlace && selected.some(({ part }) => part.volumes.some(isDeleted));
+    const parts = selected.flatMap(({ engine, part }) => {
+      const volumes = isPartial ? part.volumes.filter(isDeleted) : part.volumes;
+      return volumes.length > 0 ? { engine, manifest: { ...part, volumes } } : [];
+    });
     if (parts.length === 0 && manifest.group !== group) throw otherGroup;
     const others = selected.flatMap(({ others }) => others);
     for (const [other, volumes] of Map.groupBy(others, (volume) => volume.group)) {

@@ -7,6 +7,7 @@ import { claimantOf } from "../lib/cluster/neighbourTable/demand.ts";
 import { releaseEntries } from "../lib/cluster/neighbourTable/limits.ts";
 import { betweenChanges } from "../lib/apps/release/lock.ts";
 import { withDataLock } from "../lib/cluster/data/dataLock.ts";
+import { recordLastUse } from "../lib/cluster/data/lastUse.ts";
 import { pinNamedImages } from "../lib/docker/images/pinned.ts";
 import { deployCommands } from "./commandLines/deploy.ts";
 import { confirmDefaultStack } from "./stack/question.ts";
@@ -41,8 +42,10 @@ await command(deployCommands.stop, async ({ options, isNamed, ...selected }) => 
   await recover(target);
   const removed = [owner.labels];
   // The last `up` may have had other settings, or have pinned nothing.
-  for (const each of target.engines)
+  for (const each of target.engines) {
     await pinNamedImages(each, owner.labels, target.settings.groups);
+    await recordLastUse(each, owner.labels);
+  }
   const lock = { engines: target.engines, labels: owner.labels, onWait: printNote };
   if (await findKilledRestore(target))
     await betweenChanges({ ...lock, purpose: "restore" }, (claim) =>
@@ -61,6 +64,7 @@ await command(deployCommands.stop, async ({ options, isNamed, ...selected }) => 
     removed.push(...lost);
   }
   await settlePinnedImages(owner.labels, target.engines, keptVolumes(target, removesData));
+  for (const each of target.engines) await recordLastUse(each, owner.labels);
   const { hostAgentDir } = namesOf(project, owner.labels[stackLabel]);
   await rm(hostAgentDir, { recursive: true, force: true });
   // Also neighbour table entries that the state does not record, such as those of a lost state.

@@ -1,6 +1,6 @@
 /** Inspects a cluster for `status` and `drift`. topology.ts chooses between containers and Swarm services. */
 import { findPaused } from "../../lib/cluster/data/backup/pause.ts";
-import { recordedDataVolumes } from "../../lib/cluster/data/groupVolumes.ts";
+import { deletedVolumes, usedVolumes } from "../../lib/cluster/data/usedVolumes.ts";
 import { foundMember, hubOf } from "../../lib/cluster/events/members.ts";
 import { type EventProblem, findEventProblems } from "../../lib/cluster/events/problems.ts";
 import type { OwnMember } from "../../lib/cluster/membership/own.ts";
@@ -116,6 +116,7 @@ export async function inspectContainers(
   ];
   const listed = declared.storage?.groupConfigs.flatMap(({ peers = [] }) => peers) ?? [];
   const peers = await checkReachability(engine, { expected, views, peers: listed });
+  const deleted = deletedVolumes(target.resources, inventory).map(({ name }) => name);
   return {
     expected,
     members,
@@ -130,7 +131,7 @@ export async function inspectContainers(
       ({ labels }) => labels[groupLabel] === balancerGroup,
     ),
     faults: [
-      ...engineRows(declared, snapshot, await isEngineOnThisHost(engine)),
+      ...engineRows(declared, snapshot, await isEngineOnThisHost(engine), deleted),
       ...membershipRows(declared, snapshot),
       ...(hasKeys ? keyRows(declared, snapshot, keys) : []),
     ],
@@ -214,7 +215,7 @@ export async function unrecorded(target: Stack) {
   );
   const isKept = keptVolumes(target);
   const inUse = mountedVolumeNames(objects.containers).union(
-    new Set(recordedDataVolumes(target.resources)),
+    new Set(usedVolumes(target.resources).map(({ name }) => name)),
   );
   const leftovers = withoutVolumes(unknown, isKept);
   // The state records an image by its name as well.

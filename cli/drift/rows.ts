@@ -55,11 +55,18 @@ export const stateRow = rowOf("state");
 export const engineRow = rowOf("engine");
 const membershipRow = rowOf("membership");
 
-/** @param isHere whether the engine's host is this machine. */
+/** What is declared of a volume that a group uses. No `up` repairs its loss by itself. */
+export const withData = "present, with data";
+
+/**
+ * @param isHere whether the engine's host is this machine.
+ * @param deleted the names of the data volumes that were in use, and are gone. Default: none.
+ */
 export function engineRows(
   declared: DeclaredState,
   snapshot: ObservedCluster,
   isHere = true,
+  deleted: readonly string[] = [],
 ): DriftRow[] {
   const { inventory, drifted, host: agent, members = [] } = snapshot;
   const rows: DriftRow[] = [];
@@ -87,8 +94,9 @@ export function engineRows(
     if (!isSame) add(`network ${name}`, subnets.join(), actual ?? "removed");
   }
   const volumes = [...inventory.volumes.map(({ name }) => name), ...inventory.foreign.volumes];
-  for (const name of declared.volumes) {
-    if (!volumes.includes(name)) add(`volume ${name}`, "present", "removed");
+  for (const name of new Set([...declared.volumes, ...deleted])) {
+    if (deleted.includes(name)) add(`volume ${name}`, withData, "removed");
+    else if (!volumes.includes(name)) add(`volume ${name}`, "present", "removed");
   }
   const images = inventory.images.flatMap(({ names }) => names);
   for (const name of declared.images) {

@@ -28,7 +28,7 @@ import { parseStackName, withOrganization } from "../../lib/pulumi/organization.
 import { onOneLine, print } from "../../lib/output/printable.ts";
 import { mapParallel } from "../../lib/system/run.ts";
 import { formatTable } from "../../lib/output/table.ts";
-import { recordedDataVolumes } from "../../lib/cluster/data/groupVolumes.ts";
+import { usedVolumes } from "../../lib/cluster/data/usedVolumes.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { ttlSeconds } from "../../lib/settings/ownership.ts";
 import { listSwarmOwnershipRecords } from "../../lib/cluster/swarm/inventory.ts";
@@ -109,7 +109,7 @@ export async function readStacks(engine: Engine, env: NodeJS.ProcessEnv) {
     // Pulumi lists the stacks of all organizations. The state that is read is the one in the command's organization.
     const isUp = up.some((name) => parseStackName(name).name === stack.name);
     const recorded = isUp ? await readState(stack.name, env) : noState;
-    for (const name of recordedDataVolumes(recorded.resources)) declared.add(name);
+    for (const { name } of usedVolumes(recorded.resources)) declared.add(name);
     const state = locateState(recorded, ids);
     return { ...(state === "here" ? withHostAgent(stack) : stack), state };
   });

@@ -10,6 +10,7 @@ import { onOneLine } from "../../lib/output/printable.ts";
 import { formatTable } from "../../lib/output/table.ts";
 import { type Member, summarizeNames } from "../../lib/serf/members.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
+import { withData } from "../drift/rows.ts";
 import type { VolumeStatus } from "../drift/topology.ts";
 import { withoutRepeats } from "./causes.ts";
 import { describeCertificate, describeDrift, describeServer } from "./details.ts";
@@ -167,7 +168,10 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
   }
   if (faults.length > 0) {
     const condition = status.staleKey === undefined ? "" : " with the new key";
-    addNote(`The next ${upCommand()}${condition} repairs:`, faults.map(describeDrift));
+    const text = faults.some(({ declared }) => declared === withData)
+      ? `Data is lost. ${upCommand()} changes nothing yet, and says how to restore it or to start without it:`
+      : `The next ${upCommand()}${condition} repairs:`;
+    addNote(text, faults.map(describeDrift));
   }
   return notes;
 }

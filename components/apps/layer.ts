@@ -32,7 +32,7 @@ import { wantedPorts } from "../../lib/settings/apps/ports.ts";
 import { appNotes, appWarnings, lostRouteErrors } from "../../lib/settings/apps/rules.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import { chooseBaseImage } from "../planning/images/baseImages.ts";
-import { checkData, refuseLosses } from "../planning/checks/dataChecks.ts";
+import { refuseLosses } from "../planning/checks/dataChecks.ts";
 import type { Layer, LayerInput } from "../planning/model/layer.ts";
 import { claimPorts } from "../planning/checks/portClaims.ts";
 import { refuse, warn } from "../planning/checks/preflight.ts";
@@ -60,6 +60,7 @@ export async function createAppsLayer(input: LayerInput): Promise<Layer<AppsPlan
     nameOf,
     fallbacks,
     recordedApps: recordedApps(recorded.resources),
+    lastUses: input.lastUses,
     rollback: requestedRollback(),
     logins: cluster.logins ?? [],
   };
@@ -89,6 +90,7 @@ export async function createAppsLayer(input: LayerInput): Promise<Layer<AppsPlan
       await checkPlan(plan, input.isReachable);
       return plan;
     },
+    listInstanceData: changedInstanceData,
   };
 }
 
@@ -111,7 +113,7 @@ async function checkPlan(plan: AppsPlan, isReachable: boolean): Promise<void> {
   );
   const uncopied = await findUncopied(plan, imported);
   refuseLosses(uncopied.losses);
-  checkData(changedInstanceData(plan), [...splitDataWarnings(plan), ...uncopied.warnings]);
+  if (!isRefreshOrDestroy()) warn([...splitDataWarnings(plan), ...uncopied.warnings]);
   await checkPinnedTags(plan, imported);
   if (!isRefreshOrDestroy()) refuse(lostRouteErrors(settings, plan.recordedApps.routedGroups));
   if (pulumi.runtime.isDryRun()) refuseLosses(await previewedAppLosses(plan));

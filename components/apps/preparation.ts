@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { preparationRecord } from "../../lib/cluster/data/usedVolumes.ts";
 import { readUploads } from "../../lib/cluster/files/uploads.ts";
 import { digestsOf, type VolumeFiles } from "../../lib/cluster/files/volumeFiles.ts";
 import type { AppPreparationInput } from "../../lib/apps/preparation.ts";
@@ -35,6 +36,7 @@ export function declarePreparation(
     digests: digestsOf(readUploads(app)),
     volumes: Object.fromEntries(mounts.map(({ path, name }) => [path, name])),
   });
+  const prefixes = instances.map(({ instance }) => instance.data.prefix);
   const input = pulumi
     .all([image, folders, jobMounts])
     .apply(([image, folders, jobMounts]): AppPreparationInput => ({
@@ -45,6 +47,7 @@ export function declarePreparation(
         ...folders.flat().map((mount) => imageVolume(mount, volumeLabels)),
       ],
       ...(jobMounts.length > 0 && { jobs: [jobFiles(jobMounts)] }),
+      ...preparationRecord(engine.name, prefixes, app.detachedVolumes),
       revisions: instances.map(({ instance }) => `${instance.spec}.${instance.generation}`),
     }));
   const create = input.apply(({ volumes, jobs }) =>

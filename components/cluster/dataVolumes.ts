@@ -4,6 +4,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { ownMounts } from "../../lib/cluster/containers/volumes.ts";
 import { imageMounts } from "../../lib/cluster/data/imageFolders.ts";
 import { workloadData } from "../../lib/cluster/data/instanceData.ts";
+import { recordLastUse } from "../../lib/cluster/data/lastUse.ts";
+import { keptVolumesId } from "../../lib/cluster/data/usedVolumes.ts";
 import { type PlannedVolume, planVolume } from "../../lib/cluster/data/volumes.ts";
 import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
 import { keepsContainer } from "../../lib/cluster/rollout/plan.ts";
@@ -11,19 +13,18 @@ import type { Mount } from "../../lib/docker/mounts.ts";
 import { labelList } from "../../lib/naming/labels.ts";
 import { appType } from "../../lib/naming/resourceTypes.ts";
 import { knownValue } from "../runtime/outputValues.ts";
-import { isUnitTest } from "../runtime/runMode.ts";
+import { isReadOnlyRun, isUnitTest } from "../runtime/runMode.ts";
 import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
 import type { StackEngines } from "./engines.ts";
 import type { Images } from "./images.ts";
 
 type VolumeArgs = Pick<PlannedVolume, "resource" | "name" | "labels"> &
-  Partial<Pick<PlannedVolume, "isAdopted" | "warning">>;
+  Partial<Pick<PlannedVolume, "isAdopted">>;
 
 export function declareDataVolume(
-  { resource, name, labels, isAdopted, warning }: VolumeArgs,
+  { resource, name, labels, isAdopted }: VolumeArgs,
   opts: pulumi.CustomResourceOptions,
 ): docker.Volume {
-  if (warning !== undefined) void pulumi.log.warn(warning);
   return new docker.Volume(
     resource,
     { name, labels: labelList(labels) },
@@ -75,7 +76,7 @@ class DataVolumes extends pulumi.ComponentResource {
 /** The volumes of a member's workload. */
 export function volumesOf(plan: StackPlan, { id, engine, container }: PlannedMember) {
   const mounts = container.workload ? ownMounts(plan.names.prefix, id, container.workload) : [];
-  return mounts.map((mount) => ({ ...planVolume(plan, mount, "workload"), engine }));
+  return mounts.map((mount) => ({ ...planVolume(plan, mount), engine }));
 }
 
 /** A member's volumes for the folders of its image. The promise has undefined if a preview does not know them. */
@@ -127,7 +128,14 @@ export function declareKeptVolumes(
   const volumes = plan.data
     .kept(new Set([...ofLayer, ...ofWorkloads.map(({ name }) => name)]))
     .map((volume) => ({ ...volume, resource: plan.nameOf(volume.resource) }));
-  declareUnlessEmpty(plan, "kept-volumes", { volumes, engines });
+  declareUnlessEmpty(plan, keptVolumesId, { volumes, engines });
+}
+
+/** The end of an `up`. Nothing can run in a destroy for a container that somebody has removed before. */
+export async function rememberVolumes({ engines, labels, agents }: StackPlan): Promise<void> {
+  if (isReadOnlyRun()) return;
+  const members = agents.joiners.map(({ name }) => name);
+  await Promise.all(engines.map((engine) => recordLastUse(engine, labels, members)));
 }
 
 /** An empty component would show up as a change in every existing stack. */

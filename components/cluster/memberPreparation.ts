@@ -5,6 +5,7 @@ import type {
   MemberFiles,
   MemberPreparationInput,
 } from "../../lib/cluster/containers/preparation.ts";
+import { preparationRecord } from "../../lib/cluster/data/usedVolumes.ts";
 import type { PlannedVolume } from "../../lib/cluster/data/volumes.ts";
 import { digestsOf } from "../../lib/cluster/files/volumeFiles.ts";
 import { type PlannedMember, specOf } from "../../lib/cluster/plan/agents.ts";
@@ -61,8 +62,8 @@ function needsPreparation(
 }
 
 function preparationOf(
-  { agents, generations, labels, ownership }: StackPlan,
-  { name, group, displaces = [], container }: PlannedMember,
+  { agents, generations, labels, names, ownership }: StackPlan,
+  { id, name, group, engine, displaces = [], container }: PlannedMember,
   dataVolumes: readonly PlannedVolume[],
   imageMounts: readonly Mount[],
 ): MemberPreparationInput {
@@ -90,6 +91,7 @@ function preparationOf(
     displaces,
     ...(data.length > 0 && {
       data,
+      ...preparationRecord(engine, [`${names.prefix}-${id}`], workload!.detachedVolumes),
       files: filesOf(container, mounts, agents.seed.container.image),
     }),
     ...(ports.length > 0 && { claims: { member: name, ports } }),

@@ -31,7 +31,7 @@ import { restartAfterPowerLoss } from "../planning/reconcile.ts";
 import type { StackPlan } from "../planning/model/stackPlan.ts";
 import type { DeclaringTopology, Topology } from "../planning/model/topology.ts";
 import type { ClusterBase, Members } from "./clusterBase.ts";
-import { declareKeptVolumes } from "./dataVolumes.ts";
+import { declareKeptVolumes, rememberVolumes } from "./dataVolumes.ts";
 import { declareConvergence, type FormedCluster } from "./declareConvergence.ts";
 import type { StackEngines } from "./engines.ts";
 import type { Images } from "./images.ts";
@@ -159,6 +159,8 @@ function completeCluster<Plan extends StackPlan>(
   return {
     outputs,
     stableSeed: seedOutput(agents.seed, agents.endpoint),
-    isDone: Promise.all([changed, layer.isDone, warnOfPeers(plan, outputs.members)]),
+    isDone: Promise.all([changed, layer.isDone, warnOfPeers(plan, outputs.members)]).then(() =>
+      rememberVolumes(plan),
+    ),
   };
 }

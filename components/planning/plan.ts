@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { enginesWithData, type StackGroups } from "../../lib/cluster/data/groupVolumes.ts";
+import { type LastUse, readLastUses } from "../../lib/cluster/data/lastUse.ts";
 import { StackData } from "../../lib/cluster/data/stackData.ts";
 import { volumeConflicts } from "../../lib/cluster/data/volumes.ts";
 import { Generations, plannedGenerations } from "../../lib/cluster/observe/generations.ts";
@@ -16,6 +17,7 @@ import { recordedOwner } from "../../lib/cluster/state/recorded.ts";
 import type { FoundVolume } from "../../lib/docker/found.ts";
 import { removedEngines } from "../../lib/docker/storedEngines.ts";
 import { platformError } from "../../lib/system/platform.mjs";
+import { labelsOf } from "../../lib/naming/labels.ts";
 import { namesOf } from "../../lib/naming/names.ts";
 import { recordFact } from "../../lib/review/facts.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
@@ -26,7 +28,7 @@ import { withBaseDigests } from "./images/baseDigests.ts";
 import { chooseBaseImages } from "./images/baseImages.ts";
 import { Change } from "../rollout/change.ts";
 import type { Cluster } from "../runtime/cluster.ts";
-import { checkWorkloadData } from "./checks/dataChecks.ts";
+import { checkData } from "./checks/dataChecks.ts";
 import { chooseEngine } from "./engine/engineLink.ts";
 import { GroupContainers } from "./model/groupContainers.ts";
 import {
@@ -95,6 +97,9 @@ export async function planStack<Plan, Chosen extends Topology>(
     engines,
     settings: await withBaseDigests(settings, recorded, isReachable ? engines[0] : undefined),
     recorded,
+    lastUses: isReachable
+      ? await readLastUses(engines, labelsOf(cluster.project, cluster.stack))
+      : [],
     isReachable,
     owner: await resolveOwner(cluster, provider, recorded),
     names: namesOf(cluster.project, cluster.stack),
@@ -119,10 +124,11 @@ export async function planStack<Plan, Chosen extends Topology>(
   await checkKeysAndPeers(wanted, observed);
   await lock.endPlanning();
 
-  const plan = completePlan(wanted, observed, lock);
-  await checkWorkloadData(plan, observed?.inventory.containers);
+  const plan = completePlan(wanted, observed, input.lastUses, lock);
+  const withLayer = await layer.plan(plan, observed);
+  await checkData(plan, layer.listInstanceData(withLayer), observed?.inventory.containers);
   describeChange(plan);
-  return { plan: await layer.plan(plan, observed), topology };
+  return { plan: withLayer, topology };
 }
 
 /** @param volumes the volumes of all engines. A joiner that is added again returns to the engine that has its data. */
@@ -133,7 +139,7 @@ function planMembers(
 ): Omit<DesiredStack, "services"> {
   const { cluster, settings, names, nameOf, fallbacks, owner, recorded } = input;
   const planInput = { settings, engines: input.engines, names, nameOf, fallbacks, ...additions };
-  const withData = enginesWithData(stackGroups(input), volumes);
+  const withData = enginesWithData(stackGroups(input), volumes, input.lastUses);
   const engines = new Map([...withData, ...recorded.engines]);
   const agents = planAgents(planInput, { ...recorded, engines, savedPlan: savedPlan() });
   // The seed and the agent of the only engine's host always have the same addresses.
@@ -172,6 +178,7 @@ async function reconcileAndObserve(
 function completePlan(
   wanted: WantedStack,
   observed: ObservedCluster | undefined,
+  lastUses: readonly LastUse[],
   lock: UpLock,
 ): StackPlan {
   const { cluster, settings, nameOf, owner, recorded } = wanted;
@@ -184,7 +191,7 @@ function completePlan(
     ...wanted,
     labels: owner.labels,
     generations,
-    data: new StackData(stackGroups(wanted), recorded.resources, observed?.inventory),
+    data: new StackData(stackGroups(wanted), recorded.resources, observed?.inventory, lastUses),
     ownership: {
       owner: settings.owner ?? recorded.owner ?? userToRecord(owner),
       backend: backendToRecord(owner, recorded),

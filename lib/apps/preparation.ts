@@ -3,9 +3,10 @@ import type { Engine } from "../docker/engine.ts";
 import { createVolume } from "../docker/requests.ts";
 import type { Labels } from "../naming/labels.ts";
 import type { LabelledVolume } from "../naming/volumes.ts";
+import type { PreparationRecord } from "../cluster/containers/volumes.ts";
 import { prepareVolumeFiles, type VolumeFiles } from "../cluster/files/volumeFiles.ts";
 
-export interface AppPreparationInput {
+export interface AppPreparationInput extends PreparationRecord {
   /** The image's ID. */
   readonly image: string;
   readonly labels: Labels;

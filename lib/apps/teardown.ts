@@ -1,4 +1,5 @@
 import { withDataLock } from "../cluster/data/dataLock.ts";
+import { recordLastUse } from "../cluster/data/lastUse.ts";
 import { migrateAnonymousVolumes } from "../migrations/anonymousData.ts";
 import { refuseBlockingContainers, type TeardownInput } from "../cluster/teardown/teardown.ts";
 import { printNote } from "../output/printable.ts";
@@ -8,8 +9,8 @@ import { awaitRunningRelease } from "./release/lock.ts";
 export const preparedVariable = "SERF_DESTROY_PREPARED";
 
 /**
- * The first step of a destroy: waits for a running backup or release, and saves the data that Docker would delete with the
- * containers.
+ * The first step of a destroy: waits for a running backup or release, and saves what Docker would delete with the
+ * containers: data, and the knowledge of who has used it.
  *
  * @throws UserError if a container that Pulumi does not manage would make the destroy fail halfway.
  */
@@ -20,5 +21,6 @@ export async function prepareDestroy(input: TeardownInput): Promise<void> {
     await awaitRunningRelease(labels);
     await refuseBlockingContainers(input);
     await Promise.all(engines.map((engine) => migrateAnonymousVolumes(engine, labels)));
+    await Promise.all(engines.map((engine) => recordLastUse(engine, labels)));
   });
 }

@@ -1,4 +1,4 @@
-import { agentRoles, roleLabel } from "../naming/labels.ts";
+import { agentRoles, memberLabel, roleLabel } from "../naming/labels.ts";
 import type { Engine } from "./engine.ts";
 import type { Mount, ReportedMount } from "./mounts.ts";
 
@@ -140,6 +140,17 @@ export function isOn({ name }: Engine): (object: Pick<FoundVolume, "engine">) =>
 /** The running containers with agents, the seed's first. */
 export function runningAgentContainers(containers: readonly FoundContainer[]): FoundContainer[] {
   return agentsAmong(containers).filter(({ isRunning }) => isRunning);
+}
+
+/** The name of the member that has a workload, or beside which an app runs. */
+export function memberOf({ labels, name }: FoundContainer): string {
+  return labels[memberLabel] ?? name;
+}
+
+/** One container for each member: the one that runs, which has the newer data, or else the newest. */
+export function currentContainers(instances: readonly FoundContainer[]): FoundContainer[] {
+  const byMember = [...Map.groupBy(instances, memberOf).values()];
+  return byMember.map((own) => own.find(({ isRunning }) => isRunning) ?? own[0]!);
 }
 
 /** The containers with agents, the seed's first. */

@@ -1,6 +1,6 @@
 /** Keeps Docker from deleting data in anonymous volumes with a container that gets no successor on its engine. */
 import type { Engine } from "../docker/engine.ts";
-import { agentsAmong, type FoundContainer } from "../docker/found.ts";
+import { agentsAmong, currentContainers, type FoundContainer } from "../docker/found.ts";
 import { findContainers, inspect, listOwnContainers } from "../docker/inventory.ts";
 import { createVolume } from "../docker/requests.ts";
 import { temporaryRole } from "../docker/temporary.ts";
@@ -29,12 +29,7 @@ export async function migrateAnonymousVolumes(engine: Engine, labels: Labels): P
       (labels[roleLabel] === appRole && memberLabel in labels) || workloadLabel in labels,
   );
   const agent = agentsAmong(containers).find(({ labels }) => !(workloadLabel in labels));
-  for (const own of Map.groupBy(
-    instances,
-    ({ labels, name }) => labels[memberLabel] ?? name,
-  ).values()) {
-    // Of two containers of an instance the one that runs has the newer data.
-    const container = own.find(({ isRunning }) => isRunning) ?? own[0]!;
+  for (const container of currentContainers(instances)) {
     const copies = [];
     const taken = Object.values(container.volumes ?? {});
     for (const mount of anonymousVolumesOf(container)) {

@@ -68,6 +68,12 @@ export const pathLabel = "serf.path";
 /** On a volume that no setting names: the folder of the image for which it was created. */
 export const imageFolderLabel = "serf.image-folder";
 
+/** On the volume that holds the record of `lib/cluster/data/lastUse.ts`. */
+export const lastUseLabel = "serf.last-use";
+
+/** On the image of a workload's members, and so on their containers: the user's image, as JSON. */
+export const baseImageLabel = "serf.base-image";
+
 /** On the container of an app or a workload: a JSON list of the folders that need not last. */
 export const scratchLabel = "serf.scratch";
 

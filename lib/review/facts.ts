@@ -18,6 +18,8 @@ interface Facts {
     /** The ID of its container in the last successful release. Default: it had none. */
     readonly released?: string | undefined;
   };
+  /** A group that has given up a deleted volume, and gets an empty one. */
+  readonly emptied: { readonly group: string };
   /** What the rollout of an `up` would get. */
   readonly rollout: { readonly graph: Graph };
   /** A sentence that the review shows as it is. */

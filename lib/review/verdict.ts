@@ -78,7 +78,8 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
         receivesNewKeys(step, "storage") ||
         (isCommand(step, "secrets-gossip-key") && actionOf(step) === "replace"),
     );
-  const workloads = workloadSummary(steps, maxUnavailable, graph);
+  const emptied = factsOf(preview, "emptied").map(({ group }) => group);
+  const workloads = workloadSummary(steps, maxUnavailable, graph, emptied);
   return {
     verdict: (rotates ? "The gossip key rotates. " : "") + verdict(changes, rollout),
     editedTemplates: changes

@@ -22,11 +22,13 @@ export function upgradeNotes(steps: readonly PreviewStep[]): string[] {
  *
  * @param maxUnavailable how many members a change may take down at once; undefined: all.
  * @param graph as the program has planned it. Without one, no order is promised.
+ * @param emptied the groups that get an empty volume in place of a deleted one. Default: none.
  */
 export function workloadSummary(
   steps: readonly PreviewStep[],
   maxUnavailable: number | undefined,
   graph?: Graph,
+  emptied: readonly string[] = [],
 ) {
   const running = steps
     .filter((step) => partsOf(step.urn).type === containerType && actionOf(step))
@@ -39,7 +41,8 @@ export function workloadSummary(
     const hasVolumes = members.some(
       (step) => mountsIn(step.oldState).length > 0 || getsWorkloadVolumes(step),
     );
-    const loss = `loses its files there${hasVolumes ? ", except those in its volumes" : ""}`;
+    const kept = emptied.includes(group) ? "volumes that still exist" : "its volumes";
+    const loss = `loses its files there${hasVolumes ? `, except those in ${kept}` : ""}`;
     if (removed.length > 0)
       notes.push(
         `The workload of ${group} is removed with ${removed.length} of ${members.length} members if all else succeeds, and ${loss}.`,

@@ -3,10 +3,11 @@ import * as pulumi from "@pulumi/pulumi";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { checkedMounts } from "../../components/planning/checks/dataChecks.ts";
 import { isRefreshOrDestroy } from "../../components/runtime/runMode.ts";
+import { recordLastUse } from "../../lib/cluster/data/lastUse.ts";
 import { appType } from "../../lib/naming/resourceTypes.ts";
 import { labels } from "./support/cluster.ts";
 import { FakeEngine, startable } from "./support/fakeEngine.ts";
-import { labelsIn, ofType, stateOf, told, types } from "./support/mocks.ts";
+import { type Declared, labelsIn, ofType, stateOf, told, types } from "./support/mocks.ts";
 import { deploy, deployWatched } from "./support/program.ts";
 import {
   accepted,
@@ -339,6 +340,28 @@ describe("a preview of a stopped stack, whose volume the user has created", () =
   });
 });
 
+describe("a preview of a stopped stack, which has used a volume of the user", () => {
+  async function preview(path: string, app: Apps[string]) {
+    const engine = new FakeEngine();
+    const ofApp = { ...labels, "serf.role": "app", "serf.group": "db" };
+    engine.addContainer("db", { labels: ofApp, volumes: { [path]: "serf-test-db-1-rows" } });
+    await recordLastUse(engine, labels);
+    return await accepted({ ...stopped({ engines: [engine] }), preview: true }, { db: app });
+  }
+
+  test.each(kinds)("refuses a renamed entry of %s", async (kind) => {
+    const renamed = { kind, volumes: { store: "/store" } };
+    await expect(preview("/store", renamed)).rejects.toThrow(
+      `groups.db.${kind} would start without its data in /store, which is in the volume serf-test-db-1-rows`,
+    );
+    await preview("/store", { ...renamed, detachedVolumes: { rows: "/store" } });
+  });
+
+  test("passes if the volume was for a folder of the image", async () => {
+    await preview("/rows", { volumes: { store: "/store" } });
+  });
+});
+
 test.each(kinds)(
   "on several engines, %s returns to its data after a stop, and cannot leave it",
   async (kind) => {
@@ -374,21 +397,75 @@ test("another stack's volume of the same name is refused", async () => {
   expect(await refusal({ engines: [engine] }, { db })).toContain("data of another stack");
 });
 
-describe("an app starts empty with a warning", () => {
-  test("if somebody has removed its volume", async () => {
-    const site = await running({ db });
-    Object.assign(site.engines[0], { containers: [], volumes: [] });
-    expect((await accepted(site, { db })).warnings).toContain(
-      "The volume serf-test-db-1-db is gone from the engine, so its app starts with an empty /data.",
-    );
+describe.each(kinds)("a deleted volume of %s", (kind) => {
+  const app = { kind, volumes: { x: "/x" } };
+  const preparation = kind === "app" ? "db-app-preparation" : "db-1-preparation";
+  const advice = (message: string) => message.match(/(?<=`detachedVolumes: \{ )[^}]+(?= \})/g);
+
+  /** What a refresh leaves of these resources, once the containers and the volumes are gone. */
+  const refreshed = (declared: readonly Declared[]) => ({
+    engines: [keepingEngine()] as const,
+    state: stateOf([
+      [appType, "db", { volumes: ["serf-test-db-1-x"] }],
+      [types.command, preparation, ofType(declared, types.command)[preparation]!.inputs],
+    ]),
   });
 
-  test("also if a refresh has dropped that volume from the state, but not for a new one", async () => {
-    const state = stateOf([[appType, "db", { volumes: ["serf-test-db-1-db"] }]]);
-    expect((await accepted({ engines: [keepingEngine()], state }, { db })).warnings).toBe(
-      "The volume serf-test-db-1-db is gone from the engine, so its app starts with an empty /data.",
-    );
+  test("is refused with both ways on, also if it is for a folder of the image", async () => {
+    const site = await running({ db: app });
+    Object.assign(site.engines[0], { containers: [], volumes: [] });
+    for (const mode of [modes["an up"], modes["a preview"]]) {
+      const message = await refusal(mode(site), { db: app });
+      expect(message).toContain(
+        `groups.db.${kind} would start without its data in /x, since the volume serf-test-db-1-x has been deleted. ` +
+          "To restore a backup, run `npm run restore -- --stack test db FILE`.",
+      );
+      expect(advice(message)?.sort()).toEqual(["data@deleted: /data", "x@deleted: /x"]);
+    }
+    for (const key of ["data", "x"]) site.engines[0].addVolume(`serf-test-db-1-${key}`, labels);
+    expect((await accepted(site, { db: app })).warnings).not.toContain("deleted");
   });
+
+  test("is given up by an entry, which may stay, and excuses no later loss", async () => {
+    const first = await accepted({ engines: [keepingEngine()] }, { db: app });
+    expect(advice(await refusal(refreshed(first.declared), { db: app }))).toHaveLength(2);
+    const db = { ...app, detachedVolumes: { "data@deleted": "/data", "x@deleted": "/x" } };
+    const { declared, mounts, warnings } = await accepted(refreshed(first.declared), { db });
+    expect(mounts).toEqual(first.mounts);
+    expect(warnings).toContain("The volume serf-test-db-1-x has been deleted, so /x starts empty.");
+    const later = refreshed(declared);
+    expect(advice(await refusal(later, { db }))?.sort()).toEqual([
+      "data@deleted-2: /data",
+      "x@deleted-2: /x",
+    ]);
+    for (const key of ["data", "x"]) later.engines[0].addVolume(`serf-test-db-1-${key}`, labels);
+    await accepted({ ...later, preview: true }, { db });
+  });
+});
+
+test("one refusal names the deleted volumes of apps and of workloads", async () => {
+  const apps = { db, kv: { kind: "workload", volumes: { x: "/x" } } } as const;
+  const site = await running(apps);
+  Object.assign(site.engines[0], { containers: [], volumes: [] });
+  expect(await refusal(site, apps)).toMatch(/kv-1-x has been deleted.*db-1-db has been deleted/s);
+});
+
+test("a deleted volume that nothing used is no loss, nor one that Pulumi has skipped", async () => {
+  const state = stateOf([
+    [appType, "kept-volumes", { volumes: ["serf-test-db-1-db"] }],
+    [appType, "db", { volumes: [null] }],
+  ]);
+  const site = { engines: [keepingEngine()], state, preview: true };
+  expect((await accepted(site, { db })).warnings).toBe("");
+});
+
+test.each(kinds)("%s that is renamed back is refused its older data", async (kind) => {
+  const site = await running({ store: { kind } });
+  const ofEarlierUp = { ...labels, "serf.state": "earlier", "serf.image-folder": "/data" };
+  site.engines[0].addVolume("serf-test-db-1-data", ofEarlierUp);
+  expect(await refusal(modes["a preview"](site), { db: { kind } })).toContain(
+    "To start with the older data in serf-test-db-1-data, add `detachedVolumes: { store/data: /data }`",
+  );
 });
 
 test("a group that was renamed while the stack was stopped is refused if the user has created its volume", async () => {

@@ -2,10 +2,12 @@
 import * as pulumi from "@pulumi/pulumi";
 import { writeFileSync } from "node:fs";
 import { afterEach, describe, expect, test, vi } from "vitest";
+import { recordLastUse } from "../../lib/cluster/data/lastUse.ts";
 import { appType, workloadImageType } from "../../lib/naming/resourceTypes.ts";
 import { randomNumbers } from "../support/random.ts";
+import { labels } from "./support/cluster.ts";
 import { FakeEngine, startable } from "./support/fakeEngine.ts";
-import { ofType, stateOf, types } from "./support/mocks.ts";
+import { labelsIn, ofType, stateOf, types } from "./support/mocks.ts";
 import { deploy, downEngine } from "./support/program.ts";
 import { temporaryFolder } from "./support/temporaryFolder.ts";
 
@@ -23,6 +25,8 @@ interface Change {
   readonly preview?: boolean;
   readonly isOffline?: boolean;
   readonly count?: number;
+  /** Whether the stack was destroyed in between. */
+  readonly isDestroyed?: boolean;
 }
 
 /** Deploys `db:latest`, moves the tag in the registry, and returns what a second run does. */
@@ -31,7 +35,8 @@ async function afterMove(kind: "app" | "workload", settings: object, change: Cha
   const configOf = (count: number) => ({
     groups: JSON.stringify({ db: { count, [kind]: { image: "db:latest", ...settings } } }),
   });
-  const first = ofType((await deploy({ config: configOf(1) })).declared, types.container);
+  const deployed = (await deploy({ config: configOf(1) })).declared;
+  const first = ofType(deployed, types.container);
   const parent = kind === "app" ? appType : workloadImageType;
   const resource = (type: string, name: string, outputs: Record<string, unknown>) => ({
     urn: `urn:pulumi:test::serf::${parent}$${type}::${name}`,
@@ -59,6 +64,8 @@ async function afterMove(kind: "app" | "workload", settings: object, change: Cha
           }),
         ];
   const engine = new FakeEngine();
+  for (const volume of Object.values(ofType(deployed, types.volume)))
+    if (labelsIn(volume)["serf.path"]) engine.addVolume(String(volume.inputs["name"]), labels);
   engine.answers["GET /distribution/db:latest/json"] = () => ({
     Descriptor: { digest: digests.new },
   });
@@ -70,6 +77,17 @@ async function afterMove(kind: "app" | "workload", settings: object, change: Cha
       digests: version === "new" && tagged === "built" ? [] : [`db@${digests[version]}`],
       config: { Cmd: ["serve", id] },
     });
+  }
+  if (change.isDestroyed) {
+    const base = JSON.stringify({ name: "db:latest", id: "sha256:old", digest: digests.old });
+    const container = first[kind === "app" ? "db-1-app" : "db-1"]!;
+    engine.addContainer("db", {
+      image: "sha256:old",
+      labels: { ...labelsIn(container), ...labels, "serf.base-image": base },
+      volumes: { "/data": "serf-test-db-1-data" },
+    });
+    await recordLastUse(engine, { ...labels, "serf.state": labelsIn(container)["serf.state"]! });
+    [engine.containers, state.length] = [[], 0];
   }
   const warn = vi.spyOn(pulumi.log, "warn").mockClear().mockResolvedValue(undefined);
   const { declared } = await deploy({
@@ -117,6 +135,16 @@ describe.for(["app", "workload"] as const)("%s", (kind) => {
       });
     },
   );
+
+  test("with data stays after a destroy, unless the tag was built on the engine", async () => {
+    const change = { tagged: "pulled", isRefreshed: true, isDestroyed: true } as const;
+    expect(await afterMove(kind, { volumes }, change)).toMatchObject({
+      images: ["sha256:old"],
+      notes: [expect.stringContaining("keeps the one that it runs")],
+    });
+    const { images } = await afterMove(kind, { volumes }, { ...change, tagged: "built" });
+    expect(images).toEqual(["sha256:new"]);
+  });
 
   test("without data follows the tag", async () => {
     expect(await afterMove(kind, {}, { preview: true })).toEqual({

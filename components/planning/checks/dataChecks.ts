@@ -1,6 +1,10 @@
 /** Applies `lib/cluster/data/dataGuard.ts` to a run. A refresh and a destroy start nothing, and so are not checked. */
 import * as pulumi from "@pulumi/pulumi";
-import { dataLosses, type InstanceData } from "../../../lib/cluster/data/dataGuard.ts";
+import {
+  dataLosses,
+  deletedMounts,
+  type InstanceData,
+} from "../../../lib/cluster/data/dataGuard.ts";
 import {
   dataFolders,
   imageVolumePaths,
@@ -13,38 +17,39 @@ import { ignoreEngineError } from "../../../lib/docker/api.ts";
 import type { Engine } from "../../../lib/docker/engine.ts";
 import type { FoundContainer } from "../../../lib/docker/found.ts";
 import type { Mount } from "../../../lib/docker/mounts.ts";
+import { recordFact } from "../../../lib/review/facts.ts";
 import { runError } from "../../runtime/inputError.ts";
 import { warn } from "./preflight.ts";
 import { isRefreshOrDestroy, isUnitTest } from "../../runtime/runMode.ts";
 import type { StackPlan } from "../model/stackPlan.ts";
 
 /**
- * Refuses what follows from the settings alone, before any resource is declared.
+ * Refuses what follows from the settings alone, before any resource is declared. One error names the losses of workloads
+ * and apps alike, so that an incident takes one round.
  *
- * @param warnings the caller's own, which are printed if nothing is refused.
+ * @param containers default: the engines were not inspected.
  */
-export function checkData(
-  instances: readonly InstanceData[],
-  warnings: readonly string[] = [],
-): void {
-  if (isRefreshOrDestroy()) return;
-  const losses = new Set(instances.flatMap((instance) => dataLosses(instance)));
-  if (losses.size > 0) throw new pulumi.RunError([...losses].join("\n"));
-  warn(warnings);
-}
-
-/** {@link checkData} for the members with a workload. */
-export async function checkWorkloadData(
+export async function checkData(
   plan: StackPlan,
+  ofLayer: readonly InstanceData[],
   containers: readonly FoundContainer[] = [],
 ): Promise<void> {
+  if (isRefreshOrDestroy()) return;
   refuseLosses(anonymousDataLosses(plan, containers));
   const members = [...workloadData(plan, plan.agents.joiners).values()];
-  checkData(members);
+  const instances = [...members, ...ofLayer];
+  const losses = new Set(instances.flatMap((instance) => dataLosses(instance)));
+  if (losses.size > 0) throw new pulumi.RunError([...losses].join("\n"));
   for (const member of pulumi.runtime.isDryRun() ? members : []) {
     const image = plan.workloadImages.get(member.group)!.source.workloadImage!;
     refuseLosses(await previewedLosses(plan.engines[0], image, member));
   }
+  const emptied = instances.filter((instance) => deletedMounts(instance).length > 0);
+  for (const { group } of emptied) recordFact({ kind: "emptied", group });
+  const notices = emptied
+    .flatMap(deletedMounts)
+    .map(({ name, path }) => `The volume ${name} has been deleted, so ${path} starts empty.`);
+  warn([...new Set(notices)]);
 }
 
 /** Undefined if the engine does not have the image. Only a preview may go on without an answer. */

@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { dataMountsIn } from "../../../lib/cluster/data/groupVolumes.ts";
+import { lastImage } from "../../../lib/cluster/data/lastUse.ts";
 import type { RecordedState } from "../../../lib/cluster/state/recorded.ts";
-import type { UsedImage } from "../../../lib/cluster/workloads/build.ts";
+import type { UsedImage } from "../../../lib/docker/images/runningImage.ts";
 import {
   planWorkloadImage,
   type PulledBase,
@@ -11,7 +12,7 @@ import { loginFor } from "../../../lib/docker/images/logins.ts";
 import { type RecordedImage, recordedImage } from "../../../lib/docker/images/tags.ts";
 import { dataAmong } from "../../../lib/docker/mounts.ts";
 import { parseJson } from "../../../lib/system/json.ts";
-import { groupLabel } from "../../../lib/naming/labels.ts";
+import { groupLabel, workloadLabel } from "../../../lib/naming/labels.ts";
 import {
   commandType,
   containerType,
@@ -57,11 +58,19 @@ async function planPull(
   const resource = baseImageResource(group);
   const pull = { image, setting: `groups.${group}.workload.image` };
   const login = loginFor(image, cluster.logins ?? []);
-  const recorded = findRecordedImage(input.recorded, group);
+  const members = input.recorded.resources.filter(
+    ({ type, outputs }) => type === containerType && labelIn(outputs, groupLabel) === group,
+  );
+  const hasWorkload = members.some(({ outputs }) => labelIn(outputs, workloadLabel));
+  const last = hasWorkload ? undefined : lastImage(input.lastUses, group, image);
+  const ofState = findRecordedImage(input.recorded, group);
+  const recorded = last ? { ...last, triggers: ofState?.triggers ?? [] } : ofState;
   await checkPin(isReachable ? input.engines[0] : undefined, { ...pull, login }, recorded?.name);
   const isSameName = isReachable && image === recorded?.name;
   const withData =
-    isSameName && (await hasData(input, group, workload, recorded.id)) ? recorded : undefined;
+    isSameName && (last || (await hasData(input, members, workload, recorded.id)))
+      ? recorded
+      : undefined;
   const lookup = { ...pull, login, followsTag: true, mayPull: !isReadOnlyRun() };
   // A new image is pulled by its resource.
   const tag =
@@ -73,14 +82,11 @@ async function planPull(
 }
 
 async function hasData(
-  { engines, recorded }: LayerInput,
-  group: string,
+  { engines }: LayerInput,
+  members: RecordedState["resources"],
   workload: Program,
   image: string,
 ): Promise<boolean> {
-  const members = recorded.resources.filter(
-    ({ type, outputs }) => type === containerType && labelIn(outputs, groupLabel) === group,
-  );
   if (members.some(({ outputs }) => dataAmong(dataMountsIn(outputs)).length > 0)) return true;
   return hasAnonymousData(workload, await readImageFolders(engines[0], image));
 }

@@ -1,4 +1,6 @@
 /** The interface for building on top of the cluster. Only `index.ts` knows the concrete layer. */
+import type { InstanceData } from "../../../lib/cluster/data/dataGuard.ts";
+import type { LastUse } from "../../../lib/cluster/data/lastUse.ts";
 import type { ObservedCluster } from "../../../lib/cluster/observe/observedCluster.ts";
 import type { Agents, MemberPlanInput } from "../../../lib/cluster/plan/agents.ts";
 import type { ClusterExtension } from "../../../lib/cluster/plan/extension.ts";
@@ -15,11 +17,13 @@ export interface LayerInput extends Omit<MemberPlanInput, "extension" | "workloa
   readonly settings: Settings;
   readonly owner: Owner;
   readonly recorded: RecordedState;
+  /** Empty if the Docker engines are unreachable. */
+  readonly lastUses: readonly LastUse[];
   /** Whether the Docker engines are reachable. Only a preview continues without them. */
   readonly isReachable: boolean;
 }
 
-/** `planStack` calls the methods in this order. Without an engine it calls only the first and the last. */
+/** `planStack` calls the methods in this order. Without an engine it calls only the first and the last two. */
 export interface Layer<Plan> {
   readonly extension: ClusterExtension;
   /** Whether the layer runs the docker client. */
@@ -34,6 +38,8 @@ export interface Layer<Plan> {
   findConflicts(agents: Agents, inventory: Inventory): Promise<string[]>;
   /** @param observed undefined if the engines were not inspected. */
   plan(cluster: StackPlan, observed: ObservedCluster | undefined): Promise<Plan>;
+  /** Lists the data of the layer's containers that may be recreated. */
+  listInstanceData(plan: Plan): InstanceData[];
 }
 
 export type LayerFactory<Plan> = (input: LayerInput) => Promise<Layer<Plan>>;

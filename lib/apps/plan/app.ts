@@ -93,9 +93,7 @@ export function planApp(context: AppContext, groupApp: GroupApp): AppPlan {
     labels,
     volumeLabels: { ...labels, ...originLabels(ownership), [groupLabel]: group },
     secretFiles: secretFilesOf(app, context.settings.secrets),
-    sharedVolumes: sharedMounts(context, groupApp).map((mount) =>
-      planVolume(context, mount, "app"),
-    ),
+    sharedVolumes: sharedMounts(context, groupApp).map((mount) => planVolume(context, mount)),
     borrowedVolumes: borrowedMounts(context, groupApp),
     instances,
     releaseCommand: app.release.length > 0 ? planReleaseCommand(context, groupApp) : undefined,
@@ -123,7 +121,7 @@ function planInstance(
     hasSameSettings: withSameSettings(context, groupApp, instance) !== undefined,
     isUnchanged: unchangedContainer(context, groupApp, instance) !== undefined,
     volumes: ownMounts(context.names.prefix, id, groupApp.app).map((mount) =>
-      planVolume(context, mount, "app"),
+      planVolume(context, mount),
     ),
     data: appInstanceData(context, groupApp, instance),
   };

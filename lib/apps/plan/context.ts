@@ -1,3 +1,4 @@
+import type { LastUse } from "../../cluster/data/lastUse.ts";
 import type { StackData } from "../../cluster/data/stackData.ts";
 import type { Agents, MemberPlanInput } from "../../cluster/plan/agents.ts";
 import type { BuildContext } from "../../cluster/builds/builds.ts";
@@ -17,6 +18,7 @@ export interface ImageContext extends Pick<
 > {
   readonly settings: Settings;
   readonly recordedApps: RecordedApps;
+  readonly lastUses: readonly LastUse[];
   /** The images that the apps get back if this is a rollback. */
   readonly rollback: Version | undefined;
   /** The registry logins of the program's provider; empty if the docker client's are used. */

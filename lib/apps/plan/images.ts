@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { type BuildSource, planBuild, type PlannedBuild } from "../../cluster/builds/builds.ts";
+import { lastImage } from "../../cluster/data/lastUse.ts";
 import { loginFor, type RegistryLogin } from "../../docker/images/logins.ts";
 import type { ImagePullInput } from "../../docker/images/pull.ts";
 import { type Registry, registryOf } from "../../docker/images/registry.ts";
@@ -92,13 +93,15 @@ export function runningWithData(
   const instance =
     deployedInstance(context, group, engine) ??
     [...apps.values()].find(({ labels }) => labels.get(groupLabel) === group);
-  if (!instance?.data.length || instance.labels.get(appLabel) !== app.image) return undefined;
   if (context.rollback?.[group] !== undefined) return undefined;
-  // After a refresh, only the release has the digest.
+  if (instance === undefined) return lastImage(context.lastUses, group, app.image);
+  if (instance.data.length === 0 || instance.labels.get(appLabel) !== app.image) return undefined;
+  // After a refresh or a destroy, the image's resource may have a later image.
   const released = releaseRecord.versions[0]?.[group];
   const digest =
     [...appImages.values()].find(({ id }) => id === instance.image)?.digest ??
-    (released?.name === app.image ? released?.reference.split("@")[1] : undefined);
+    (released?.name === app.image ? released?.reference.split("@")[1] : undefined) ??
+    context.lastUses.find(({ image }) => image?.id === instance.image)?.image?.digest;
   return { id: instance.image, digest };
 }
 

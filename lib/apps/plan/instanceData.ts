@@ -122,14 +122,15 @@ function successorFromSameImage(
   return { path, name: imageVolumeName(`${names.prefix}-${id}`, path) };
 }
 
-/** The data of the instances whose settings change. `detachedVolumes` may change without them. */
+/** The data of the instances whose settings change. `detachedVolumes` and the volumes may change without them. */
 export function changedInstanceData(context: AppContext): InstanceData[] {
   return context.apps.flatMap((app) =>
     app.instances
       .filter(
         (instance) =>
           withSameSettings(context, app, instance) === undefined ||
-          Object.keys(app.app.detachedVolumes).length > 0,
+          Object.keys(app.app.detachedVolumes).length > 0 ||
+          context.data.deleted.length > 0,
       )
       .map((instance) => appInstanceData(context, app, instance)),
   );

@@ -5,13 +5,14 @@ import { listOwnContainers } from "../../docker/inventory.ts";
 import { isSameFolder } from "../../docker/mounts.ts";
 import { createVolume, stopContainer } from "../../docker/requests.ts";
 import { isAppRole, type Labels, roleLabel, specLabel } from "../../naming/labels.ts";
+import type { PreparationRecord } from "./volumes.ts";
 import { prepareVolumeFiles, type VolumeFiles } from "../files/volumeFiles.ts";
 import { markCrashLoops } from "./crashLoops.ts";
 import type { LabelledVolume } from "../../naming/volumes.ts";
 import { removeContainers } from "./lifecycle.ts";
 import { copyAnonymousVolumes, anonymousVolumesOf } from "../../migrations/anonymousVolumes.ts";
 
-export interface MemberPreparationInput {
+export interface MemberPreparationInput extends PreparationRecord {
   readonly labels: Labels;
   /** Docker would create these volumes without the labels by which they are found. */
   readonly volumes: readonly string[];

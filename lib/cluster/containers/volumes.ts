@@ -67,3 +67,11 @@ export function recordedData(container: Outputs): Mount[] {
       })),
   ]);
 }
+
+/** What the preparation of a member or an app has in its input only for a later `up` to read. */
+export interface PreparationRecord {
+  /** Default: the stack has only one. */
+  readonly engineName?: string;
+  /** The entries of `detachedVolumes` for deleted volumes, after the prefixes of their instances. Default: none. */
+  readonly spentEntries?: readonly string[];
+}

@@ -12,9 +12,11 @@ import {
   isTemporary,
   type Mount,
 } from "../../docker/mounts.ts";
+import { ownCommand } from "../../output/advice.ts";
 import { namesItsFolder } from "../../settings/program/volumes.ts";
 import { imageVolumeName } from "../../naming/volumes.ts";
 import {
+  deletionKey,
   detachingKey,
   type Entries,
   entriesInUse,
@@ -28,22 +30,26 @@ interface PreviousMount extends Mount {
   readonly isDeclared: boolean;
 }
 
-/** An existing volume with the data of an instance. */
+/** A volume with the data of an instance. It exists, unless it was in use when somebody deleted it. */
 interface StoredVolume {
   readonly name: string;
   /** The mount path when the volume was created. Undefined for an image's VOLUME, or without the label. */
   readonly path: string | undefined;
-  /** Whether the user has created it, and not the stack. Default: false. */
+  /** Whether the user has created it, and nothing says where it was mounted. Default: false. */
   readonly isOfUser?: boolean;
   /** The image's VOLUME for which it was created. Default: none, or it lacks the label. */
   readonly imageFolder?: string | undefined;
   /** The engines that have it, if the instance's engine does not. Default: none. */
   readonly otherEngines?: readonly string[];
+  /** Where it was last mounted. Default: unknown. */
+  readonly lastPath?: string | undefined;
+  /** The volumes that were used later, and so may have newer data for its folder. Default: none. */
+  readonly newer?: readonly string[];
 }
 
 /** A volume of a group that has no instances any more, and which may be the instance's group under its old name. */
 export interface OrphanedVolume extends Pick<GroupVolume, "name" | "group" | "path" | "isMounted"> {
-  /** Whether it is known without the image that the instance gets a new, empty volume at the same folder. */
+  /** Whether it is known without the image that the instance gets an empty or older volume at the same folder. */
   readonly isReplaced: boolean;
 }
 
@@ -55,6 +61,8 @@ export interface InstanceData extends Entries {
   readonly orphaned?: readonly OrphanedVolume[];
   /** The keys of the existing volumes of all its group's instances. Default: none. */
   readonly groupKeys?: readonly string[];
+  /** The stack's volumes that were in use when somebody deleted them. Default: none. */
+  readonly deleted?: readonly string[];
   /** The engine that the instance is leaving. Default: it stays. */
   readonly leftEngine?: string | undefined;
 }
@@ -86,7 +94,32 @@ export function dataLosses(instance: InstanceData, image?: ImageData): string[] 
   );
   const lost = lostMounts(instance, image);
   const losses = lost.map((mount) => describeLoss(mount, instance, leftEngine));
-  return [...entriesInUse(instance, declared), ...losses, ...stranded];
+  const deletions = deletedMounts(instance).flatMap((mount) => deletionError(mount, instance));
+  return [...entriesInUse(instance, declared), ...losses, ...stranded, ...deletions];
+}
+
+/** The deleted volumes that an instance would get again, empty. Those for an image's folders stay, whatever its image. */
+export function deletedMounts(instance: InstanceData): Mount[] {
+  const { stored, declared, deleted = [], leftEngine } = instance;
+  if (leftEngine !== undefined) return [];
+  return stored
+    .filter(({ name }) => deleted.includes(name))
+    .flatMap(({ name, imageFolder: path }) => {
+      const ofImage =
+        path === undefined || isDetached({ name, path }, instance) ? [] : { name, path };
+      return declared.find((mount) => mount.name === name) ?? ofImage;
+    })
+    .filter(({ path }) => !isTemporary(path));
+}
+
+function deletionError({ name, path }: Mount, instance: InstanceData): string[] {
+  const { group, kind, detached } = instance;
+  const key = deletionKey(name, instance);
+  if (isSameFolder(detached[key] ?? "", path)) return [];
+  return [
+    `groups.${group}.${kind} would start without its data in ${path}, since the volume ${name} has been deleted. To restore a ` +
+      `backup, run ${ownCommand("restore", `${group} FILE`)}. To start with an empty volume, add \`detachedVolumes: { ${key}: ${path} }\`.`,
+  ];
 }
 
 /** The previous mounts that an instance would start without, although `detachedVolumes` does not list them. */
@@ -133,13 +166,12 @@ function mayBeLost(mount: Mount, instance: InstanceData, leftEngine: string | un
   return isDetached(mount, instance, leftEngine) || isTemporary(mount.path);
 }
 
-/** The volumes of removed groups at whose folders a new instance gets an empty volume. It has probably been renamed. */
+/** The volumes of removed groups at whose folders a new instance gets an empty or older volume. It has probably been renamed. */
 function replacedOrphans(instance: InstanceData, imageMounts: readonly Mount[]): Mount[] {
-  const { previous, stored, orphaned = [] } = instance;
+  const { previous, orphaned = [] } = instance;
   if (previous !== undefined) return [];
-  const empty = imageMounts.filter(({ name }) => !stored.some((volume) => volume.name === name));
   return orphaned.flatMap((orphan) => {
-    const successor = empty.find(
+    const successor = imageMounts.find(
       ({ name, path }) => wasMountedAt(orphan, path) && mayReplace(name, orphan, instance),
     );
     const path = orphan.isReplaced ? orphan.path : successor?.path;
@@ -147,13 +179,15 @@ function replacedOrphans(instance: InstanceData, imageMounts: readonly Mount[]):
   });
 }
 
-/** A group that has had such a volume beside the unused one of a removed group merely grows. */
+/** Whether a volume lacks the data of a removed group's. A group that has had its like beside that one merely grows. */
 export function mayReplace(
   volume: string,
-  { isMounted }: Pick<GroupVolume, "isMounted">,
-  { group, groupKeys = [] }: Pick<InstanceData, "group" | "groupKeys">,
+  orphan: Pick<GroupVolume, "name" | "isMounted">,
+  { group, stored, groupKeys = [] }: Pick<InstanceData, "group" | "stored" | "groupKeys">,
 ): boolean {
-  return isMounted || !groupKeys.includes(entryOf(volume, { group }).key);
+  const existing = stored.find(({ name }) => name === volume);
+  if (existing !== undefined) return existing.newer?.includes(orphan.name) ?? false;
+  return orphan.isMounted || !groupKeys.includes(entryOf(volume, { group }).key);
 }
 
 /** Whether a volume had the data of a folder. An image's volume has no label with its folder, but is named after it. */
@@ -165,17 +199,25 @@ export function wasMountedAt(
   return `-${entryOf(volume.name, { group: volume.group }).key}` === imageVolumeName("", folder);
 }
 
-/** The last container's mounts, reconstructed from the volumes' labels. */
-function mountsAsStored({ stored, declared }: InstanceData): PreviousMount[] {
-  const isInPlace = (path: string) =>
-    declared.some(
-      (mount) =>
-        mount.path === path &&
-        stored.some((volume) => volume.name === mount.name && volume.path === path),
+/** The last container's mounts, reconstructed from what is known of the volumes. */
+function mountsAsStored({ group, stored, declared }: InstanceData): PreviousMount[] {
+  const isInPlace = ({ name, path }: Mount) =>
+    stored.some(
+      (volume) =>
+        folderOf(volume) === path &&
+        !volume.newer?.includes(name) &&
+        declared.some((mount) => mount.name === volume.name && mount.path === path),
     );
-  return stored.flatMap(({ name, imageFolder, path = imageFolder }) =>
-    path === undefined || isInPlace(path) ? [] : [{ name, path, isDeclared: !imageFolder }],
-  );
+  return stored.flatMap((volume) => {
+    const [name, path] = [volume.name, folderOf(volume)];
+    if (path === undefined || isInPlace({ name, path })) return [];
+    const isOfImage = wasMountedAt({ name, group, path: volume.imageFolder }, path);
+    return { name, path, isDeclared: volume.path !== undefined || !isOfImage };
+  });
+}
+
+function folderOf({ lastPath, path, imageFolder }: StoredVolume): string | undefined {
+  return lastPath ?? path ?? imageFolder;
 }
 
 /** The volumes with an unknown path that an instance without a container would leave unused. */
@@ -231,6 +273,8 @@ function describeLoss(
     );
   }
   const setEntry = `set \`${isShared ? "sharedVolumes" : "volumes"}: { ${key}: ${path} }\``;
+  if (leftEngine === undefined && instance.deleted?.includes(name))
+    return `${loss} in the deleted volume ${name}. Before you restore a backup, ${restore ?? setEntry}. To start without it, add \`detachedVolumes: ${entry}\`.`;
   const folder = instance.declared.find((mount) => mount.path === path && isHostFolder(mount));
   // The volume may be a mere copy of the folder, as after an import.
   if (folder !== undefined && instance.previous === undefined) {
@@ -243,8 +287,12 @@ function describeLoss(
     leftEngine === undefined
       ? `in the volume ${name}. To keep the data, ${restore ?? setEntry}`
       : `in the volume ${name} on the engine ${leftEngine}. To keep the data, leave the group there`;
+  const older = instance.stored.find(
+    (volume) => volume.newer?.includes(name) && folderOf(volume) === path,
+  );
+  const start = older ? `with the older data in ${older.name}` : "without it";
   return (
-    `${loss} ${keep}, or copy it as docs/containers/data.md shows. To start without it, add \`detachedVolumes: ${entry}\`; ` +
+    `${loss} ${keep}, or copy it as docs/containers/data.md shows. To start ${start}, add \`detachedVolumes: ${entry}\`; ` +
     `the volume stays on the engine.${scratchNote(path, detachingKey(name, instance, leftEngine), instance)}`
   );
 }

@@ -6,6 +6,8 @@
  * - `GROUP/KEY`: a volume of another group.
  * - `KEY@ENGINE`: the volume on an engine that the group has left.
  * - `KEY@moved`: a volume that the group mounts at another folder now.
+ * - `KEY@deleted`: a volume that somebody has removed. Its successor has the same name, so the entry counts for only one
+ *   `up`, and the next loss needs `KEY@deleted-2`.
  */
 import { isAnonymous, isHostFolder, isSameFolder, type Mount } from "../../docker/mounts.ts";
 import type { Program } from "../../settings/program/program.ts";
@@ -24,6 +26,8 @@ export interface Entries {
   readonly orphaned?: readonly { readonly name: string; readonly group: string }[];
   /** The names of other groups' shared volumes, by their keys such as `web/uploads`. Default: none. */
   readonly volumesOfOthers?: ReadonlyMap<string, string>;
+  /** The keys of its entries for deleted volumes that an earlier `up` has had. Default: none. */
+  readonly spent?: readonly string[];
 }
 
 /**
@@ -56,6 +60,14 @@ export function detachingKey(volume: string, instance: Entries, leftEngine?: str
   const { key } = entryOf(volume, instance);
   if (leftEngine !== undefined) return `${key}@${leftEngine}`;
   return instance.declared.some(({ name }) => name === volume) ? `${key}@moved` : key;
+}
+
+/** The key of the entry that lets an instance start on an empty volume in place of a deleted one. */
+export function deletionKey(volume: string, instance: Entries): string {
+  const first = `${entryOf(volume, instance).key}@deleted`;
+  let key = first;
+  for (let count = 2; instance.spent?.includes(key); count++) key = `${first}-${count}`;
+  return key;
 }
 
 /** No entry gives up an anonymous volume, which Docker would delete. */

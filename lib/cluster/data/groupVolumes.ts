@@ -25,7 +25,7 @@ import {
   stackLabel,
   workloadLabel,
 } from "../../naming/labels.ts";
-import { containerType, type Outputs, type RecordedResource } from "../../naming/resourceTypes.ts";
+import type { Outputs } from "../../naming/resourceTypes.ts";
 import { joinerName, namesFromLabels } from "../../naming/names.ts";
 import { configFolder, workloadAgentFolder } from "../../serf/config.ts";
 import type { Program } from "../../settings/program/program.ts";
@@ -74,9 +74,7 @@ export function groupVolumes<Volume extends KnownVolume>(
   containers: readonly MountingContainer[],
   volumes: readonly Volume[],
 ): GroupVolume<Volume>[] {
-  const instances = containers.filter(
-    ({ labels }) => [appRole, jobRole].includes(labels[roleLabel] ?? "") || workloadLabel in labels,
-  );
+  const instances = containers.filter(isInstance);
   const used = instances.flatMap((container) =>
     dataMountsOf(container).map((mount): DataMount => ({
       ...mount,
@@ -106,6 +104,11 @@ export function groupVolumes<Volume extends KnownVolume>(
   });
 }
 
+/** Whether a container is that of an app, a job or a workload. */
+export function isInstance({ labels }: Pick<MountingContainer, "labels">): boolean {
+  return [appRole, jobRole].includes(labels[roleLabel] ?? "") || workloadLabel in labels;
+}
+
 /** {@link groupVolumes} for what the engines have now, sorted by name. */
 export async function readGroupVolumes(
   stack: StackGroups,
@@ -123,16 +126,19 @@ export async function readGroupVolumes(
 
 /**
  * The Docker engines that hold joiners' data, by joiner name, so that a recreated joiner finds its data: after `npm stop`
- * the state no longer records where it ran. Of several copies, the newest counts.
+ * the state no longer records where it ran. Of several copies, the one that was used last counts, or else the newest.
  *
  * @param volumes all volumes of the stack's engines.
  */
 export function enginesWithData(
   stack: StackGroups,
   volumes: readonly FoundVolume[],
+  lastUses: readonly { readonly name: string; readonly engineName?: string | undefined }[] = [],
 ): Map<string, NamedEngine> {
   const { prefix } = namesFromLabels(stack.labels);
-  const oldestFirst = volumes.toSorted((a, b) => (a.created ?? 0) - (b.created ?? 0));
+  const isCurrent = ({ name, engine }: FoundVolume) =>
+    (lastUses.find((use) => use.name === name)?.engineName ?? engine.name) === engine.name;
+  const oldestFirst = volumes.filter(isCurrent).sort((a, b) => (a.created ?? 0) - (b.created ?? 0));
   return new Map(
     groupVolumes(stack, [], oldestFirst).flatMap(({ group, index, engine }) => {
       const stored = storedEngine(engine);
@@ -244,11 +250,4 @@ export function dataMountsIn({ volumes, labels }: Outputs): Mount[] {
     labels: Object.fromEntries(labelsIn(labels)),
     volumes: Object.fromEntries(named),
   });
-}
-
-/** The volumes of a state's containers. They are in use even while such a container is gone, since the next `up` mounts them. */
-export function recordedDataVolumes(resources: readonly RecordedResource[]): string[] {
-  return resources
-    .filter(({ type }) => type === containerType)
-    .flatMap(({ outputs = {} }) => dataMountsIn(outputs).map(({ name }) => name));
 }

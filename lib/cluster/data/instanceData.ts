@@ -53,19 +53,21 @@ export function instanceData(context: DataContext, instance: Instance): Instance
   const { kind, group, declared } = own;
   const volumes = data.groupVolumes.filter((volume) => [0, index].includes(volume.index ?? index));
   const otherEnginesWith = (volume: string) => {
-    const engines = data.stored
-      .filter(({ name }) => name === volume)
-      .map((copy) => copy.engine?.name);
-    return engines.includes(engine) ? [] : engines.filter((name) => name !== undefined);
+    const engines = data.enginesWith(volume);
+    return engine === undefined || engines.includes(engine)
+      ? []
+      : engines.filter((name) => name !== undefined);
   };
   const stored = volumes
     .filter((volume) => volume.group === group && volume.index !== undefined)
     .map(({ name, labels }) => ({
       name,
       path: labels[pathLabel],
-      isOfUser: !(stackLabel in labels),
       imageFolder: labels[imageFolderLabel],
       otherEngines: otherEnginesWith(name),
+      isOfUser: !(stackLabel in labels) && data.lastPath(name) === undefined,
+      lastPath: data.lastPath(name),
+      newer: data.usedAfter(name),
     }));
   // The state has what the engine reports, too. A Linux host may really have such a folder.
   const written = [...declared.map(({ name }) => name), ...Object.keys(own.detached)];
@@ -86,6 +88,7 @@ export function instanceData(context: DataContext, instance: Instance): Instance
   const groupKeys = data.groupVolumes
     .filter((volume) => volume.group === group)
     .map(({ name }) => entryOf(name, { group }).key);
+  const ofImage = stored.flatMap(({ name, imageFolder: path }) => (path ? { name, path } : []));
   const orphaned = volumes
     .filter((volume) => !inUse.some(({ name }) => name === volume.group))
     .map((volume): OrphanedVolume => {
@@ -93,13 +96,13 @@ export function instanceData(context: DataContext, instance: Instance): Instance
       const hasItsKey = ({ name }: Mount) =>
         !volume.isMounted && entryOf(name, { group }).key === entryOf(volume.name, volume).key;
       const successor =
-        declared.find(({ path }) => wasMountedAt(volume, path)) ??
+        [...declared, ...ofImage].find(({ path }) => wasMountedAt(volume, path)) ??
         declared.find(hasItsKey) ??
         impliedSuccessorOf?.(volume);
       const isReplaced =
         successor !== undefined &&
-        !data.exists(successor.name) &&
-        mayReplace(successor.name, volume, { group, groupKeys });
+        (stored.some(({ name }) => name === successor.name) || !data.exists(successor.name)) &&
+        mayReplace(successor.name, volume, { group, stored, groupKeys });
       return { ...volume, path: successor?.path ?? volume.path, isReplaced };
     });
   const added = declared.filter(({ name }) => !groupKeys.includes(entryOf(name, { group }).key));
@@ -109,6 +112,8 @@ export function instanceData(context: DataContext, instance: Instance): Instance
     engine,
     groupKeys,
     foreign: data.foreign,
+    deleted: data.deleted,
+    spent: data.spentEntries.map((entry) => entry.replace(`${own.prefix}-`, "")),
     previous: last?.mounts.map(withOrigin),
     stored,
     orphaned: [...orphaned, ...unlabelledOrphans(context, group, added)],

@@ -1,7 +1,15 @@
 /** What the state and the engines know about the volumes of apps and workloads, and about who has mounted them. */
 import type { FoundContainer, Inventory } from "../../docker/found.ts";
 import { isHostFolder, type Mount } from "../../docker/mounts.ts";
-import { engineLabel, labelsIn, memberLabel, workloadLabel } from "../../naming/labels.ts";
+import {
+  engineLabel,
+  imageFolderLabel,
+  labelsIn,
+  memberLabel,
+  pathLabel,
+  stateLabel,
+  workloadLabel,
+} from "../../naming/labels.ts";
 import {
   appType,
   containerType,
@@ -20,6 +28,8 @@ import {
   type MountingContainer,
   type StackGroups,
 } from "./groupVolumes.ts";
+import type { LastUse } from "./lastUse.ts";
+import { deletedVolumes, preparationsIn, storedVolumes, usedVolumes } from "./usedVolumes.ts";
 
 interface RecordedVolume {
   /** The name of its resource, without the cluster's prefix. */
@@ -39,18 +49,19 @@ export interface LastContainer {
 type DataContainer = MountingContainer & Pick<FoundContainer, "name" | "data">;
 
 export class StackData {
-  /** The volumes with the groups' data. Without an engine, those that the state's containers mount. */
+  /** The volumes with the groups' data, also the deleted ones. Without an engine, those that the state's containers mount. */
   readonly groupVolumes: readonly GroupVolume<KnownVolume>[];
-  /**
-   * The volumes on the engines that are the stack's, also those that an earlier state has left, or no stack's. Empty if
-   * the engines were not inspected.
-   */
+  /** The {@link storedVolumes}; empty if the engines were not inspected. */
   readonly stored: readonly KnownVolume[];
   /** The names of the volumes that stacks with other names have created. */
   readonly foreign: readonly string[];
+  /** The names of the {@link deletedVolumes}. */
+  readonly deleted: readonly string[];
+  /** The entries of `detachedVolumes` for deleted volumes that an `up` has had already. */
+  readonly spentEntries: readonly string[];
   readonly #volumes: ReadonlyMap<string, RecordedVolume>;
-  /** The names of the volumes that were deployed, also of those that a refresh has dropped from the state. */
-  readonly #deployed: ReadonlySet<string>;
+  /** The uses of each volume, the latest first. One that the stack has created has at least the recency 0. */
+  readonly #uses: ReadonlyMap<string, readonly Omit<LastUse, "group">[]>;
   readonly #containers: readonly DataContainer[];
   readonly #inventory: Inventory | undefined;
 
@@ -59,6 +70,7 @@ export class StackData {
     stack: StackGroups,
     resources: readonly RecordedResource[],
     inventory: Inventory | undefined,
+    lastUses: readonly LastUse[],
   ) {
     const labelsOf = ({ labels }: Outputs) => Object.fromEntries(labelsIn(labels));
     this.#inventory = inventory;
@@ -70,10 +82,6 @@ export class StackData {
           return [name, { resource: nameFromUrn(urn), name, labels: labelsOf(outputs) }];
         }),
     );
-    const ofComponents = resources
-      .filter(({ type }) => type === appType)
-      .flatMap(({ outputs }) => (outputs?.["volumes"] ?? []) as readonly string[]);
-    this.#deployed = new Set([...this.#volumes.keys(), ...ofComponents]);
     this.#containers = resources
       .filter(({ type }) => type === containerType)
       .map(({ outputs = {} }) => ({
@@ -84,14 +92,32 @@ export class StackData {
       }));
     this.stored = inventory ? storedVolumes(inventory) : [];
     this.foreign = inventory?.foreign.stackVolumes ?? [];
+    const deleted = inventory ? deletedVolumes(resources, inventory) : [];
+    this.deleted = deleted.map(({ name }) => name);
+    this.spentEntries = preparationsIn(resources).flatMap(({ spentEntries = [] }) => spentEntries);
+    const created = this.stored.filter(({ labels }) => stateLabel in labels);
+    const uses = [
+      ...usedVolumes(resources).map((use) => ({ ...use, recency: Infinity })),
+      ...lastUses,
+      ...created.map(({ name }) => ({ name, recency: 0 })),
+    ];
+    this.#uses = Map.groupBy(uses, ({ name }) => name);
+    const known = [
+      ...this.stored.map(({ name, labels }) => ({ name, labels })),
+      ...deleted.map(({ name, path, isOfImage }) => ({
+        name,
+        labels: {
+          ...stack.labels,
+          ...(path && { [isOfImage ? imageFolderLabel : pathLabel]: path }),
+        },
+      })),
+    ];
     const mounted = new Set(this.#containers.flatMap(dataMountsOf).map(({ name }) => name));
     this.groupVolumes = groupVolumes(
       stack,
       [...(inventory?.containers ?? []), ...this.#containers],
       // The engine does not matter here, and is not known for all.
-      inventory
-        ? this.stored.map(({ name, labels }) => ({ name, labels }))
-        : [...mounted].map((name) => ({ name, labels: {} })),
+      inventory ? known : [...mounted].map((name) => ({ name, labels: {} })),
     );
   }
 
@@ -101,12 +127,26 @@ export class StackData {
   }
 
   exists(name: string): boolean {
-    return this.#volumes.has(name) || this.#isOnEngine(name);
+    const onEngines = [...this.stored.map((volume) => volume.name), ...this.foreign];
+    return this.#volumes.has(name) || onEngines.includes(name) || this.deleted.includes(name);
   }
 
-  /** Whether it was deployed, but somebody has removed it from its engine. */
-  isLost(name: string): boolean {
-    return this.#inventory !== undefined && this.#deployed.has(name) && !this.#isOnEngine(name);
+  /** The names of the volumes that were used later than this one. None for a copy or a backup that was never used. */
+  usedAfter(name: string): string[] {
+    const own = this.#uses.get(name)?.[0]?.recency ?? Infinity;
+    return [...this.#uses].flatMap(([other, [use]]) => (use!.recency > own ? other : []));
+  }
+
+  /** The folder at which a volume was last mounted; undefined if unknown. */
+  lastPath(name: string): string | undefined {
+    return this.#uses.get(name)?.find(({ path }) => path)?.path;
+  }
+
+  /** The engines that have a volume. Of several copies, only the one that was used last counts. */
+  enginesWith(volume: string): (string | undefined)[] {
+    const last = this.#uses.get(volume)?.[0]?.engineName;
+    if (last !== undefined) return [last];
+    return this.stored.filter(({ name }) => name === volume).map(({ engine }) => engine?.name);
   }
 
   /**
@@ -145,11 +185,6 @@ export class StackData {
     const found = containers.find(({ id, name }) => container === id || container === name);
     return found ? anonymousVolumesOf(found) : [];
   }
-
-  #isOnEngine(name: string): boolean {
-    const { volumes = [], foreign } = this.#inventory ?? {};
-    return [...volumes.map((volume) => volume.name), ...(foreign?.volumes ?? [])].includes(name);
-  }
 }
 
 function lastContainer(container: DataContainer): LastContainer {
@@ -158,13 +193,4 @@ function lastContainer(container: DataContainer): LastContainer {
     engine: labels[engineLabel],
     mounts: [...dataMountsOf(container), ...data.filter(isHostFolder)],
   };
-}
-
-function storedVolumes({ volumes, otherStates, foreign }: Inventory): KnownVolume[] {
-  const labelled = new Set([
-    ...otherStates.volumes.map(({ name }) => name),
-    ...foreign.stackVolumes,
-  ]);
-  const unlabelled = foreign.volumes.filter((name) => !labelled.has(name));
-  return [...volumes, ...otherStates.volumes, ...unlabelled.map((name) => ({ name, labels: {} }))];
 }

@@ -15,7 +15,6 @@ import { type DeclaredMount, ownMounts } from "../containers/volumes.ts";
 import type { Generations } from "../observe/generations.ts";
 import type { PlacedMember } from "../plan/members.ts";
 import { nameConflicts } from "../preflight/takenNames.ts";
-import type { InstanceData } from "./dataGuard.ts";
 import type { StackGroups } from "./groupVolumes.ts";
 import type { StackData } from "./stackData.ts";
 
@@ -30,8 +29,6 @@ export interface PlannedVolume extends DeclaredMount {
   readonly labels: Readonly<Record<string, string>>;
   /** Whether the volume existed before the stack, and is used with the labels that it has. */
   readonly isAdopted: boolean;
-  /** Set if it was deployed, but its engine no longer has it. */
-  readonly warning: string | undefined;
 }
 
 /** Labels that describe a volume at the time of its creation. */
@@ -40,7 +37,6 @@ const fixedLabels: readonly string[] = [backendLabel, creatorLabel, pathLabel];
 export function planVolume(
   { labels, ownership, generations, data }: VolumeContext,
   mount: DeclaredMount,
-  kind: InstanceData["kind"],
 ): PlannedVolume {
   const { name, path } = mount;
   const generation = generations.ofVolume(name);
@@ -59,9 +55,6 @@ export function planVolume(
       ...origin,
     },
     isAdopted: generation === undefined,
-    warning: data.isLost(name)
-      ? `The volume ${name} is gone from the engine, so its ${kind} starts with an empty ${path}.`
-      : undefined,
   };
 }
 

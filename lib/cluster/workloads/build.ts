@@ -3,9 +3,10 @@ import type { Engine } from "../../docker/engine.ts";
 import { engineArchitecture } from "../../docker/images/architecture.ts";
 import { buildImage, type ImageBuild } from "../../docker/images/build.ts";
 import { digestsOf, findImage } from "../../docker/images/pull.ts";
+import type { UsedImage } from "../../docker/images/runningImage.ts";
 import { requestIgnoringGone } from "../../docker/requests.ts";
 import { withContainer } from "../../docker/temporary.ts";
-import { roleLabel } from "../../naming/labels.ts";
+import { baseImageLabel, roleLabel } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
 
 export interface MemberImageBuild extends ImageBuild {
@@ -13,14 +14,6 @@ export interface MemberImageBuild extends ImageBuild {
   readonly workloadImage?: string | undefined;
   /** Its ID, since its tag may have moved. Default: the name counts, as it does if the engine lacks this ID. */
   readonly workloadImageId?: string | undefined;
-}
-
-/** The user's image from which the members' image was built. The next `up` reads it from the state. */
-export interface UsedImage {
-  readonly name: string;
-  readonly id: string;
-  /** Default: no registry is known to have it. */
-  readonly digest?: string | undefined;
 }
 
 /** Builds any image. A Dockerfile cannot read what its base image runs, so that of a workload is told. */
@@ -41,6 +34,8 @@ export async function buildMemberImage(
   }
   const { Entrypoint, Cmd, StopSignal, Shell, Healthcheck, User, OnBuild } = image.Config;
   const architecture = image.Architecture || (await engineArchitecture(engine));
+  const used = { name: workloadImage, id: image.Id, digest: digestsOf(image, workloadImage)[0] };
+  const labels = { ...build.labels, [baseImageLabel]: JSON.stringify(used) };
   const buildFrom = (base: string) => {
     const buildArgs = {
       ...build.buildArgs,
@@ -49,11 +44,11 @@ export async function buildMemberImage(
       WORKLOAD_PROGRAM: JSON.stringify({ Entrypoint, Cmd, StopSignal, Shell, Healthcheck }),
       WORKLOAD_USER: User || "0",
     };
-    return buildImage(engine, { ...build, buildArgs });
+    return buildImage(engine, { ...build, buildArgs, labels });
   };
   if (OnBuild?.length || image.Id !== named?.Id) await withCopy(engine, image.Id, build, buildFrom);
   else await buildFrom(workloadImage);
-  return { name: workloadImage, id: image.Id, digest: digestsOf(image, workloadImage)[0] };
+  return used;
 }
 
 /**

@@ -11,6 +11,14 @@ import { digestsOf, findImage, pullImage, repositoryOf } from "./pull.ts";
 import { queryRegistry } from "./registry.ts";
 import { type ResolvedTag, resolveTag, type TagLookup } from "./tags.ts";
 
+/** The user's image of an app or a workload, as it is recorded for a later `up`. */
+export interface UsedImage {
+  readonly name: string;
+  readonly id: string;
+  /** Default: no registry is known to have it. */
+  readonly digest?: string | undefined;
+}
+
 export interface RunningImage {
   readonly id: string;
   /** Undefined if no registry is known to have it. */

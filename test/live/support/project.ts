@@ -26,6 +26,7 @@ import {
   readObjects,
   statesOfObjects,
 } from "../../../lib/cluster/observe/leftovers.ts";
+import { recordLastUse } from "../../../lib/cluster/data/lastUse.ts";
 import { lockData } from "../../../lib/cluster/data/dataLock.ts";
 import { claimantOf } from "../../../lib/cluster/neighbourTable/demand.ts";
 import { releaseEntries } from "../../../lib/cluster/neighbourTable/limits.ts";
@@ -275,6 +276,7 @@ export async function removeRemainsIn(project: string, stack: string): Promise<v
   const agents = runningAgents(namesOf(project, stack).host);
   await Promise.all(agents.map((agent) => terminateAgent(agent)));
   await removeObjects(labels, objects);
+  await recordLastUse(engine, labels);
   for (const { identity } of statesOfObjects(objects)) {
     const ofState = { ...labels, ...(identity !== undefined && { [stateLabel]: identity }) };
     await removeKeptTags(engine, ofState);

@@ -5,7 +5,7 @@ import "../../../cli/drift.ts";
 import type { DriftObservation } from "../../../cli/drift/inspect.ts";
 import type { DriftRow } from "../../../cli/drift/rows.ts";
 import { listContainers } from "../../../lib/docker/inventory.ts";
-import { workloadLabel } from "../../../lib/naming/labels.ts";
+import { labelList, workloadLabel } from "../../../lib/naming/labels.ts";
 import { labels } from "../support/cluster.ts";
 import { FakeEngine } from "../support/fakeEngine.ts";
 import { stateOf, types } from "../support/mocks.ts";
@@ -103,7 +103,16 @@ test("the advice to delete kept data leaves out the volume of a member whose con
   await invoke("drift", [], {
     engines: [engine],
     config,
-    resources: [...resources, ...stateOf([[types.container, "db-1", { id: "db-1", volumes }]])],
+    resources: [
+      ...resources,
+      ...stateOf([
+        [
+          types.container,
+          "db-1",
+          { id: "db-1", volumes, labels: labelList({ [workloadLabel]: "db:1" }) },
+        ],
+      ]),
+    ],
   });
   expect(console.error).toHaveBeenCalledExactlyOnceWith(
     expect.stringContaining(`volume rm ${surplus}\``),

@@ -5,7 +5,9 @@ import { beforeEach, expect, test, vi } from "vitest";
 import { noClaim } from "../../support/noClaim.ts";
 import "../../../cli/restore.ts";
 import type { Manifest } from "../../../lib/cluster/data/backup/archive.ts";
+import { appType } from "../../../lib/naming/resourceTypes.ts";
 import { labels } from "../support/cluster.ts";
+import { stateOf } from "../support/mocks.ts";
 
 const lock = vi.hoisted(() => ({ isHeld: false }));
 
@@ -51,6 +53,18 @@ test("the volumes are filled while no release can start the app", async () => {
   expect(wasHeld).toBe(true);
   expect(engine.data).toEqual({ [volume]: { rows: "saved" } });
   expect(engine.volumes[0]!.labels).toMatchObject(labels);
+});
+
+test("where one member's volume was deleted, the others keep their newer data", async () => {
+  const other = "serf-test-db-2-data";
+  const volumes = [...manifest.volumes, { name: "db-2-data", group: "db" }];
+  file = await backupFile(
+    { ...manifest, volumes },
+    { "db-1-data/rows": "saved", "db-2-data/rows": "saved" },
+  );
+  engine.addVolume(other, labels).files.set("rows", { content: "newer" });
+  await restore("db", { resources: stateOf([[appType, "db", { volumes: [volume, other] }]]) });
+  expect(engine.data).toEqual({ [volume]: { rows: "saved" }, [other]: { rows: "newer" } });
 });
 
 test("another app's backup is refused", async () => {

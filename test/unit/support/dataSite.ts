@@ -69,7 +69,7 @@ export async function running(apps: Apps): Promise<Site> {
   for (const volume of volumes) engine.addVolume(String(volume.inputs["name"]), labelsIn(volume));
   const instances = declared.filter(isInstance);
   for (const instance of instances) {
-    const fields = { labels: labelsIn(instance), volumes: mountsOf(instance) };
+    const fields = { image: imageId, labels: labelsIn(instance), volumes: mountsOf(instance) };
     for (const name of Object.values(fields.volumes)) engine.addVolume(name, labels);
     const { hostFolders = {} } = apps[fields.labels["serf.group"]!]!;
     engine.addContainer(`${instance.name}-id`, { ...fields, hostFolders: hostFolders as never });

@@ -98,8 +98,9 @@ test("a detached volume and a removed group get their data back, but a new name 
   await project.expectNoChange(stack);
 });
 
-test("a group that gets its name back finds its data", async () => {
-  site.declare({ old: groupOf({ volumes: { rows: "/rows" } }) });
+test("a group that gets its name back finds its data, if it gives up the newer data", async () => {
+  const detachedVolumes = { "renamed/rows": "/rows" };
+  site.declare({ old: groupOf({ volumes: { rows: "/rows" }, detachedVolumes }) });
   await site.start();
   expect(await rows("old", "/rows")).toBe("old");
 });

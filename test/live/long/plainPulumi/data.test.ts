@@ -11,7 +11,9 @@ const stack = "e2e-plain-data";
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 const site = new ScriptedStack(project, stack);
 const { pulumi } = site;
-const lostIn = (output: string) => new Set(output.match(/\S+(?= is gone from the engine)/g));
+/** As a restore sets them. */
+const labelOptions = ["--label=serf.project=serf", `--label=serf.stack=${stack}`];
+const lostIn = (output: string) => new Set(output.match(/\S+(?= has been deleted)/g));
 
 function declare(volumes: object): void {
   site.declare({
@@ -39,7 +41,7 @@ test("new volumes are not called lost, and are deployed as a saved plan says", a
   expect(lostIn(await pulumi.succeed("up", "--plan=plan.json", ...atOnce))).toEqual(new Set());
 });
 
-test("volumes that were deleted before a refresh are recreated with a warning, once", async () => {
+test("volumes that were deleted before a refresh are refused, also a shared one, until they exist again", async () => {
   const filters = [`--filter=label=serf.stack=${stack}`, "--filter=label=serf.path"];
   const volumes = (await docker(["volume", "ls", "--quiet", ...filters])).trim().split("\n");
   expect(volumes).toHaveLength(3);
@@ -47,7 +49,9 @@ test("volumes that were deleted before a refresh are recreated with a warning, o
   await docker(["rm", "--force", ...users.flat()], 60_000);
   await docker(["volume", "rm", ...volumes], 60_000);
   await pulumi.succeed("refresh", ...atOnce);
-  expect(lostIn(await pulumi.succeed("up", ...atOnce))).toEqual(new Set(volumes));
+  expect(lostIn(await pulumi.fail("up", ...atOnce))).toEqual(new Set(volumes));
+  for (const volume of volumes) await docker(["volume", "create", ...labelOptions, volume], 60_000);
+  await pulumi.succeed("up", ...atOnce);
   expect(lostIn(await pulumi.succeed("preview", "--expect-no-changes"))).toEqual(new Set());
 });
 

@@ -51,6 +51,12 @@ test("there are no rows when everything is as recorded", () => {
   expect(keyRows(declared, whole, keys)).toEqual([]);
 });
 
+test("a deleted data volume gets a row, also if a refresh has dropped it from the state", () => {
+  expect(engineRows(declared, whole, true, ["serf-test-db-1-data"])).toMatchObject([
+    { what: "volume serf-test-db-1-data", declared: "present, with data", found: "removed" },
+  ]);
+});
+
 const only = (changes: Partial<Inventory>, observation: Partial<ObservedCluster> = {}) =>
   engineRows(declared, { ...whole, ...observation, inventory: { ...found, ...changes } }).map(
     ({ what, declared, found: now }) => `${what}: ${declared}, ${now}`,

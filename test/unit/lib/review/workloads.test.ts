@@ -72,6 +72,10 @@ test("a review says which data of a workload is kept, and which is left behind",
     "The data of db stays on the engine, in old.",
     "The workload of db restarts in 1 of 2 members, and loses its files there, except those in its volumes.",
   ]);
+  const facts = [{ kind: "emptied", group: "db" } as const];
+  expect(memberSummary({ steps: [replacedBy("data", "logs")], facts }, 1).warnings).toEqual([
+    expect.stringContaining("except those in volumes that still exist"),
+  ]);
   // One member is replaced at a time.
   const both = [1, 2].map((index) => ({
     ...replacedBy("data"),

@@ -18,7 +18,8 @@ test("the volume of a member whose container is gone is not listed as unused", a
   engine.addContainer("serf-test-seed", { labels: { ...labels, "serf.role": "seed" } });
   for (const name of [declared, surplus]) engine.addVolume(name, labels);
   const volumes = [{ volumeName: declared, containerPath: "/data" }];
-  const resources = stateOf([[types.container, "db-1", { volumes }]]);
+  const ofWorkload = [{ label: "serf.workload", value: "db:1" }];
+  const resources = stateOf([[types.container, "db-1", { volumes, labels: ofWorkload }]]);
   vi.mocked(stacksThatAreUp).mockResolvedValue(["test"]);
   vi.mocked(readState).mockResolvedValue({ exists: true, resources });
   expect((await readStacks(engine, {})).kept).toMatchObject([{ name: surplus }]);

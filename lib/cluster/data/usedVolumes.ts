@@ -1,0 +1,107 @@
+/**
+ * The data volumes that the last `up` gave to containers. A refresh drops a deleted container and its volumes from the
+ * state, but not the component that declared them, nor the command that prepared them.
+ */
+import type { Inventory } from "../../docker/found.ts";
+import { isAnonymous } from "../../docker/mounts.ts";
+import { engineLabel, imageFolderLabel, labelsIn, pathLabel } from "../../naming/labels.ts";
+import {
+  appType,
+  containerType,
+  type RecordedResource,
+  volumeType,
+} from "../../naming/resourceTypes.ts";
+import type { LabelledVolume } from "../../naming/volumes.ts";
+import type { PreparationRecord } from "../containers/volumes.ts";
+import { commandInputs } from "../state/recorded.ts";
+import type { Entries } from "./detachedVolumes.ts";
+import { dataMountsIn, isInstance, type KnownVolume } from "./groupVolumes.ts";
+
+/** The component with the volumes that nothing uses any more. */
+export const keptVolumesId = "kept-volumes";
+
+export interface UsedVolume {
+  readonly name: string;
+  /** Default: unknown. */
+  readonly path?: string | undefined;
+  /** Whether no setting names it. Default: false. */
+  readonly isOfImage?: boolean;
+  /** Default: the stack has only one. */
+  readonly engineName?: string | undefined;
+}
+
+/** @param prefixes the name prefixes of the instances' volumes. */
+export function preparationRecord(
+  engineName: string | undefined,
+  prefixes: readonly string[],
+  detached: Entries["detached"],
+): PreparationRecord {
+  const keys = Object.keys(detached).filter((key) => /@deleted(-\d+)?$/.test(key));
+  const spentEntries = prefixes.flatMap((prefix) => keys.map((key) => `${prefix}-${key}`)).sort();
+  return { ...(engineName && { engineName }), ...(keys.length > 0 && { spentEntries }) };
+}
+
+interface Preparation extends PreparationRecord {
+  readonly data?: readonly LabelledVolume[];
+  readonly volumes?: readonly (LabelledVolume | string)[];
+}
+
+export function preparationsIn(resources: readonly RecordedResource[]): Preparation[] {
+  return commandInputs(resources, /:Command::.*-preparation$/) as Preparation[];
+}
+
+export function usedVolumes(all: readonly RecordedResource[]): UsedVolume[] {
+  const resources = all.filter((resource) => !resource.delete);
+  const outputsOf = (wanted: string) =>
+    resources
+      .filter(({ type, urn }) => type === wanted && !urn.endsWith(keptVolumesId))
+      .map(({ outputs = {} }) => outputs);
+  // A volume that a targeted `up` has skipped has no name there.
+  const declared = outputsOf(appType)
+    .flatMap(({ volumes = [] }) => volumes as unknown[])
+    .filter((name) => typeof name === "string");
+  const prepared = preparationsIn(resources).flatMap(({ data = [], volumes = [], engineName }) =>
+    [...data, ...volumes]
+      .filter((volume) => typeof volume !== "string")
+      .map(({ name, labels }) => ({
+        name,
+        path: labels[pathLabel] ?? labels[imageFolderLabel],
+        isOfImage: imageFolderLabel in labels,
+        engineName,
+      })),
+  );
+  const recorded = new Set(outputsOf(volumeType).map(({ name }) => name));
+  const mounted = outputsOf(containerType).flatMap((container) => {
+    const labels = Object.fromEntries(labelsIn(container["labels"]));
+    const engineName = labels[engineLabel];
+    const mounts = isInstance({ labels }) ? dataMountsIn(container) : [];
+    return mounts.map((mount) => ({ ...mount, isOfImage: !recorded.has(mount.name), engineName }));
+  });
+  // A later source knows more about the same volume.
+  const volumes = [...declared.map((name) => ({ name })), ...prepared, ...mounted];
+  const byName = new Map(volumes.map((volume) => [volume.name, volume]));
+  return [...byName.values()].filter(({ name }) => !isAnonymous(name));
+}
+
+/** The {@link usedVolumes} that somebody has removed. A copy on an engine that the group has left does not count. */
+export function deletedVolumes(
+  resources: readonly RecordedResource[],
+  inventory: Inventory,
+): UsedVolume[] {
+  const stored = storedVolumes(inventory);
+  return usedVolumes(resources).filter(({ name, engineName }) => {
+    const copies = stored.filter((copy) => copy.name === name).map(({ engine }) => engine?.name);
+    const exists = copies.some((engine) => !engine || !engineName || engine === engineName);
+    return !exists && !inventory.foreign.stackVolumes.includes(name);
+  });
+}
+
+/** The volumes on the engines that are the stack's, also those that an earlier state has left, or no stack's. */
+export function storedVolumes({ volumes, otherStates, foreign }: Inventory): KnownVolume[] {
+  const labelled = new Set([
+    ...otherStates.volumes.map(({ name }) => name),
+    ...foreign.stackVolumes,
+  ]);
+  const unlabelled = foreign.volumes.filter((name) => !labelled.has(name));
+  return [...volumes, ...otherStates.volumes, ...unlabelled.map((name) => ({ name, labels: {} }))];
+}
