@@ -5,6 +5,7 @@ import { appType, type RecordedResource } from "../../../lib/naming/resourceType
 import { configFolder, workloadAgentFolder } from "../../../lib/serf/config.ts";
 import { labels } from "./cluster.ts";
 import { FakeEngine, startable } from "./fakeEngine.ts";
+import { runAgent } from "./fakeMembers.ts";
 import { type Declared, imageId, labelsIn, ofType, stateOf, types } from "./mocks.ts";
 import { deploy, type Deployment, downEngine } from "./program.ts";
 
@@ -72,7 +73,11 @@ export async function running(apps: Apps): Promise<Site> {
     const fields = { image: imageId, labels: labelsIn(instance), volumes: mountsOf(instance) };
     for (const name of Object.values(fields.volumes)) engine.addVolume(name, labels);
     const { hostFolders = {} } = apps[fields.labels["serf.group"]!]!;
-    engine.addContainer(`${instance.name}-id`, { ...fields, hostFolders: hostFolders as never });
+    const container = engine.addContainer(`${instance.name}-id`, {
+      ...fields,
+      hostFolders: hostFolders as never,
+    });
+    if ("serf.workload" in fields.labels) runAgent(container, () => []);
   }
   const ofApps = [...volumes, ...instances].map(({ type, name, inputs }): RecordedResource => ({
     urn: `urn:pulumi:test::serf::${appType}$${type}::${name}`,
