@@ -14,7 +14,8 @@ import { clusterEvents } from "./events/events.ts";
 import { noteKilledRestore } from "./backup/killedRestore.ts";
 import { command, type CommandStack } from "./stack/arguments.ts";
 import { currentProject } from "./stack/state.ts";
-import { applyEvent, type PageEvent, PageServer, pageState } from "./status/pageServer.ts";
+import { eventConverter, type PageEvent } from "./status/pageEvents.ts";
+import { PageServer, pageState } from "./status/pageServer.ts";
 import { readStatus } from "./status/readStatus.ts";
 import { isHealthy, formatStatus } from "./status/screen.ts";
 import { siteUrlOf } from "./status/siteUrl.ts";
@@ -110,24 +111,21 @@ async function keepPageUpdated(
   const events: PageEvent[] = [];
   let state = stateOf(status);
   let observedAt = Date.now();
+  let containerChanges = 0;
   let wakeUp = Promise.withResolvers<undefined>();
   page.onViewer = () => wakeUp.resolve(undefined);
   signal.addEventListener("abort", () => wakeUp.resolve(undefined));
-  const recordEvent = (type: string, names: readonly string[]) => {
-    const event = { time: new Date().toISOString(), type, names };
-    events.unshift(event);
+  const convert = eventConverter(status);
+  const recordEvent = (event: Omit<PageEvent, "time">) => {
+    if (event.names.length === 0) return;
+    events.unshift({ ...event, time: new Date().toISOString() });
     events.splice(maxEvents);
-    state = { ...state, status: applyEvent(event, state.status) };
     publish();
     wakeUp.resolve(undefined);
   };
   void keepFollowing(async () => {
-    for await (const event of clusterEvents(target.engine, stack, signal, () => undefined)) {
-      recordEvent(
-        event.type,
-        "name" in event ? [event.name] : event.members.map(({ name }) => name),
-      );
-    }
+    for await (const event of clusterEvents(target.engine, stack, signal, () => undefined))
+      recordEvent(convert(event));
   });
   // Apps are not members, so Serf does not report when an app exits.
   void keepFollowing(async () => {
@@ -136,7 +134,9 @@ async function keepPageUpdated(
         for await (const line of containerEvents(engine, stack, signal)) {
           const [action = "", name = ""] = line.split(" ");
           // Temporary containers have random names.
-          if (name.startsWith(prefix)) recordEvent(`container-${action}`, [name]);
+          if (!name.startsWith(prefix)) continue;
+          containerChanges++;
+          recordEvent({ type: `container-${action}`, names: [name] });
         }
       }),
     );
@@ -147,8 +147,11 @@ async function keepPageUpdated(
     if (page.isWatched) {
       if (Date.now() - readAt > (state.isHealthy ? stateInterval : unhealthyStateInterval))
         void readAgain();
-      state = stateOf(await read(target).catch((error: unknown) => error as Error));
-      observedAt = Date.now();
+      const before = containerChanges;
+      const result = await read(target).catch((error: unknown) => error as Error);
+      // A container that was listed as running, and then did not answer, has not failed twice. But a roll must show too.
+      if (containerChanges !== before && Date.now() - observedAt < maxAge / 2) continue;
+      [state, observedAt] = [stateOf(result), Date.now()];
     }
     publish();
     await Promise.race([wakeUp.promise, pause(pollInterval)]);

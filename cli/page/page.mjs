@@ -11,6 +11,9 @@ const curveLength = 60;
 /** Seconds after which the status counts as unknown. */
 const maxAge = 10;
 
+/** Milliseconds without a heartbeat after which the connection is opened again. */
+const maxSilence = 6000;
+
 /** The text of each type of event, with `%` for the names. @type {Record<string, string>} */
 const eventTexts = {
   user: "Event % was sent",
@@ -186,7 +189,9 @@ function showDetail() {
     workload
       ? ["workload", workload.failure ?? "ready"]
       : ["app", app ? `${app.status}, ${app.image ?? "your own"}` : "none"],
-    ["failed", `${app?.failed ?? 0} requests`],
+    ...(app?.failed === undefined
+      ? []
+      : [/** @type {const} */ (["failed", `${app.failed} requests`])]),
     ["tags", formatTags(member) || "none"],
     ["gossip latency", latencies.join("\n")],
   ]);
@@ -250,10 +255,11 @@ function show() {
   );
   renderRows(
     find("#events"),
-    events.map(({ time, type, names }) => {
+    events.map(({ time, type, names, fingerprint }) => {
       const subject = names.slice(0, 3).map(shortName).join(", ") + (names.length > 3 ? ", …" : "");
       const text = (eventTexts[type] ?? `${type} %`).replace("%", () => subject);
-      return [new Date(time).toLocaleTimeString("en-GB"), text];
+      const payload = fingerprint ? `, with a hidden payload (fingerprint ${fingerprint})` : "";
+      return [new Date(time).toLocaleTimeString("en-GB"), text + payload];
     }),
   );
 }
@@ -273,8 +279,8 @@ document.addEventListener("keydown", ({ key }) => {
   if (step !== 0 && at >= 0) buttons.at((at + step) % buttons.length)?.focus();
 });
 
-const source = new EventSource("state");
-source.onmessage = (/** @type {MessageEvent<string>} */ { data }) => {
+/** @param {MessageEvent<string>} message */
+function receive({ data }) {
   /** @type {unknown} */
   const received = JSON.parse(data);
   state = /** @type {PageState} */ (received);
@@ -285,10 +291,31 @@ source.onmessage = (/** @type {MessageEvent<string>} */ { data }) => {
   const points = curve.map((rate, at) => [at + curveLength - curve.length, 19 - (18 * rate) / top]);
   find("polyline").setAttribute("points", points.join(" "));
   show();
-};
-source.onerror = () => {
+}
+
+function showDisconnected() {
   isConnected = false;
   if (observedAt) show();
   else showHeadline();
-};
+}
+
+/** A browser reopens a stream that was cut, but waits forever for a silent one, as through a stalled tunnel. */
+function connect() {
+  const source = new EventSource("state");
+  const reconnect = () => {
+    source.close();
+    showDisconnected();
+    connect();
+  };
+  let timer = setTimeout(reconnect, maxSilence);
+  source.addEventListener("heartbeat", () => {
+    isConnected = true;
+    clearTimeout(timer);
+    timer = setTimeout(reconnect, maxSilence);
+  });
+  source.onmessage = receive;
+  source.onerror = showDisconnected;
+}
+
+connect();
 setInterval(() => observedAt && show(), 1000);

@@ -43,6 +43,9 @@ export function withoutRepeats(status: Status): Pick<Status, "waiting" | "faults
 
   const isRepeatedDrift = (row: DriftRow): boolean => {
     const [, kind, name = ""] = /^(container|member) (.+)$/.exec(row.what) ?? [];
+    // An agent leaves some seconds before its container stops.
+    if (members.some((member) => member.status === "left" && name === `${member.name}: agent`))
+      return true;
     if (kind === "container")
       return (
         down.includes(row) &&

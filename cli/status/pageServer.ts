@@ -6,14 +6,17 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { memberNameOf } from "../../lib/cluster/membership/own.ts";
 import { ownPath } from "../../lib/pulumi/packageFolder.ts";
 import { onOneLine, printable } from "../../lib/output/printable.ts";
+import type { PageEvent } from "./pageEvents.ts";
 import { formatHeadline, isHealthy, noStatus, type Note, statusNotes } from "./screen.ts";
 import type { Status } from "./types.ts";
 
 /** A fixed port, so that an open page reconnects when the command is restarted. */
 const defaultPort = 7380;
+
+/** Milliseconds between the signs by which the page tells a silent connection from a slow Docker engine. */
+const heartbeatInterval = 2000;
 
 const contentTypes: Readonly<Record<string, string>> = {
   "index.html": "text/html",
@@ -99,7 +102,12 @@ export class PageServer {
     response.writeHead(200, { ...headers, "content-type": "text/event-stream" });
     response.write(this.#latest);
     this.#viewers.add(response);
+    const heartbeat = setInterval(
+      () => response.write("event: heartbeat\ndata:\n\n"),
+      heartbeatInterval,
+    );
     response.once("close", () => {
+      clearInterval(heartbeat);
       this.#viewers.delete(response);
       // Nothing polls the cluster without a viewer, so the next one must not see this state.
       if (!this.isWatched) this.#latest = "";
@@ -125,13 +133,6 @@ export interface PageState {
   readonly events: readonly PageEvent[];
 }
 
-/** Without payloads: they could be secrets, and every user of this machine can open the page. */
-export interface PageEvent {
-  readonly time: string;
-  readonly type: string;
-  readonly names: readonly string[];
-}
-
 /** @param result the status, or the error that prevented reading it. */
 export function pageState(
   stack: string,
@@ -154,24 +155,4 @@ export function pageState(
     })),
     status: result,
   };
-}
-
-/** The member status that each event implies. The next poll confirms the status. */
-const outcomes: Readonly<Record<string, string>> = {
-  "member-failed": "failed",
-  "member-leave": "left",
-  "container-die": "exited",
-  "container-pause": "paused",
-};
-
-/** Applies an event to the status without waiting for the next poll, which takes a second on a busy machine. */
-export function applyEvent({ type, names }: PageEvent, status: Status): Status {
-  const outcome = outcomes[type];
-  if (outcome === undefined) return status;
-  const members = status.members.map((member) =>
-    names.includes(member.name) || names.includes(memberNameOf(member))
-      ? { ...member, status: outcome }
-      : member,
-  );
-  return { ...status, members };
 }

@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { PageServer, type PageState, pageState } from "../../../cli/status/pageServer.ts";
 import { noStatus } from "../../../cli/status/screen.ts";
@@ -118,8 +119,8 @@ test("the page counts a burst and the requests that no instance answers, and say
 });
 
 /** Serves a healthy group of this many members. */
-async function serveGroup(count: number, more: Partial<PageState> = {}) {
-  const server = await PageServer.start(0);
+async function serveGroup(count: number, more: Partial<PageState> = {}, port = 0) {
+  const server = await PageServer.start(port);
   onTestFinished(() => server.stop());
   const members = Array.from({ length: count }, (_, index) => ({
     name: `web-${index + 1}`,
@@ -159,10 +160,60 @@ test("a status that is old, or whose command is gone, does not look healthy", as
   expect(await look()).toEqual(stale);
 });
 
+/** A tunnel to a port, whose open connections can be cut or stalled. */
+async function tunnelTo(port: number) {
+  const sockets: Socket[] = [];
+  const tunnel = createServer((near) => {
+    const far = connect(port, "127.0.0.1");
+    for (const socket of [near, far]) socket.on("error", () => near.destroy());
+    sockets.push(near, far);
+    near.pipe(far).pipe(near);
+  });
+  await once(tunnel.listen(0, "127.0.0.1"), "listening");
+  const cut = () => sockets.splice(0).forEach((socket) => socket.destroy());
+  onTestFinished(() => {
+    tunnel.close();
+    cut();
+  });
+  const stall = () => sockets.forEach((socket) => socket.unpipe());
+  return { url: `http://127.0.0.1:${(tunnel.address() as AddressInfo).port}/`, cut, stall };
+}
+
+test("the page recovers from a cut stream, a silent one and a restart, and does not blame Docker", async (context) => {
+  let served = await serveGroup(1);
+  const port = Number(new URL(served.server.url).port);
+  const publishing = setInterval(() => served.publish(), 500);
+  onTestFinished(() => clearInterval(publishing));
+  const tunnel = await tunnelTo(port);
+  const page = await open(context, tunnel.url);
+  const isLive = () => page.getByText(/^Updated [01] s ago/).waitFor();
+  // A page that reconnects at once shows this only for a moment.
+  await page.evaluate(`window.said = []; const age = document.querySelector("#age");
+    new MutationObserver(() => said.push(age.textContent)).observe(age, { childList: true })`);
+  const restart = async () => {
+    served.server.stop();
+    served = await serveGroup(1, {}, port);
+  };
+  const interruptions: (() => unknown)[] = [tunnel.cut, tunnel.stall, restart];
+  for (const interrupt of interruptions) {
+    await isLive();
+    await page.evaluate("said.length = 0");
+    await interrupt();
+    await expect
+      .poll(() => page.evaluate("said.find((text) => text.includes('not answer'))"), {
+        timeout: 30_000,
+      })
+      .toMatch(/^The command that serves this page/);
+  }
+  await isLive();
+});
+
 test("on a phone with a large font, the page fits and details open on the screen", async (context) => {
   const { server } = await serveGroup(12, {
     notes: [{ text: "Run `npm start -- --stack a-stack-with-a-long-name` again.", details: [] }],
-    events: [{ time: new Date().toISOString(), type: "user", names: ["deploy"] }],
+    events: [
+      { time: new Date().toISOString(), type: "user", names: ["deploy"], fingerprint: "3fa1" },
+    ],
   });
   const page = await open(context, server.url, { viewport: { width: 360, height: 640 } });
   const member = page.getByRole("button", { name: "web-2" });
@@ -174,10 +225,12 @@ test("on a phone with a large font, the page fits and details open on the screen
     .toBeGreaterThan(height * 1.25);
   expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(360);
   expect(await page.locator("code").textContent()).toMatch(/^npm start .*-name$/);
-  await page.getByText("Event deploy was sent").waitFor();
+  await page.getByText("Event deploy was sent, with a hidden payload (fingerprint 3fa1)").waitFor();
 
   await member.click();
   const detail = page.getByRole("region", { name: "The chosen member" });
+  // Nothing counts the requests of a member without an app.
+  expect(await detail.textContent()).not.toContain("requests");
   const box = (await detail.boundingBox())!;
   expect(box.y).toBeGreaterThan(0);
   expect(Math.round(box.y + box.height)).toBeLessThanOrEqual(640);

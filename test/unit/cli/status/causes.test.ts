@@ -79,6 +79,20 @@ test("each failed agent and each failed instance gets exactly one sentence", () 
   }
 });
 
+test("a member that is stopping has left, and its silent agent is no second failure", () => {
+  const status = statusOf([healthy]);
+  const sentencesIf = (found: string) => {
+    const faults: DriftRow[] = [
+      engineRow("container web-1: agent", "answering", "not answering"),
+      { what: "member web-1", declared: "alive", found, side: "membership" },
+    ];
+    const members = [{ ...status.members[0]!, status: found }];
+    return statusNotes({ ...status, members, faults }, false).flatMap(({ details }) => details);
+  };
+  expect(sentencesIf("left")).toEqual(["The member web-1 has left."]);
+  expect(sentencesIf("failed")).toHaveLength(2);
+});
+
 test("a paused instance is called paused, also if it is the only one", () => {
   const paused = { ...healthy, app: "paused" };
   expect(sentencesOf(paused, healthy)).toEqual(["The container web-1-app-e0df116 is paused."]);

@@ -1,7 +1,5 @@
 import { expect, test } from "vitest";
 import { membersOf } from "../../../../cli/status/members.ts";
-import { applyEvent } from "../../../../cli/status/pageServer.ts";
-import { noStatus } from "../../../../cli/status/screen.ts";
 import type { Member } from "../../../../lib/serf/members.ts";
 import { onlyEngine } from "../../support/engines.ts";
 
@@ -73,13 +71,4 @@ test("each member has its host, its state and the app beside it", () => {
 test("a running member is unknown if no agent answers", () => {
   const [running, stopped] = membersOf({ ...found, members: undefined }, new Map());
   expect([running!.status, stopped!.status]).toEqual(["unknown", "exited"]);
-});
-
-test("member states from an event apply until the next poll", () => {
-  const status = { ...noStatus, members: membersOf(found, new Map()) };
-  const event = (type: string) => ({ time: "", type, names: ["serf-dev-web-1"] });
-  const states = ["container-die", "member-failed", "member-update"].map(
-    (type) => applyEvent(event(type), status).members[0]!.status,
-  );
-  expect(states).toEqual(["exited", "failed", "alive"]);
 });

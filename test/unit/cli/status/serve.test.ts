@@ -1,0 +1,44 @@
+import { EventEmitter } from "node:events";
+import { PassThrough } from "node:stream";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { invoke } from "../../../support/invoke.ts";
+import "../../../../cli/status.ts";
+import { PageServer, type PageState } from "../../../../cli/status/pageServer.ts";
+import { readStatus } from "../../../../cli/status/readStatus.ts";
+import { noStatus } from "../../../../cli/status/screen.ts";
+import { onlyEngine } from "../../support/engines.ts";
+
+const dockerEvents = new PassThrough();
+
+vi.mock("node:child_process", async (original) => ({
+  ...(await original<object>()),
+  spawn: () => Object.assign(new EventEmitter(), { stdout: dockerEvents }),
+}));
+vi.mock("../../../../cli/status/readStatus.ts");
+vi.mock("../../../../cli/backup/killedRestore.ts");
+vi.mock("../../../../cli/events/events.ts");
+
+test("the page gets no status that was read while a container stopped", async () => {
+  const published: PageState[] = [];
+  const page = { isWatched: true, publish: (state: PageState) => published.push(state), stop() {} };
+  vi.spyOn(PageServer, "start").mockResolvedValue(page as unknown as PageServer);
+  const on = vi.spyOn(process, "on").mockReturnValue(process);
+  onTestFinished(() => void vi.restoreAllMocks());
+  vi.mocked(readStatus)
+    .mockResolvedValueOnce(noStatus)
+    .mockImplementationOnce(async () => {
+      dockerEvents.write("die serf-test-balancer-1\n");
+      await vi.waitUntil(() => published.length > 0);
+      return { ...noStatus, silent: ["serf-test-balancer-1"] };
+    })
+    .mockResolvedValue({ ...noStatus, isSiteDown: true });
+
+  const ended = invoke("status", ["--serve"], { engines: [onlyEngine] });
+  await expect.poll(() => published.at(-1)?.status.isSiteDown).toBe(true);
+  (on.mock.calls.find(([name]) => name === "SIGTERM")![1] as () => void)();
+  await ended;
+  expect(published.map(({ notes }) => notes.map(({ text }) => text.slice(0, 16)))).toEqual([
+    [],
+    ["The site is down"],
+  ]);
+});
