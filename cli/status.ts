@@ -14,6 +14,7 @@ import { clusterEvents } from "./events/events.ts";
 import { noteKilledRestore } from "./backup/killedRestore.ts";
 import { command, type CommandStack } from "./stack/arguments.ts";
 import { currentProject } from "./stack/state.ts";
+import { hasLeftSinceListed } from "./status/members.ts";
 import { eventConverter, type PageEvent } from "./status/pageEvents.ts";
 import { PageServer, pageState } from "./status/pageServer.ts";
 import { readStatus } from "./status/readStatus.ts";
@@ -148,10 +149,11 @@ async function keepPageUpdated(
       if (Date.now() - readAt > (state.isHealthy ? stateInterval : unhealthyStateInterval))
         void readAgain();
       const before = containerChanges;
-      const result = await read(target).catch((error: unknown) => error as Error);
-      // A container that was listed as running, and then did not answer, has not failed twice. But a roll must show too.
-      if (containerChanges !== before && Date.now() - observedAt < maxAge / 2) continue;
-      [state, observedAt] = [stateOf(result), Date.now()];
+      const next = stateOf(await read(target).catch((error: unknown) => error as Error));
+      // Such a status is partly from before a change, and contradicts itself. But in a roll there may be no other.
+      const isMixed = containerChanges !== before || next.status.members.some(hasLeftSinceListed);
+      if (isMixed && Date.now() - observedAt < maxAge / 2) continue;
+      [state, observedAt] = [next, Date.now()];
     }
     publish();
     await Promise.race([wakeUp.promise, pause(pollInterval)]);

@@ -76,15 +76,22 @@ export async function unreadyWorkloads(
   const restarting = members.filter(({ state }) => state === "restarting");
   const running = members.filter(({ isRunning, state }) => isRunning && state !== "restarting");
   return await queryContainers([...restarting, ...running], async (container) => {
-    const failure = await readWorkload(container).then(failureOf, () => "cannot be checked");
+    const failure = await readWorkload(container).then(
+      (state) => failureOf(state, restarting.includes(container)),
+      () => "cannot be checked",
+    );
     return failure === undefined ? undefined : { member: container.name, failure };
   });
 }
 
 /** The exits come first: in a crash loop, the reason is only the step that the latest start has reached. */
-function failureOf({ reason, kind, restarts, isCrashLooping }: WorkloadState): string | undefined {
+function failureOf(
+  { reason, kind, restarts, isCrashLooping }: WorkloadState,
+  isRestarting: boolean,
+): string | undefined {
   const exited = restarts > 0 ? `has exited ${howOften(restarts)}` : "has exited";
-  if (kind === "notRunning") return `${exited}, and Docker is restarting it`;
+  if (kind === "notRunning")
+    return isRestarting ? `${exited}, and Docker is restarting it` : exited;
   const failure = reason?.replace(/^its workload /, "");
   if (failure === undefined)
     return isCrashLooping ? `${exited}, and has only just been restarted` : undefined;

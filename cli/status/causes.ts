@@ -2,11 +2,11 @@
 import type { BalancedServer } from "../../lib/apps/balancer/control.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import type { DriftRow } from "../drift/rows.ts";
-import { isServerOf } from "./members.ts";
+import { isLeaving, isServerOf } from "./members.ts";
 import type { Status } from "./types.ts";
 
-/** The servers and the drift that repeat neither a note nor each other. */
-export function withoutRepeats(status: Status): Pick<Status, "waiting" | "faults"> {
+/** The servers, the drift and the silent balancers that repeat neither a note nor each other. */
+export function withoutRepeats(status: Status): Pick<Status, "waiting" | "faults" | "silent"> {
   const {
     groups,
     members,
@@ -40,12 +40,12 @@ export function withoutRepeats(status: Status): Pick<Status, "waiting" | "faults
       .map(({ name }) => name),
   ];
   const down = faults.filter(({ declared }) => declared === "running");
+  // A member leaves, and stops answering, some seconds before its container exits.
+  const stopping = members.filter((member) => isLeaving(member.status)).map(({ name }) => name);
 
   const isRepeatedDrift = (row: DriftRow): boolean => {
     const [, kind, name = ""] = /^(container|member) (.+)$/.exec(row.what) ?? [];
-    // An agent leaves some seconds before its container stops.
-    if (members.some((member) => member.status === "left" && name === `${member.name}: agent`))
-      return true;
+    if (stopping.some((member) => name === `${member}: agent`)) return true;
     if (kind === "container")
       return (
         down.includes(row) &&
@@ -71,6 +71,7 @@ export function withoutRepeats(status: Status): Pick<Status, "waiting" | "faults
   return {
     waiting: waiting.filter((server) => !isRepeatedServer(server)),
     faults: faults.filter((row) => !isRepeatedDrift(row)),
+    silent: (status.silent ?? []).filter((name) => !stopping.includes(name)),
   };
 }
 

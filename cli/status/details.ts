@@ -17,6 +17,6 @@ export function describeDrift({ what, declared, found }: DriftRow): string {
   const subject = `The ${what.replace(/^the /, "")}`;
   if (["exited", "failed", "left", "wrong tags"].includes(found)) return `${subject} has ${found}.`;
   if (["removed", "changed"].includes(found)) return `${subject} was ${found}.`;
-  if (["missing", "paused", "dead"].includes(found)) return `${subject} is ${found}.`;
+  if (["missing", "paused", "dead", "leaving"].includes(found)) return `${subject} is ${found}.`;
   return `${subject} has drifted: ${found} (expected: ${declared}).`;
 }

@@ -123,6 +123,15 @@ function stoppedState(
   return container?.isRunning === false ? (container.state ?? "stopped") : undefined;
 }
 
+/** Whether a member's status, or an entry of its `seenBy`, is that of a graceful leave. */
+export const isLeaving = (status: string | number): boolean =>
+  status === "leaving" || status === "left";
+
+/** Whether a member that was listed as alive had begun to leave when the other agents were asked. */
+export function hasLeftSinceListed({ status, seenBy }: MemberStatus): boolean {
+  return status === "alive" && Object.values(seenBy).some(isLeaving);
+}
+
 /** The balancer omits the prefix that all member names share. */
 export function isServerOf({ member }: BalancedServer, name: string): boolean {
   return member === name || name.endsWith(`-${member}`);

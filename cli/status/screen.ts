@@ -49,7 +49,7 @@ export interface Note {
 /** @param isUnderMaintenance whether the balancer answers every request with its maintenance page. */
 export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[] {
   const { groups, jobs = [], connections, certificates = [] } = status;
-  const { waiting, faults } = withoutRepeats(status);
+  const { waiting, faults, silent = [] } = withoutRepeats(status);
   const { unfinished = [], unreleased = [], rejected = [], unconfigured = [] } = status;
   const notes: Note[] = [];
   const addNote = (text: string, details: Note["details"] = []) => notes.push({ text, details });
@@ -73,7 +73,7 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
         `after a reboot. Run ${upCommand()} once it has. ${lateAddressAdvice(address)}`,
     );
   }
-  for (const balancer of status.silent ?? []) {
+  for (const balancer of silent) {
     addNote(
       unconfigured.includes(balancer)
         ? `${balancer} serves nothing until a release has succeeded.`

@@ -79,7 +79,7 @@ test("each failed agent and each failed instance gets exactly one sentence", () 
   }
 });
 
-test("a member that is stopping has left, and its silent agent is no second failure", () => {
+test("a member that is stopping has left, and its silence is no second failure", () => {
   const status = statusOf([healthy]);
   const sentencesIf = (found: string) => {
     const faults: DriftRow[] = [
@@ -87,10 +87,12 @@ test("a member that is stopping has left, and its silent agent is no second fail
       { what: "member web-1", declared: "alive", found, side: "membership" },
     ];
     const members = [{ ...status.members[0]!, status: found }];
-    return statusNotes({ ...status, members, faults }, false).flatMap(({ details }) => details);
+    const notes = statusNotes({ ...status, members, faults, silent: ["web-1"] }, false);
+    return notes.flatMap(({ text, details }) => (details.length > 0 ? details : [text]));
   };
   expect(sentencesIf("left")).toEqual(["The member web-1 has left."]);
-  expect(sentencesIf("failed")).toHaveLength(2);
+  expect(sentencesIf("leaving")).toEqual(["The member web-1 is leaving."]);
+  expect(sentencesIf("failed")).toHaveLength(3);
 });
 
 test("a paused instance is called paused, also if it is the only one", () => {

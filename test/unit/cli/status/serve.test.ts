@@ -10,6 +10,12 @@ import { onlyEngine } from "../../support/engines.ts";
 
 const dockerEvents = new PassThrough();
 
+const leftMeanwhile = {
+  ...{ name: "web-1", group: "web", address: "", tags: {}, host: undefined, app: undefined },
+  status: "alive",
+  seenBy: { seed: "leaving" },
+};
+
 vi.mock("node:child_process", async (original) => ({
   ...(await original<object>()),
   spawn: () => Object.assign(new EventEmitter(), { stdout: dockerEvents }),
@@ -18,7 +24,7 @@ vi.mock("../../../../cli/status/readStatus.ts");
 vi.mock("../../../../cli/backup/killedRestore.ts");
 vi.mock("../../../../cli/events/events.ts");
 
-test("the page gets no status that was read while a container stopped", async () => {
+test("the page gets no status that was read while a container stopped or a member left", async () => {
   const published: PageState[] = [];
   const page = { isWatched: true, publish: (state: PageState) => published.push(state), stop() {} };
   vi.spyOn(PageServer, "start").mockResolvedValue(page as unknown as PageServer);
@@ -31,6 +37,7 @@ test("the page gets no status that was read while a container stopped", async ()
       await vi.waitUntil(() => published.length > 0);
       return { ...noStatus, silent: ["serf-test-balancer-1"] };
     })
+    .mockResolvedValueOnce({ ...noStatus, members: [leftMeanwhile] })
     .mockResolvedValue({ ...noStatus, isSiteDown: true });
 
   const ended = invoke("status", ["--serve"], { engines: [onlyEngine] });

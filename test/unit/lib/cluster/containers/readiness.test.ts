@@ -194,6 +194,13 @@ test("a workload that is not ready, or is being restarted, is drift", async () =
   ]);
 });
 
+test("a workload that was stopped after it was listed is not said to be restarting", async () => {
+  addWorkload("stopped", 0, { state: "exited" });
+  const [found] = await listContainers(engine, labels);
+  const listed = { ...found!, isRunning: true, state: "running" };
+  expect(await unreadyWorkloads([listed])).toEqual([{ member: "stopped", failure: "has exited" }]);
+});
+
 test("a crash loop is drift in each of its phases, and its exits come first", async () => {
   const startedAt = new Date().toISOString();
   addWorkload("crashed", 0, { state: "restarting", restarts: 4 });
