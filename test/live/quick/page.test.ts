@@ -31,7 +31,9 @@ test("the server sends the state of the cluster, without a secret", async () => 
   const stop = new AbortController();
   const response = await fetch(new URL("state", url()), { signal: stop.signal });
   const reader = (response.body as ReadableStream<Uint8Array>).getReader();
-  const text = Buffer.from((await reader.read()).value!).toString();
+  let text = "";
+  // Heartbeats may come first.
+  while (!text.includes("}\n\n")) text += Buffer.from((await reader.read()).value!).toString();
   stop.abort();
   expect(text).toContain(`"title":"Stack ${stack} is healthy."`);
   const secrets = await docker([
