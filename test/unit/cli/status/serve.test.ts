@@ -11,7 +11,12 @@ import { onlyEngine } from "../../support/engines.ts";
 const dockerEvents = new PassThrough();
 
 const leftMeanwhile = {
-  ...{ name: "web-1", group: "web", address: "", tags: {}, host: undefined, app: undefined },
+  name: "web-1",
+  group: "web",
+  address: "",
+  tags: {},
+  host: undefined,
+  app: undefined,
   status: "alive",
   seenBy: { seed: "leaving" },
 };
