@@ -71,6 +71,7 @@ const projects: TestUserConfig[] = [
   { ...parallel("swarm"), ...timeouts(20) },
   { ...sequential("exclusive", 1, exclusiveFiles), ...timeouts(20) },
   { ...sequential("soak", 2, soakFiles), ...timeouts(60) },
+  { ...sequential("guest", 3, "test/live/guest/*.test.ts"), ...timeouts(20) },
 ];
 
 export default defineConfig({

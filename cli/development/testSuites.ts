@@ -36,6 +36,7 @@ export const suites = {
   },
   all: { projects: [...main, ...quick, ...long, "swarm"] },
   soak: { projects: ["soak"] },
+  host: { projects: ["guest"] },
 } satisfies Readonly<Record<string, Suite>>;
 
 export type SuiteName = keyof typeof suites;

@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { UserError } from "../../../lib/system/errors.ts";
 import { run } from "../../../lib/system/run.ts";
+import { debianMirror } from "../support/debianMirror.ts";
 
 /**
  * Fetches the lists of Debian's testing suite from this machine's mirror into a folder. The machine's own lists stay as they are.
@@ -9,12 +9,7 @@ import { run } from "../../../lib/system/run.ts";
  * @returns an environment in which apt's programs use them.
  */
 export async function debianTesting(folder: string): Promise<NodeJS.ProcessEnv> {
-  const query = ["--format", "$(REPO_URI)", "Origin: Debian", "Label: Debian"];
-  const [mirror] = (await run("apt-get", ["indextargets", ...query])).split("\n");
-  if (!mirror)
-    throw new UserError(
-      "apt knows no mirror of Debian; run this on Debian, after `apt-get update`.",
-    );
+  const mirror = await debianMirror();
   await mkdir(join(folder, "lists", "partial"), { recursive: true });
   const source = `[signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] ${mirror} testing main`;
   await writeFile(join(folder, "sources.list"), `deb ${source}\ndeb-src ${source}\n`);
