@@ -21,6 +21,10 @@ describeUnless(whyHostsUnavailable(), "the firewall script of the manual", () =>
     expect(await rulesAfter(earlier, script, script)).toBe(rules);
   });
 
+  test("works with the PATH that cron gives it", async () => {
+    expect(await rulesAfter(`PATH=/usr/bin:/bin\n${script}`)).toContain("192.0.2.12");
+  });
+
   test("fails for a mistake", async () => {
     await expect(rulesAfter(script, script.replace("25255", "99999"))).rejects.toThrow("99999");
   });
