@@ -115,8 +115,14 @@ export async function inspectContainers(
     ...(snapshot.host ? [host] : []),
   ];
   const listed = declared.storage?.groupConfigs.flatMap(({ peers = [] }) => peers) ?? [];
-  const peers = await checkReachability(engine, { expected, views, peers: listed });
   const deleted = deletedVolumes(target.resources, inventory).map(({ name }) => name);
+  const pausedByBackup = containers.filter(isPaused).map(({ name }) => name);
+  const peers = await checkReachability(engine, {
+    expected,
+    views,
+    peers: listed,
+    paused: pausedByBackup,
+  });
   return {
     expected,
     members,
@@ -125,7 +131,7 @@ export async function inspectContainers(
     templateProblems: await findTemplateProblems(containers, declared.storage?.groupConfigs),
     eventProblems: await eventProblemsIn(containers, declared),
     containers,
-    pausedByBackup: containers.filter(isPaused).map(({ name }) => name),
+    pausedByBackup,
     views,
     balancers: runningAgentContainers(containers).filter(
       ({ labels }) => labels[groupLabel] === balancerGroup,

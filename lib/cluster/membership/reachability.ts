@@ -23,17 +23,22 @@ interface AdvertisedStack {
   /** The agents that run. */
   readonly views: readonly View[];
   readonly peers: readonly string[];
+  /** The containers that a backup is pausing, which answer nobody. Default: none. */
+  readonly paused?: readonly string[];
 }
 
 /** The status of each of `peers`, and then the addresses with members that are not reached. Empty unless the stack is advertised. */
 export async function checkReachability(
   engine: Engine,
-  { expected, views, peers }: AdvertisedStack,
+  { expected, views, peers, paused = [] }: AdvertisedStack,
 ): Promise<PeerStatus[]> {
   const [seed] = expected;
   if (seed?.memberName === undefined) return [];
   const joins = await checkPeers(engine, seed.name, peers);
-  const pings = await pingFromEach(views);
+  const pings = await pingFromEach(
+    views,
+    expected.filter(({ name }) => paused.includes(name)).map(memberNameOf),
+  );
   const closed = await machinesWithoutTcp(engine, seed, pings.get(seed.name));
   const found = [...joins, ...unreachedAddresses(pings, expected), ...closed];
   return await Promise.all(
@@ -66,11 +71,14 @@ interface Ping {
 const maxConcurrentPings = 16;
 
 /** By the agent's name; undefined for an agent that does not answer. */
-async function pingFromEach(views: readonly View[]): Promise<Map<string, Ping | undefined>> {
+async function pingFromEach(
+  views: readonly View[],
+  skipped: readonly string[],
+): Promise<Map<string, Ping | undefined>> {
   const pings = new Map<string, Ping | undefined>(views.map(({ name }) => [name, undefined]));
   await mapParallel(views, maxConcurrentPings, async (view) => {
     try {
-      pings.set(view.name, await withAgent(view, ping));
+      pings.set(view.name, await withAgent(view, (agent) => ping(agent, skipped)));
     } catch (error) {
       const isSilent = [ConnectionError, EngineError, RpcError].some(
         (type) => error instanceof type,
@@ -85,10 +93,10 @@ async function pingFromEach(views: readonly View[]): Promise<Map<string, Ping | 
 /** Seconds for each attempt. Even without packet loss, gossip misses a member now and then. */
 const pingTimeouts = [1, 2, 4];
 
-async function ping(agent: SerfRpc): Promise<Ping> {
+async function ping(agent: SerfRpc, skipped: readonly string[]): Promise<Ping> {
   const listAlive = async () => (await agent.members()).filter(({ status }) => status === "alive");
   const alive = await listAlive();
-  const awaited = new Set(alive.map(({ name }) => name));
+  const awaited = new Set(alive.map(({ name }) => name)).difference(new Set(skipped));
   for (const seconds of pingTimeouts) {
     // To its end, or the agent would log an error when this process has exited.
     for await (const { from } of agent.ping(seconds)) awaited.delete(from);

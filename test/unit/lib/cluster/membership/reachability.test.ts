@@ -89,6 +89,14 @@ test("one acknowledgement in three attempts is enough, and a failed member owes 
   expect(await check()).toEqual([]);
 });
 
+test("a member that a backup is pausing owes no acknowledgement", async () => {
+  isLost = (_, member) => member === "joiner-2.s1";
+  const views = own.slice(0, 2).map((name) => containerView({ name, engine }));
+  expect(
+    await checkReachability(engine, { expected, views, peers: [], paused: ["joiner-2"] }),
+  ).toEqual([]);
+});
+
 test("a live member that cannot be asked is unknown, and a failed one is left to the drift", async () => {
   for (const container of engine.containers.slice(1)) container.state = "paused";
   failed = ["joiner-2.s1"];
