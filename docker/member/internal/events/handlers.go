@@ -33,7 +33,8 @@ func lockHandlers(how int) *os.File {
 func BeginHandler() (end func()) {
 	lock := lockHandlers(syscall.LOCK_SH)
 	return func() {
-		logs.WarnOf(os.Chtimes(handlersPath(), time.Time{}, time.Now()), "the end of a handler is not recorded")
+		// The file is missing where no agent has started.
+		logs.WarnOf(disk.UnlessMissing(os.Chtimes(handlersPath(), time.Time{}, time.Now())), "the end of a handler is not recorded")
 		lock.Close()
 	}
 }
