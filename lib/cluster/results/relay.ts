@@ -74,6 +74,8 @@ export class Relay {
 
   constructor(stream: Duplex) {
     this.#stream = stream;
+    // The reader handles errors as well, but not those after its end.
+    stream.on("error", () => undefined);
     this.#lines = createInterface({ input: stream })[Symbol.asyncIterator]();
   }
 
