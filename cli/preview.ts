@@ -80,7 +80,6 @@ async function preview(
   const reviewOptions = {
     stack,
     maxUnavailable: settings.maxUnavailable,
-    isUnderMaintenance: settings.balancer?.maintenance,
     cautions: await behindBaseCautions(target),
   } as const;
   await writeReview(markdownReview(reviewed, reviewOptions));

@@ -21,6 +21,7 @@ import { runError } from "./runtime/inputError.ts";
 import type { LayerFactory } from "./planning/model/layer.ts";
 import { loadSettings } from "./planning/loadSettings.ts";
 import type { DeclaredCluster, StackOutputs } from "./runtime/outputs.ts";
+import { PlainReview } from "./planning/plainReview.ts";
 import { planStack } from "./planning/plan.ts";
 import { withProviderEngine } from "./planning/engine/providerEngine.ts";
 import { removeUnrecordedObjects } from "./planning/reconcile.ts";
@@ -59,7 +60,9 @@ export function stackProgram<Plan extends StackPlan>(
       ? serviceTopology(layer.declareOnServices)
       : containerTopology(settings, declareMembers, layer.declareOnContainers);
   const declare: DeclareCluster<Plan> = async (cluster) => {
-    const atomic = allOrNothing(withTransformation(await withExclusionCheck(cluster), checkParent));
+    const review = new PlainReview();
+    const checked = review.watch(await withExclusionCheck(cluster));
+    const atomic = allOrNothing(withTransformation(checked, checkParent));
     const lock = new UpLock();
     try {
       const { plan, topology } = await planStack(
@@ -68,7 +71,9 @@ export function stackProgram<Plan extends StackPlan>(
         layer.create,
         chooseTopology,
       );
-      return { ...atomic.declare(() => topology.declare(plan)), plan };
+      const declared = atomic.declare(() => topology.declare(plan));
+      const isDone = Promise.resolve(declared.isDone).then(() => review.print(plan));
+      return { ...declared, isDone, plan };
     } catch (error) {
       await lock.release();
       throw error;

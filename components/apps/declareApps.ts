@@ -17,7 +17,7 @@ import { declareReleases } from "./declareReleases.ts";
 import { GroupProxies } from "./groupProxies.ts";
 import type { AppsPlan } from "./layer.ts";
 import { PortProxies } from "./portProxies.ts";
-import { logReleaseNotes } from "./releaseNotes.ts";
+import { noteUnreleased } from "./releaseNotes.ts";
 import { Scheduler } from "./scheduler.ts";
 
 interface Base {
@@ -46,7 +46,7 @@ export function declareApps(
     return new App(nameOf(`${groupApp.group}-app`), args, optionsAfter(plan, ...dependencies));
   };
   const longRunning = plan.apps.filter((app) => !isJob(app));
-  for (const app of longRunning) logReleaseNotes(plan, app);
+  for (const app of longRunning) noteUnreleased(plan, app);
   const appsByGroup = new Map(longRunning.map((app) => [app.group, declare(app)]));
   const apps = [...appsByGroup.values()];
   beforeProxies.resolve(Promise.all(apps.map((app) => app.prepared)).then(() => [formed.agents]));

@@ -31,6 +31,7 @@ import { listOnEach } from "../../lib/docker/engine.ts";
 import { wantedPorts } from "../../lib/settings/apps/ports.ts";
 import { appNotes, appWarnings, lostRouteErrors } from "../../lib/settings/apps/rules.ts";
 import type { Settings } from "../../lib/settings/types.ts";
+import { recordFact } from "../../lib/review/facts.ts";
 import { chooseBaseImage } from "../planning/images/baseImages.ts";
 import { refuseLosses } from "../planning/checks/dataChecks.ts";
 import type { Layer, LayerInput } from "../planning/model/layer.ts";
@@ -88,6 +89,7 @@ export async function createAppsLayer(input: LayerInput): Promise<Layer<AppsPlan
         savedPlan: savedPlan(),
       };
       await checkPlan(plan, input.isReachable);
+      if (balancer?.settings.maintenance) recordFact(plan.recorded, { kind: "maintenance" });
       return plan;
     },
     listInstanceData: changedInstanceData,

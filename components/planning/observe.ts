@@ -88,11 +88,11 @@ export async function observeContainers(
     if (edits.length === 0) continue;
     const reasons = recreationReasons(edits);
     if (reasons.length > 0) {
-      recordFact({ kind: "recreated", member: name, reasons });
+      recordFact(recorded, { kind: "recreated", member: name, reasons });
       void pulumi.log.info(`${name} will be recreated: ${describeEdits(reasons)}`);
     } else {
       const note = `${name} gets its process limit back, and keeps running.`;
-      recordFact({ kind: "note", note });
+      recordFact(recorded, { kind: "note", note });
       void pulumi.log.info(note);
     }
   }

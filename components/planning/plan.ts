@@ -50,7 +50,7 @@ import {
   checkUpgrade,
 } from "./checks/preflight.ts";
 import { reconcile, reserveAddresses, settleKilledRestore } from "./reconcile.ts";
-import { describeChange } from "./review.ts";
+import { recordFacts } from "./review.ts";
 import { isUnitTest, savedPlan } from "../runtime/runMode.ts";
 import type { StackPlan, WantedStack } from "./model/stackPlan.ts";
 import type { Topology } from "./model/topology.ts";
@@ -84,7 +84,7 @@ export async function planStack<Plan, Chosen extends Topology>(
   if (pulumi.runtime.isDryRun()) {
     for (const note of outsideSourceNotes(settings)) {
       void pulumi.log.info(note);
-      recordFact({ kind: "note", note });
+      recordFact(recorded, { kind: "note", note });
     }
   }
 
@@ -127,7 +127,7 @@ export async function planStack<Plan, Chosen extends Topology>(
   const plan = completePlan(wanted, observed, input.lastUses, lock);
   const withLayer = await layer.plan(plan, observed);
   await checkData(plan, layer.listInstanceData(withLayer), observed?.inventory.containers);
-  describeChange(plan);
+  recordFacts(plan);
   return { plan: withLayer, topology };
 }
 

@@ -1,17 +1,8 @@
-/** What the program contributes to a review, and to a preview without one. */
+/** What the program contributes to a review. */
 import * as pulumi from "@pulumi/pulumi";
-import { containerArgs, withMounts } from "../../lib/cluster/containers/args.ts";
-import { describeContainer } from "../../lib/cluster/containers/description.ts";
 import type { Secrets } from "../../lib/cluster/configuration/configurations.ts";
-import { imageMounts } from "../../lib/cluster/data/imageFolders.ts";
-import { workloadData } from "../../lib/cluster/data/instanceData.ts";
-import { keepsContainer } from "../../lib/cluster/rollout/plan.ts";
 import { commandInputs } from "../../lib/cluster/state/recorded.ts";
-import { labelList, labelsIn, memberLabel, workloadLabel } from "../../lib/naming/labels.ts";
-import { containerType } from "../../lib/naming/resourceTypes.ts";
-import { isReviewed, recordFact } from "../../lib/review/facts.ts";
-import type { PreviewStep } from "../../lib/review/preview.ts";
-import { programChanges, removedDataWarnings } from "../../lib/review/programs.ts";
+import { recordFact } from "../../lib/review/facts.ts";
 import {
   hiddenValue,
   recordedSettings,
@@ -20,9 +11,7 @@ import {
   settingsRecord,
   type SettingsRecord,
 } from "../../lib/review/settings.ts";
-import { workloadSummary } from "../../lib/review/workloads.ts";
 import { noKey } from "../../lib/serf/keyring.ts";
-import { warn } from "./checks/preflight.ts";
 import { isPartialRun, isRefreshOrDestroy } from "../runtime/runMode.ts";
 import type { StackPlan } from "./model/stackPlan.ts";
 
@@ -36,28 +25,16 @@ export function settingsToRecord({ cluster, recorded }: StackPlan): SettingsReco
     : settingsRecord(values, isSecret, ownValues);
 }
 
-export function describeChange(plan: StackPlan): void {
+export function recordFacts(plan: StackPlan): void {
   if (!pulumi.runtime.isDryRun() || isRefreshOrDestroy()) return;
-  if (isReviewed()) {
-    recordFacts(plan);
-    return;
-  }
-  // A review says the same, from Pulumi's own steps.
-  const steps = expectedSteps(plan);
-  const { warnings, notes } = workloadSummary(steps, plan.settings.maxUnavailable);
-  const apps = programChanges(steps).filter(({ kind }) => kind === "app");
-  warn([...warnings, ...notes, ...removedDataWarnings(apps)]);
-}
-
-function recordFacts(plan: StackPlan): void {
   const { recorded, settings, generations } = plan;
   const [before, after] = [recordedSettings(recorded.resources), settingsToRecord(plan)];
   const changes = before && after && settingChanges(before, after);
-  if (recorded.hasResources) recordFact({ kind: "settings", changes });
+  if (recorded.hasResources) recordFact(recorded, { kind: "settings", changes });
 
   const [keys] = commandInputs(recorded.resources, /:Command::storage$/) as Secrets[];
   if (settings.encryptGossip !== (keys?.gossipKey !== noKey))
-    recordFact({
+    recordFact(recorded, {
       kind: "encryption",
       isOn: settings.encryptGossip,
       isDeployed: keys !== undefined,
@@ -68,7 +45,7 @@ function recordFacts(plan: StackPlan): void {
   for (const change of addressChanges(plan, changes)) {
     const isSecret = plan.cluster.configuration.isSecret(change.setting.replace(/\[.*/, ""));
     const hidden = isSecret && { before: hiddenValue, after: hiddenValue };
-    recordFact({ kind: "engineAddress", ...change, ...hidden });
+    recordFact(recorded, { kind: "engineAddress", ...change, ...hidden });
   }
 }
 
@@ -87,35 +64,4 @@ function addressChanges(
   const before = recorded.engineHost?.host;
   const single = before && after ? [{ setting: "dockerHost", before, after }] : [];
   return [...single, ...listed].filter((change) => change.before !== change.after);
-}
-
-/** The steps that Pulumi is going to plan for the recorded containers, as far as they are those of joiners and apps. */
-function expectedSteps(plan: StackPlan): PreviewStep[] {
-  const { recorded, agents } = plan;
-  const data = workloadData(plan, agents.joiners);
-  const planned = new Map(agents.joiners.map((member) => [member.name, member]));
-  const containers = recorded.resources.filter(({ type }) => type === containerType);
-  return containers.map(({ urn, type, outputs }) => {
-    const oldState = { type, inputs: outputs };
-    // Of an app's instance, only whether it stays matters here.
-    if (planned.has(labelsIn(outputs["labels"]).get(memberLabel) ?? ""))
-      return { op: "same", urn, oldState, newState: oldState };
-    const member = planned.get(String(outputs["name"]));
-    if (member === undefined) return { op: "delete", urn, oldState };
-    const { name, container } = member;
-    const labels = labelList(
-      container.workload ? { [workloadLabel]: container.workload.source } : {},
-    );
-    const ofImage = data.has(name) ? imageMounts(data.get(name)!) : [];
-    const volumes = withMounts(
-      containerArgs(name, describeContainer(container), {}).volumes,
-      ofImage,
-    );
-    return {
-      op: keepsContainer(plan, member) ? "same" : "replace",
-      urn,
-      oldState,
-      newState: { type, inputs: { labels, volumes } },
-    };
-  });
 }

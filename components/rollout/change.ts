@@ -23,8 +23,7 @@ import { watchedCluster } from "../../lib/cluster/rollout/watch.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import { isInterruptionRequested, recordUnderWay } from "../../lib/system/interruption.ts";
 import { mayBeTargeted } from "../../lib/pulumi/pulumiCommand.ts";
-import { isReviewed, recordFact } from "../../lib/review/facts.ts";
-import { rolloutCautions } from "../../lib/review/rollout.ts";
+import { recordFact } from "../../lib/review/facts.ts";
 import { messageOfRunError, throwInputError } from "../runtime/inputError.ts";
 import {
   haveResourcesSucceeded,
@@ -141,9 +140,7 @@ export class Change {
   }
 
   async #preview(graph: Graph): Promise<void> {
-    if (isReviewed()) recordFact({ kind: "rollout", graph });
-    else if (pulumi.runtime.isDryRun() && !isRefreshOrDestroy())
-      for (const caution of rolloutCautions(graph)) void pulumi.log.warn(caution);
+    recordFact(this.#input.recorded, { kind: "rollout", graph });
     await Promise.all([...this.#slots.values()].map((slot) => slot.open()));
   }
 

@@ -35,6 +35,8 @@ type Effect = readonly [noun: string, name: string, predicate: Predicate];
 /** A comment cuts a verdict after 300 characters, and the members need the rest. */
 const maxLength = 160;
 
+export const nothingChanges = "Nothing changes.";
+
 export function verdictOf(
   preview: Preview,
   programs: readonly ProgramChange[],
@@ -51,7 +53,7 @@ export function verdictOf(
     ...changed.filter(isUsersResource).flatMap(resourceEffect),
   ];
   if (effects.length === 0 && !members.hasChanges) {
-    if (settings.length + changed.length === 0) return "Nothing changes.";
+    if (settings.length + changed.length === 0) return nothingChanges;
     const [noun, names] =
       settings.length > 0
         ? ["The setting", settings]

@@ -22,6 +22,8 @@ interface Facts {
   readonly emptied: { readonly group: string };
   /** What the rollout of an `up` would get. */
   readonly rollout: { readonly graph: Graph };
+  /** The balancer answers every request with its maintenance page. */
+  readonly maintenance: object;
   /** A sentence that the review shows as it is. */
   readonly note: { readonly note: string };
   /** Of a deployed stack: the settings that have changed. Default: the state has no record of them. */
@@ -38,8 +40,15 @@ export function isReviewed(): boolean {
   return Boolean(process.env[factsVariable]);
 }
 
-/** Does nothing unless a review is being made. */
-export function recordFact(fact: Fact): void {
+/** The facts about each cluster of this program, by its recorded state. */
+const factsByState = new WeakMap<object, readonly Fact[]>();
+
+export function recordedFacts(recorded: object): readonly Fact[] {
+  return factsByState.get(recorded) ?? [];
+}
+
+export function recordFact(recorded: object, fact: Fact): void {
+  factsByState.set(recorded, [...recordedFacts(recorded), fact]);
   const file = process.env[factsVariable];
   if (file) appendFileSync(file, `${JSON.stringify(fact)}\n`);
 }

@@ -4,9 +4,10 @@ import { unknownString } from "../naming/resourceTypes.ts";
 import { codeBlock, inertLine } from "../output/inert.ts";
 import { onOneLine, shortened } from "../output/printable.ts";
 import { formatTable, markdownTable, wrapCells } from "../output/table.ts";
+import { upgradeNote } from "../serf/image.ts";
 import { appReviewNotes, siteWarnings, stepsSinceRelease } from "./apps.ts";
 import { cautionsOf } from "./cautions.ts";
-import { verdictOf } from "./effects.ts";
+import { nothingChanges, verdictOf } from "./effects.ts";
 import { changedSettings, factsOf } from "./facts.ts";
 import {
   policySentences,
@@ -30,8 +31,6 @@ interface ReviewedStack {
   readonly stack: string;
   /** How many containers a change may take down at once. Services have their own limit. Default: all. */
   readonly maxUnavailable?: number | "all" | undefined;
-  /** Whether the balancer answers every request with its maintenance page. Default: no. */
-  readonly isUnderMaintenance?: boolean | undefined;
   /** Sentences about what the preview itself cannot show. They precede the other cautions. Default: none. */
   readonly cautions?: readonly string[];
 }
@@ -62,12 +61,31 @@ export function markdownReview(preview: Preview, reviewed: ReviewedStack): strin
 export function textReview(preview: Preview, reviewed: ReviewedStack): string {
   const { verdict, warnings, notes, tables, counts } = reviewOf(preview, reviewed);
   return [
-    ...[verdict, ...warnings.map((text) => `CAUTION: ${text}`), ...notes].map(onOneLine),
+    ...sentencesOf(verdict, warnings, notes),
     ...tables.map(([heading = [], ...rows]) =>
       formatTable(wrapCells([heading.map((title) => title.toUpperCase()), ...rows], 60)),
     ),
     counts,
   ].join("\n");
+}
+
+/** The review for Pulumi's own preview, which shows the resources and the program's messages. Undefined if nothing changes. */
+export function shortReview(
+  preview: Preview,
+  reviewed: Omit<ReviewedStack, "stack">,
+): { readonly text: string; readonly hasCautions: boolean } | undefined {
+  const { verdict, warnings, effects } = reviewOf(preview, reviewed);
+  if (verdict.endsWith(nothingChanges)) return undefined;
+  // The program prints that note itself, also in an `up`.
+  const notes = effects.filter((note) => note !== upgradeNote);
+  return {
+    text: sentencesOf(verdict, warnings, notes).join("\n"),
+    hasCautions: warnings.length > 0,
+  };
+}
+
+function sentencesOf(verdict: string, warnings: string[], notes: string[]): string[] {
+  return [verdict, ...warnings.map((text) => `CAUTION: ${text}`), ...notes].map(onOneLine);
 }
 
 export function failedReview(reason: string, stack: string): string {
@@ -97,7 +115,7 @@ const maxValueLength = 80;
 
 function reviewOf(
   preview: Preview,
-  { maxUnavailable, isUnderMaintenance, cautions = [] }: ReviewedStack,
+  { maxUnavailable, cautions = [] }: Omit<ReviewedStack, "stack">,
 ) {
   const { steps = [], violations = [] } = preview;
   const settings = changedSettings(preview);
@@ -116,19 +134,20 @@ function reviewOf(
     [setting, before, after].map((text) => shortened(onOneLine(text), maxValueLength)),
   );
   const tables = [summary.table, withHeading(["setting", "before", "after"], settingRows)];
+  const effects = [...summary.notes, ...appReviewNotes(siteSteps)];
   return {
     verdict: refusal(preview) + verdict,
+    effects,
     warnings: [
       ...cautions,
       ...refused,
       ...removedDataWarnings(programs),
       ...cautionsOf(preview),
       ...summary.warnings,
-      ...siteWarnings(siteSteps, isUnderMaintenance),
+      ...siteWarnings(siteSteps, factsOf(preview, "maintenance").length > 0),
     ],
     notes: [
-      ...summary.notes,
-      ...appReviewNotes(siteSteps),
+      ...effects,
       ...new Set(factsOf(preview, "note").map(({ note }) => note)),
       ...factsOf(preview, "settings").flatMap(({ changes }) => (changes ? [] : unknownSettings)),
       ...warningsOf(preview).map((warning) => `Warning: ${warning}`),

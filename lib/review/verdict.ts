@@ -78,17 +78,18 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
         receivesNewKeys(step, "storage") ||
         (isCommand(step, "secrets-gossip-key") && actionOf(step) === "replace"),
     );
+  const downtime = downtimeOf(changes, rollout);
   const emptied = factsOf(preview, "emptied").map(({ group }) => group);
   const workloads = workloadSummary(steps, maxUnavailable, graph, emptied);
   return {
-    verdict: (rotates ? "The gossip key rotates. " : "") + verdict(changes, rollout),
+    verdict: (rotates ? "The gossip key rotates. " : "") + verdict(changes, downtime),
     editedTemplates: changes
       .filter((change) => change.hasEditedTemplates)
       .map(({ group }) => group),
     hasChanges: rotates || changes.some(({ outcome }) => outcome !== "stays"),
     warnings: [
       ...steps.flatMap(dataLossWarnings),
-      ...downtimeWarnings(steps, changes, rollout, maxUnavailable),
+      ...downtimeWarnings(steps, changes, downtime, maxUnavailable),
       ...workloads.warnings,
       ...(graph ? rolloutCautions(graph) : []),
     ],
@@ -101,11 +102,26 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
   };
 }
 
-type Rollout = readonly (readonly MemberChange[])[];
+/** How many of the members that the cluster has are down at once, at most, while one is replaced. */
+type Downtime = Readonly<Record<"down" | "total", number>>;
 
-const restarts = ({ outcome }: MemberChange): boolean => outcome === "restarts";
+function downtimeOf(
+  changes: readonly MemberChange[],
+  rollout: readonly MemberChange[][],
+): Downtime {
+  const count = (members: readonly MemberChange[], ...outcomes: MemberChange["outcome"][]) =>
+    members.filter(({ outcome }) => outcomes.includes(outcome)).length;
+  // A member that is down already stays so until its own step is over.
+  const downIn = (step: readonly MemberChange[], index: number) =>
+    count(step, "restarts") &&
+    count(step, "restarts", "leaves") + count(rollout.slice(index).flat(), "returns");
+  return {
+    down: Math.max(0, ...rollout.map(downIn)),
+    total: changes.length - count(changes, "joins"),
+  };
+}
 
-function verdict(changes: readonly MemberChange[], rollout: Rollout): string {
+function verdict(changes: readonly MemberChange[], { down, total }: Downtime): string {
   if (changes.length === 0) return "There are no members.";
   const withOutcome = (outcome: string) => changes.filter((change) => change.outcome === outcome);
   const parts = Object.entries(outcomePhrases).flatMap(([outcome, [singular, plural]]) => {
@@ -118,10 +134,8 @@ function verdict(changes: readonly MemberChange[], rollout: Rollout): string {
   });
   if (parts.length === 0) return "No member is touched.";
   if (withOutcome("stays").length > 0) parts.push("no other member is touched");
-  const running = changes.length - withOutcome("joins").length;
-  const down = Math.max(0, ...rollout.map((step) => step.filter(restarts).length));
   const verb = down === 1 ? "is" : "are";
-  const pace = down === 0 ? "" : `; at most ${down} of ${running} ${verb} down at a time`;
+  const pace = down === 0 ? "" : `; at most ${down} of ${total} ${verb} down at a time`;
   return `${parts.join(", ")}${pace}.`;
 }
 
@@ -129,23 +143,17 @@ function verdict(changes: readonly MemberChange[], rollout: Rollout): string {
 function downtimeWarnings(
   steps: readonly PreviewStep[],
   changes: readonly MemberChange[],
-  rollout: Rollout,
+  { down, total }: Downtime,
   maxUnavailable: number | undefined,
 ): string[] {
-  const running = changes.filter(({ outcome }) => outcome !== "joins");
   if (changes.length > 0 && changes.every(({ outcome }) => outcome === "leaves")) {
     return ["All members leave: the cluster is removed."];
   }
-  const isAllDown =
-    running.length > 1 &&
-    running.every(({ outcome }) => outcome !== "stays" && outcome !== "reloads") &&
-    rollout.filter((step) => step.some(restarts)).length === 1;
-  if (!isAllDown || maxUnavailable !== undefined) return [];
+  if (down < total || total < 2) return [];
   // All members need the network, whatever maxUnavailable says.
-  const advice = steps.some(replacesNetwork)
-    ? ""
-    : " `maxUnavailable` lets them be replaced a few at a time.";
-  return [`All ${running.length} members are down at the same time.${advice}`];
+  const canRoll = maxUnavailable === undefined && !steps.some(replacesNetwork);
+  const advice = canRoll ? " `maxUnavailable` lets them be replaced a few at a time." : "";
+  return [`All ${total} members are down at the same time.${advice}`];
 }
 
 function replacesNetwork(step: PreviewStep): boolean {

@@ -4,7 +4,14 @@ import { groupLabel, workloadLabel } from "../naming/labels.ts";
 import { containerType, imageType, serfImageType } from "../naming/resourceTypes.ts";
 import { isEarlierImage, upgradeNote } from "../serf/image.ts";
 import { getsWorkloadVolumes, mountsIn, unusedDataNote } from "./data.ts";
-import { actionOf, labelsOf, partsOf, previousLabelsOf, type PreviewStep } from "./preview.ts";
+import {
+  actionOf,
+  isHidden,
+  labelsOf,
+  partsOf,
+  previousLabelsOf,
+  type PreviewStep,
+} from "./preview.ts";
 
 export function upgradeNotes(steps: readonly PreviewStep[]): string[] {
   const hadEarlierImage = steps.some(
@@ -38,8 +45,13 @@ export function workloadSummary(
   for (const [group, members] of byGroup) {
     const replaced = members.filter((step) => actionOf(step) === "replace");
     const removed = members.filter((step) => actionOf(step) === "delete");
+    const { isSerial = false } = graph?.groups.find(({ name }) => name === group) ?? {};
+    // The rollout also knows of data that moves into volumes which a preview does not show.
+    const mayGetVolumes = ({ newState }: PreviewStep) =>
+      isSerial && isHidden(newState?.inputs?.["volumes"]);
     const hasVolumes = members.some(
-      (step) => mountsIn(step.oldState).length > 0 || getsWorkloadVolumes(step),
+      (step) =>
+        mountsIn(step.oldState).length > 0 || getsWorkloadVolumes(step) || mayGetVolumes(step),
     );
     const kept = emptied.includes(group) ? "volumes that still exist" : "its volumes";
     const loss = `loses its files there${hasVolumes ? `, except those in ${kept}` : ""}`;
@@ -49,7 +61,6 @@ export function workloadSummary(
         ...unusedDataNote(group, removed, steps),
       );
     if (replaced.length === 0) continue;
-    const { isSerial = false } = graph?.groups.find(({ name }) => name === group) ?? {};
     const atOnce = permitsOf(isSerial || replaced.some(getsWorkloadVolumes), maxUnavailable);
     const isAllDown = replaced.length === members.length && replaced.length <= atOnce;
     const ports = replaced.flatMap(

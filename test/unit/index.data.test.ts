@@ -137,9 +137,13 @@ describe("a workload with data in an unnamed volume", () => {
 
   test("is replaced one member at a time, each after its preparation", async () => {
     const site = modes["a preview"](await earlier());
-    const { warnings } = await accepted(site, { db: workload });
-    expect(warnings).toContain("except those in its volumes");
-    expect(warnings).not.toContain("is down meanwhile");
+    // A preview has no ID for a container that is replaced.
+    const outputsOf = ({ name }: Declared) => (/^db-\d$/.test(name) ? { id: "" } : undefined);
+    const info = vi.spyOn(pulumi.log, "info").mockResolvedValue(undefined);
+    const { warnings } = await accepted({ ...site, outputsOf }, { db: workload });
+    const messages = [warnings, ...info.mock.calls.map(([text]) => text)].join("\n");
+    expect(messages).toContain("except those in its volumes");
+    expect(messages).not.toContain("is down meanwhile");
   });
 
   test("may lose it if it need not last", async () => {

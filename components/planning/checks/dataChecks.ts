@@ -45,7 +45,7 @@ export async function checkData(
     refuseLosses(await previewedLosses(plan.engines[0], image, member));
   }
   const emptied = instances.filter((instance) => deletedMounts(instance).length > 0);
-  for (const { group } of emptied) recordFact({ kind: "emptied", group });
+  for (const { group } of emptied) recordFact(plan.recorded, { kind: "emptied", group });
   const notices = emptied
     .flatMap(deletedMounts)
     .map(({ name, path }) => `The volume ${name} has been deleted, so ${path} starts empty.`);

@@ -56,6 +56,30 @@ export async function plainPreview({ state }: DeployedStack, config: Config): Pr
   return (await deployWithUrns({ preview: true, state, config: asText(config) })).declared;
 }
 
+/** What a plain preview prints, if Pulumi answers it as it does for these steps. */
+export async function plainMessages(
+  before: DeployedStack,
+  config: Config,
+  { steps = [] }: Preview,
+): Promise<string[]> {
+  const outputsOf = ({ type, name }: Declared) => {
+    const { op } = steps.find(({ urn }) => urn.endsWith(`${type}::${name}`)) ?? {};
+    if (op === "replace") return { id: "" };
+    return op === "update" ? ({ stdout: pulumi.runtime.unknownValue } as object) : undefined;
+  };
+  const log = vi.spyOn(console, "log").mockReturnValue();
+  const warn = vi.spyOn(console, "warn").mockReturnValue();
+  vi.stubEnv(offlineVariable, "true");
+  stubSecretKeys();
+  try {
+    await deployWithUrns({ preview: true, state: before.state, config: asText(config), outputsOf });
+    return [...log.mock.calls, ...warn.mock.calls].map(([line]) => String(line));
+  } finally {
+    log.mockRestore();
+    warn.mockRestore();
+  }
+}
+
 /** What `npm run preview -- --offline` reviews. */
 export async function previewOf(before: DeployedStack, config: Config): Promise<Preview> {
   const file = join(temporaryFolder(), "facts");

@@ -56,7 +56,7 @@ test("a review names the settings, and a plain preview warns of the workload's f
   expect(review).toMatch(/\nsecrets.password +\(hidden\) +\(hidden\)\n/);
   expect(review.match(/loses its files/g)).toHaveLength(1);
   expect(await pulumi.succeed("preview", "--save-plan", plan)).toMatch(
-    /warning: The workload of web .* loses its files/,
+    /warning: .*\n(.*\n)* *CAUTION: The workload of web .* loses its files/,
   );
   await pulumi.succeed("up", ...atOnce, "--plan", plan);
   expect(await command(0, "preview", "--offline", "--summary")).toMatch(

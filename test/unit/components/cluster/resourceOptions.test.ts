@@ -120,7 +120,7 @@ test("joiners that depend on the seed get no permit before it, which Pulumi coul
     const state = [...begun, ...stateOf([seed, joiner])];
     const config = { maxUnavailable: "1", joiners: "1", hostAgent: "false" };
     await deployProgram(editedProgram(edits), { preview: true, config, state, engines: [engine] });
-    const fact = record.mock.calls.map(([fact]) => fact).findLast((f) => f.kind === "rollout")!;
+    const fact = record.mock.calls.map(([, fact]) => fact).findLast((f) => f.kind === "rollout")!;
     const schedule = new Schedule(fact.graph);
     const up = { health: "up", restarts: 0 } as const;
     schedule.observe(new Map(schedule.members.map(({ name }) => [name, up])), 0);

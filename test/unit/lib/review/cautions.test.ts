@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { afterEach, expect, test, vi } from "vitest";
 import { protectionType } from "../../../../lib/naming/resourceTypes.ts";
 import { textReview } from "../../../../lib/review/markdown.ts";
-import { type Config, deployed, plainPreview, previewOf } from "../../support/review.ts";
+import { type Config, deployed, plainMessages, previewOf } from "../../support/review.ts";
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -76,6 +76,7 @@ test.for(["process", "container"])(
     expect(cautionsIn(text)).toEqual([
       "Other machines can newly reach the host's ports 25000, 25001, 25002 at 192.0.2.10.",
       expect.stringMatching(/^3 members get another name .*: (serf-test-\S+) becomes \1\.s\w+\.$/),
+      "All 3 members are down at the same time.",
     ]);
   },
 );
@@ -97,27 +98,24 @@ test.for([false, true])("encryptGossip: %s is no rotation of the key", async (en
 
 test("a plain preview warns when a workload loses its files, and a review says that only once", async () => {
   const stack = await deployed(groups("workload"));
-  const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
-  const warningsOf = async (
-    config: Config,
-    preview = plainPreview as typeof previewOf | typeof plainPreview,
-  ) => {
-    warn.mockClear();
-    await preview(stack, config);
-    return warn.mock.calls.map(([text]) => text);
+  const sentencesOf = async (config: Config) => {
+    const messages = await plainMessages(stack, config, await previewOf(stack, config));
+    return messages.join("\n").match(/.*loses its files.*/g) ?? [];
   };
-  expect(await warningsOf({ ...groups("workload"), tags: { zone: "a" } })).toEqual([]);
+  expect(await sentencesOf({ ...groups("workload"), tags: { zone: "a" } })).toEqual([]);
   const changed = groups("workload", { port: 80 });
-  expect(await warningsOf(changed)).toEqual([
-    "The workload of web restarts in 2 of 2 members, and loses its files there. It is down meanwhile.",
+  expect(await sentencesOf(changed)).toEqual([
+    "CAUTION: The workload of web restarts in 2 of 2 members, and loses its files there. It is down meanwhile.",
   ]);
-  expect(await warningsOf(groups("workload", {}, 1))).toEqual([
+  expect(await sentencesOf(groups("workload", {}, 1))).toEqual([
     "The workload of web is removed with 1 of 2 members if all else succeeds, and loses its files there.",
   ]);
-  expect(await warningsOf({ groups: { web: 2 } })).toEqual([
+  expect(await sentencesOf({ groups: { web: 2 } })).toEqual([
     "The workload of web stops in 2 of 2 members, and loses its files there.",
   ]);
-  expect(await warningsOf(changed, previewOf)).toEqual([]);
+  const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
+  await previewOf(stack, changed);
+  expect(warn).not.toHaveBeenCalled();
 });
 
 test("an app that loses its requests to the host of another is refused, and the advice keeps them", async () => {

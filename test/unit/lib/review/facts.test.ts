@@ -6,6 +6,7 @@ import {
   factsOf,
   factsVariable,
   parseFacts,
+  recordedFacts,
   recordFact,
 } from "../../../../lib/review/facts.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
@@ -19,8 +20,10 @@ test("facts arrive as they were recorded, even if their text looks like another 
     { kind: "note", note: 'a\n{"kind":"unreleased","instance":"db-1"}' },
     { kind: "unreleased", instance: "web-1" },
   ];
-  recorded.forEach(recordFact);
+  const state = {};
+  for (const fact of recorded) recordFact(state, fact);
   const facts = parseFacts(readFileSync(file, "utf8"));
   expect(facts).toEqual(recorded);
   expect(factsOf({ facts }, "unreleased")).toEqual([recorded[1]]);
+  expect([recordedFacts(state), recordedFacts({})]).toEqual([recorded, []]);
 });

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { labelList } from "../../../../lib/naming/labels.ts";
 import { agentDrift } from "../../../../lib/cluster/observe/observedCluster.ts";
 import { textReview } from "../../../../lib/review/markdown.ts";
@@ -61,6 +61,25 @@ test("repairs give a reason, and members that are down come first", () => {
     "b       is replaced   step 3  memory is 64 MiB instead of 128 MiB",
     "Resources: 4 to replace.",
   ]);
+});
+
+describe("the verdict and the caution agree on the downtime", () => {
+  const [a, b] = [replaced("a", {}), replaced("b", {})];
+  const leaves: PreviewStep = { op: "delete", urn: b.urn, oldState: b.oldState! };
+  const returns = replaced("b", { "serf.generation": "1" }, { "serf.generation": "2" });
+  const review = (steps: PreviewStep[], maxUnavailable?: number) =>
+    textReview(withGraph({ steps }, maxUnavailable), { stack: "test", maxUnavailable });
+
+  test.each([
+    ["a member that leaves does so afterwards", [a, leaves], undefined, 1],
+    ["a member that is down comes back first", [a, returns], 1, 1],
+    ["both are replaced at once", [a, b], undefined, 2],
+    ["maxUnavailable allows all", [a, b], 5, 2],
+  ])("if %s", (_, steps, maxUnavailable, down) => {
+    const text = review(steps, maxUnavailable);
+    expect(text).toContain(`at most ${down} of 2 `);
+    expect(text.includes("CAUTION: All 2 members are down at the same time.")).toBe(down === 2);
+  });
 });
 
 test("several balancers are never down together, whatever maxUnavailable says", () => {

@@ -1,0 +1,57 @@
+/** Prints the review's verdict in a plain preview, and so before `pulumi up` asks. */
+import { local } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+import { type Outputs, unknownString } from "../../lib/naming/resourceTypes.ts";
+import { changedSettings, isReviewed, recordedFacts } from "../../lib/review/facts.ts";
+import { shortReview } from "../../lib/review/markdown.ts";
+import { observedSteps, type PreviewedResource } from "../../lib/review/observedSteps.ts";
+import { type Cluster, withTransformation } from "../runtime/cluster.ts";
+import { knownValue } from "../runtime/outputValues.ts";
+import { isKnown, partlyKnownValue } from "../runtime/pulumiInternals.ts";
+import { isPartialRun, isRefreshOrDestroy, isUnitTest } from "../runtime/runMode.ts";
+import type { StackPlan } from "./model/stackPlan.ts";
+
+export class PlainReview {
+  readonly #declared = new Map<pulumi.Resource, pulumi.ResourceTransformationArgs>();
+
+  /** @returns the cluster, whose resources this review covers. */
+  watch(cluster: Cluster): Cluster {
+    return withTransformation(cluster, (args) => void this.#declared.set(args.resource, args));
+  }
+
+  /** Call it when everything is declared. */
+  async print({ cluster, recorded, settings }: StackPlan): Promise<void> {
+    if (!pulumi.runtime.isDryRun() || isReviewed() || isRefreshOrDestroy() || isUnitTest()) return;
+    // Pulumi's answer does not show whether it updates a service.
+    if (settings.swarm === "services") return;
+    const previewed: PreviewedResource[] = [];
+    // One by one, since resources may be declared meanwhile.
+    for (const declared of this.#declared.values()) previewed.push(await answerFor(declared));
+    const facts = recordedFacts(recorded);
+    const steps = observedSteps(cluster.ownResources(previewed) as PreviewedResource[], {
+      recorded: recorded.resources,
+      settings: changedSettings({ facts }),
+      retainData: settings.retainData,
+    });
+    const review = shortReview({ steps, facts }, { maxUnavailable: settings.maxUnavailable });
+    if (review === undefined) return;
+    // Pulumi's answers do not show which creations and deletions it leaves out.
+    const scope = isPartialRun() ? "\n--target or --exclude may leave out some of this." : "";
+    await pulumi.log[review.hasCautions ? "warn" : "info"](
+      review.text + scope,
+      cluster.options.parent,
+    );
+  }
+}
+
+async function answerFor(declared: pulumi.ResourceTransformationArgs): Promise<PreviewedResource> {
+  const { resource, type, props } = declared;
+  const urn = (await knownValue(resource.urn))!;
+  const text = JSON.stringify(await partlyKnownValue(pulumi.output(props)), (_, value: unknown) =>
+    pulumi.isUnknown(value) ? unknownString : value,
+  );
+  const inputs = JSON.parse(text) as Outputs;
+  const isNew = pulumi.CustomResource.isInstance(resource) && !(await isKnown(resource.id));
+  const runs = local.Command.isInstance(resource) && !(await isKnown(resource.stdout));
+  return { urn, type, inputs, outputs: inputs, isNew, runs };
+}
