@@ -1,7 +1,7 @@
 /**
  * Writes the configuration files of groups of agents in containers into their volume, and prints their number:
  *
- *     SERF_CONFIGURATIONS='{…}' SERF_GROUPS='{…}' node programs/configurations.ts < secrets.json
+ *     SERF_CONFIGURATIONS='{…}' SERF_GROUP_seed_tags='{…}' … node programs/configurations.ts < secrets.json
  *
  * With the argument `dissolve` it removes all agents that read them, and the host agent.
  */

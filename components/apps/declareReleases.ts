@@ -57,7 +57,7 @@ export function declareReleases(
     // Standard error has the output of the apps' `release` commands, with secrets that nobody could know to mask.
     const commandOptions = { additionalSecretOutputs: ["stderr"] };
     // The output of the last run is the record of the previous release.
-    const run = { create: "release", input, remembers: true, commandOptions };
+    const run = { create: "release", input, remembers: true, commandOptions, ...diffOf(plan) };
     const options = { ...link, dependsOn };
     const release = new ScriptComponent("serf:cluster:Release", nameOf(name), run, options);
     const containers = declared.flatMap((app) => app.containers);
@@ -65,6 +65,16 @@ export function declareReleases(
     slot.report(verified);
     return { release, verified };
   });
+}
+
+/**
+ * A new container makes the command's whole input unknown, which a diff shows as the removal of all its parts. So the
+ * component shows the routing instead. With a certificate the input is a secret, and has one line anyway.
+ */
+function diffOf({ balancer }: AppsPlan): { foldsInput?: boolean; inputs?: pulumi.Inputs } {
+  if (balancer === undefined) return { foldsInput: true };
+  if (balancer.settings.tls?.certificate !== undefined) return {};
+  return { foldsInput: true, inputs: { balancer: balancer.settings, routes: balancer.apps } };
 }
 
 /** The balancers and their configuration; undefined if the stack has no balancer. */

@@ -24,8 +24,7 @@ export class HostAgent extends pulumi.ComponentResource implements Members {
     const { gossipKey, rpcToken } = secrets;
     const agent = describeAgent(args);
     const { dir, name: memberName, address, port, rpcPort, generation } = agent;
-    // A diff shows the same tags for the other members.
-    super(hostAgentType, name, agent, { ...opts, hideDiffs: ["tags"] });
+    super(hostAgentType, name, agent, opts);
 
     // Pulumi does not record a command that was killed, although its agent may run. So this cleanup command is recorded
     // first.

@@ -5,7 +5,7 @@ import { workloadCheckInputs } from "../../lib/cluster/imageChecks/inputs.ts";
 import { imageOnEngines, specOf } from "../../lib/cluster/plan/agents.ts";
 import { handlerCheckOf } from "../../lib/cluster/plan/handlers.ts";
 import { registryImageName, registryOf } from "../../lib/docker/images/registry.ts";
-import { serfImageType } from "../../lib/naming/resourceTypes.ts";
+import { serfImageType, workloadImageType } from "../../lib/naming/resourceTypes.ts";
 import {
   imageChoice,
   type ImageChoice,
@@ -129,6 +129,9 @@ function declareWorkloadImages(
       handlerCheck: check && { ...check, ...trial },
       container: isChanged ? container : undefined,
       data: new Map(members.map(({ name }) => [name, data.get(name)!])),
+      recorded: recorded.resources.find(({ urn }) =>
+        urn.endsWith(`${workloadImageType}::${group}-workload`),
+      )?.outputs,
     };
     // Only the first engine builds, so the resources are not named after it.
     const engine = { ...plan.engines[0], name: undefined, link: plan.link };

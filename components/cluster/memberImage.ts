@@ -47,7 +47,8 @@ export class MemberImage extends pulumi.ComponentResource implements BuiltImage 
     this.id = image.imageId;
     if (check !== undefined) {
       const input: ScriptInput<ImageCheckInput> = { image: image.name, ...check };
-      runScript(`${name}-trial`, { create: "imageTrial", input }, { parent: this });
+      const run = { create: "imageTrial", input, foldsInput: true };
+      runScript(`${name}-trial`, run, { parent: this });
     }
     if (handlerCheck !== undefined) declareHandlerCheck(name, image, handlerCheck, this);
     this.registerOutputs(args.outputs);
@@ -66,7 +67,11 @@ export function declareHandlerCheck(
   const isSecret = Boolean(check.scripts?.length);
   runScript(
     `${name}-handlers`,
-    { create: "handlerCheck", input: isSecret ? pulumi.secret(input) : input },
+    {
+      create: "handlerCheck",
+      input: isSecret ? pulumi.secret(input) : input,
+      foldsInput: !isSecret,
+    },
     { parent, ...(isSecret && { additionalSecretOutputs: ["stdin"] }) },
   );
 }

@@ -40,7 +40,8 @@ export function declarePreparation(
   );
   // It may stop the member, or the container that has its volumes or ports.
   const input = plan.change.slotOf(joiner.name).ready.then(() => preparation);
-  const run = { create: "memberPreparation", input, environment: storedVariables(engine) };
+  const environment = storedVariables(engine);
+  const run = { create: "memberPreparation", input, foldsInput: true, environment };
   const volumes = dataVolumes.map(({ name }) => base.volumes.get(name)!);
   const upstream = plan.groupContainers.on(engine, joiner.container.workload?.after ?? []);
   const dependsOn = [config, ...volumes, promised(upstream)];

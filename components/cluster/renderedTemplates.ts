@@ -31,7 +31,7 @@ export function declareRenderedTemplates(
       labels,
     };
     const name = nameOf(`${group}-templates`);
-    const run = { create: "templates await", input };
+    const run = { create: "templates await", input, foldsInput: true };
     return new ScriptComponent(
       "serf:cluster:RenderedTemplates",
       name,

@@ -1,6 +1,6 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { groupConfigsKey } from "../../lib/cluster/configuration/configurationVariables.ts";
+import { groupVariable } from "../../lib/cluster/configuration/configurationVariables.ts";
 import { replacedMembers } from "../../lib/cluster/rollout/plan.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { storedVariables } from "../../lib/docker/storedEngines.ts";
@@ -29,6 +29,10 @@ interface JoinConfig {
   readonly part: SealedPart;
   readonly groups: readonly GroupSettings[];
   readonly joinAddress: pulumi.Input<string>;
+}
+
+interface WrittenConfig extends Omit<GroupConfig, "join"> {
+  readonly join: pulumi.Input<readonly string[]>;
 }
 
 /** An engine's volumes for agents: their configurations with the keys, and their data, a folder for each. */
@@ -93,14 +97,14 @@ export class Storage extends pulumi.ComponentResource {
     this.files = { image, volumes, generation };
     const scriptFor = (
       part: SealedPart,
-      groups: pulumi.Input<readonly GroupConfig[]>,
-      variables = {},
+      groups: readonly WrittenConfig[],
+      variables: Readonly<Record<string, pulumi.Input<string>>> = {},
     ) => {
-      // Separate from the secrets, so that a preview shows what changes. It prints the whole of a variable that does.
+      // Separate from the secrets, so that a preview shows what changes.
       const environment = {
         ...variables,
         SERF_CONFIGURATIONS: toJson({ part, image, labels, volumes, generation }),
-        SERF_GROUPS: toJson({ [groupConfigsKey]: groups }),
+        ...Object.fromEntries(groups.flatMap(variablesOf)),
       };
       return { create: "configurations", environment, input };
     };
@@ -112,9 +116,12 @@ export class Storage extends pulumi.ComponentResource {
       dependsOn,
     });
     this.write = (name, { part, groups, joinAddress }, parent) => {
-      const configs = pulumi
-        .output(joinAddress)
-        .apply((address) => groups.map((group) => withJoinAddress(group, address)));
+      const address = pulumi.output(joinAddress);
+      // Only `join` waits for the address, which a preview may not know.
+      const configs = groups.map((group) => ({
+        ...withJoinAddress(group, ""),
+        join: address.apply((known) => withJoinAddress(group, known).join),
+      }));
       const run = scriptFor(part, configs, storedVariables(engine));
       return runScript(perEngineName(engine, name), run, {
         parent,
@@ -123,4 +130,10 @@ export class Storage extends pulumi.ComponentResource {
     };
     this.registerOutputs({ generation });
   }
+}
+
+function variablesOf(config: WrittenConfig): [name: string, json: pulumi.Output<string>][] {
+  return Object.entries(config)
+    .filter(([, value]) => value !== undefined)
+    .map(([key, value]) => [groupVariable(config.group, key), toJson(value)]);
 }

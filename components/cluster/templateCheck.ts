@@ -40,7 +40,8 @@ export function declareTemplateCheck(plan: StackPlan, group: string, image: Work
   const dependsOn = checkInPreview(plan, passed, group, { image: image.ref, ...check }).then(
     () => [],
   );
-  runScript(nameOf(id), { create: "templates check", input }, { parent: image, dependsOn });
+  const run = { create: "templates check", input, foldsInput: true };
+  runScript(nameOf(id), run, { parent: image, dependsOn });
 }
 
 /** A preview runs no command. */

@@ -1,11 +1,12 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { PlannedBuild } from "../../lib/cluster/builds/builds.ts";
+import { recipeOf } from "../../lib/cluster/builds/builtImage.ts";
 import type { CheckedContainer } from "../../lib/cluster/containers/startCheck.ts";
 import type { InstanceFolders } from "../../lib/cluster/data/imageFolders.ts";
 import type { HandlerCheckInput } from "../../lib/cluster/imageChecks/handlerCheck.ts";
 import type { PulledBase } from "../../lib/cluster/workloads/image.ts";
 import type { Mount } from "../../lib/docker/mounts.ts";
-import { workloadImageType } from "../../lib/naming/resourceTypes.ts";
+import { orUnknown, type Outputs, workloadImageType } from "../../lib/naming/resourceTypes.ts";
 import { checkedMounts, readImageFolders } from "../planning/checks/dataChecks.ts";
 import { knownValue } from "../runtime/outputValues.ts";
 import { declareImageBuild } from "./imageBuild.ts";
@@ -28,6 +29,8 @@ export interface WorkloadImageArgs {
   readonly container: CheckedContainer | undefined;
   /** The data of the group's members by their names, which is checked against the user's image. */
   readonly data: ReadonlyMap<string, InstanceFolders>;
+  /** This component's outputs in the state. */
+  readonly recorded: Outputs | undefined;
 }
 
 /** The image of a group with a workload: the user's image, with Serf added. */
@@ -39,7 +42,7 @@ export class WorkloadImage extends pulumi.ComponentResource implements BuiltImag
   readonly mounts: Promise<ReadonlyMap<string, readonly Mount[]> | undefined>;
 
   constructor(name: string, args: WorkloadImageArgs, engine: ImageEngine) {
-    const { base, baseName, serfImage, build, handlerCheck, container, data } = args;
+    const { base, baseName, serfImage, build, handlerCheck, container, data, recorded } = args;
     super(workloadImageType, name, {}, engine.link);
 
     const declareBase = () => {
@@ -56,11 +59,17 @@ export class WorkloadImage extends pulumi.ComponentResource implements BuiltImag
       return { resource, id: resource.imageId };
     };
     const baseImage = declareBase();
+    const recipe = "pull" in base ? undefined : recipeOf(base.source);
+    const ref = build.source.workloadImage!;
+    // A preview builds nothing, but after an edit of a file the previous image has the same folders.
+    const hasSameRecipe = recipe !== undefined && recipe === recorded?.["recipe"];
+    const previous =
+      hasSameRecipe && pulumi.runtime.isDryRun() ? String(recorded["built"]) : undefined;
     // No member is replaced before all images are built.
     this.mounts = knownValue(baseImage.id).then(async (id) => {
-      const ref = build.source.workloadImage!;
       if (container !== undefined) await checkStart(engine, { ref, id }, container, build.labels);
-      const ofId = id === undefined ? undefined : await readImageFolders(engine, id);
+      const known = id ?? previous;
+      const ofId = known === undefined ? undefined : await readImageFolders(engine, known);
       // The build falls back on the name, too.
       const folders = ofId ?? (await readImageFolders(engine, ref));
       const mounts = new Map(
@@ -79,6 +88,6 @@ export class WorkloadImage extends pulumi.ComponentResource implements BuiltImag
     this.name = image.name;
     this.id = image.imageId;
     if (handlerCheck !== undefined) declareHandlerCheck(name, image, handlerCheck, this);
-    this.registerOutputs();
+    this.registerOutputs(recipe === undefined ? {} : { recipe, built: orUnknown(ref) });
   }
 }

@@ -13,7 +13,8 @@ export interface ScriptArgs {
   readonly input?: pulumi.Input<unknown>;
   /**
    * Whether a diff has one line for the input, which only repeats what other resources show. `hideDiffs` would make Pulumi
-   * print all other inputs instead. Default: false.
+   * print all other inputs instead. Not for a secret input, which has one line anyway, nor for one in `ignoreChanges`, which
+   * the plugin would then always take for changed. Default: false.
    */
   readonly foldsInput?: boolean;
   /** Additional environment variables for the script. */

@@ -214,7 +214,6 @@ export function withJoinAddress(
     joinPort === undefined || address.includes(":") ? address : `${address}:${joinPort}`,
     ...(fallbackAddress === undefined ? [] : [fallbackAddress]),
   ];
-  // The JSON of existing stacks has the keys in this order.
   return { ...settings, join, ...(place && { place }) };
 }
 

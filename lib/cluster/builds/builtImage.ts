@@ -1,9 +1,11 @@
 import { resolve } from "node:path";
 import { hashBuild, type ImageSource } from "../../docker/images/buildContext.ts";
+import { dockerfileOf } from "../../docker/images/builder.ts";
 import { expandHome, readText } from "../../system/localFiles.ts";
 import { pluginPath } from "../../pulumi/packageFolder.ts";
 import { imageName, type Names } from "../../naming/names.ts";
 import type { FallbackImages } from "../../serf/image.ts";
+import { hashOf } from "../containers/description.ts";
 import type { BuildSource } from "./builds.ts";
 
 export interface ImageNaming {
@@ -63,4 +65,10 @@ export function userBuild(
     needsClient: true,
     isCachedByTag: true,
   };
+}
+
+/** Two builds with the same recipe differ only in their files, so their images keep data in the same folders. */
+export function recipeOf(build: BuildSource): string {
+  const { buildArgs, target, bases } = build;
+  return hashOf([readText(dockerfileOf(build)), buildArgs, target, bases]);
 }

@@ -1,19 +1,28 @@
+/** The environment variables of a command that writes the agents' configurations. */
+import type { GroupConfig } from "../../serf/config.ts";
 import { parseJson } from "../../system/json.ts";
 import type { ConfigurationsInput } from "./configurations.ts";
 
-/** How states spell `groupConfigs`. */
-export const groupConfigsKey = "fleets";
+/** A diff prints the whole of a variable that changes, so each key of each group has its own. A shell drops names with a dash. */
+export function groupVariable(group: string, key: string): string {
+  return `SERF_GROUP_${group.replaceAll("-", "_")}_${key}`;
+}
 
 /**
- * The input of a command that writes the agents' configurations; undefined for any other command. Up to format 6 a state has all
- * of it in the first variable. In a preview any variable may be unknown, and its part is then missing.
+ * The input of such a command; undefined for any other. In a preview any variable may be unknown, and its part is then
+ * missing.
  */
 export function configurationsIn(environment: unknown): Partial<ConfigurationsInput> | undefined {
   const variables = (environment ?? {}) as Record<string, unknown>;
-  const [common, groups, roster] = ["SERF_CONFIGURATIONS", "SERF_GROUPS", "SERF_ROSTER"].map(
-    (name) => parseJson(String(variables[name])) as Record<string, unknown> | undefined,
-  );
-  if ((common ?? groups) === undefined) return undefined;
-  const { [groupConfigsKey]: groupConfigs, ...input } = { ...common, ...groups, ...roster };
-  return { ...input, groupConfigs } as Partial<ConfigurationsInput>;
+  const read = (name: string) => parseJson(String(variables[name]));
+  const groups = new Map<string, Partial<GroupConfig>>();
+  for (const name of Object.keys(variables)) {
+    const [, group, key] = /^SERF_GROUP_(\w+)_(\w+)$/.exec(name) ?? [];
+    if (group && key) groups.set(group, { ...groups.get(group), [key]: read(name) });
+  }
+  const parts = ["SERF_CONFIGURATIONS", "SERF_GROUPS", "SERF_ROSTER"].map(read);
+  if (parts[0] === undefined && parts[1] === undefined && groups.size === 0) return undefined;
+  // Up to state format 9 the groups are one list, in one of the first two variables.
+  const { fleets, ...input } = Object.assign({}, ...parts) as { fleets?: GroupConfig[] };
+  return { ...input, groupConfigs: fleets ?? ([...groups.values()] as GroupConfig[]) };
 }

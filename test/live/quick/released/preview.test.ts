@@ -238,7 +238,6 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "create storage-private ()",
     "update host (stdin)",
     "update image-trial (stdin)",
-    "update joiners (environment.SERF_CONFIGURATIONS)",
     "update release (stdin)",
   ],
   "released-results": [
@@ -278,7 +277,6 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "create storage-private ()",
     "update host (stdin)",
     "update image-trial (stdin)",
-    "update joiners (environment.SERF_CONFIGURATIONS)",
     "update release (stdin)",
   ],
   "released-events": [
@@ -310,7 +308,6 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "replace balancer-image-removal (stdin, triggers[0])",
     "update convergence (create, stdin)",
     "update host (stdin)",
-    ...["joiners", "storage"].map((name) => `update ${name} (environment.SERF_CONFIGURATIONS)`),
     "update release (stdin)",
   ],
 };
@@ -333,12 +330,13 @@ const again = [
   /^delete ([\w-]+-app-(handover|start-\d+)|balancer-config) \(\)$/,
 ];
 
-/** These commands get their input in another form than up to 0.5.0, and run once more. */
+/** These commands get their input in another form than in earlier versions, and run once more. */
 const reformatted = [
   /^update ((agents-)?convergence|formation|events) \(stdin\)$/,
-  /^update (storage|joiners|hosts?-config)(-[ab])? \(environment.SERF_CONFIGURATIONS, environment.SERF_GROUPS\)$/,
-  // Up to format 8 there is no roster.
-  /^update storage(-[ab])? \(environment.SERF_CONFIGURATIONS, (environment.SERF_GROUPS, )?environment.SERF_ROSTER\)$/,
+  // Up to format 9 the groups share a variable. The test checks that no member reloads for that.
+  /^update (storage|joiners|hosts?-config)(-[ab])? \((environment.SERF_(CONFIGURATIONS|GROUPS|GROUP_\w+|ROSTER)(, )?)+\)$/,
+  // The component gets the routing, for diffs.
+  /^update release \(\)$/,
 ];
 
 /** Up to format 8, scripts do this work of the program. Deleting their commands runs nothing. */

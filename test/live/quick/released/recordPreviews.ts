@@ -66,7 +66,6 @@ function shortened({ type, inputs = {} }: NonNullable<PreviewStep["newState"]>) 
   const read = [...labelsIn(labels)].flatMap(([label, value]) =>
     [roleLabel, groupLabel, appLabel].includes(label) ? [{ label, value }] : [],
   );
-  const { SERF_CONFIGURATIONS: configurations, SERF_GROUPS } = environment ?? {};
   const replicas = mode?.replicated?.replicas;
   const kept = {
     name,
@@ -76,7 +75,7 @@ function shortened({ type, inputs = {} }: NonNullable<PreviewStep["newState"]>) 
     volumes: labelsIn(labels).get(roleLabel) === appRole ? volumes : undefined,
     mode: mode && (replicas === undefined ? { global: true } : { replicated: { replicas } }),
     updateConfig: updateConfig && { parallelism: updateConfig.parallelism },
-    environment: configurations && { SERF_CONFIGURATIONS: configurations, SERF_GROUPS },
+    environment: environment?.["SERF_CONFIGURATIONS"] && environment,
   };
   return { type, inputs: type === hostAgentType ? inputs : kept };
 }

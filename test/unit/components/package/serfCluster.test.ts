@@ -142,7 +142,7 @@ test.each([false, true])(
       envs: [known("DB=db://other-id"), "MODE=fast"],
     });
     const { environment } = commands["app-joiners"]!.inputs;
-    const { SERF_GROUPS: written } = environment as Record<string, string>;
+    const { SERF_GROUP_web_tags: written } = environment as Record<string, string>;
     expect(written).toEqual(preview ? pulumi.unknown : expect.stringContaining('"db":"other-id"'));
   },
 );
