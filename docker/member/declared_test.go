@@ -78,7 +78,7 @@ func TestAMemberTakesChangedEventsOnlyOnRequestOrWithANewContainer(t *testing.T)
 	expect.Equal(t, "at the start", m.versions(), "1 a 2")
 
 	m.withEvents("other b", "deploy 1", "deploy 2").crash()
-	m.boot().awaitEvents(results.Declared{Outdated: "other"})
+	m.boot().awaitEvents(results.Declared{Outdated: "other", Payload: "a"})
 	expect.Equal(t, "after a restart", m.versions(), "1 a 2 1 a 2")
 	m.remove("/versions")
 	m.request(results.Take)

@@ -22,7 +22,9 @@ export interface Request extends Partial<Sent> {
 export interface EventState {
   /** The name of the first event that it has not taken as it is declared; empty if there is none. */
   readonly Outdated: string;
-  /** Likewise, of the first that it has taken, and that has not succeeded. */
+  /** The beginning of the payload that it has for that event. Default: none. */
+  readonly Payload?: string;
+  /** The name of the first event that it has taken, and that has not succeeded. */
   readonly Due: string;
   /** Why the last attempt has failed, masked. */
   readonly Failure: string;

@@ -112,7 +112,9 @@ echo "$version" >> "$SERF_DATA/runs"
   const status = await project.refuse("status", "--stack", stack);
   expect(status).toContain(`${named("seed")}: ${failure}`);
   for (const member of ["host", "joiner-1", "web-1"])
-    expect(status).toContain(`${named(member)}: it has not got the event deploy as it is declared`);
+    expect(status).toContain(
+      `${named(member)}: it has not got the event deploy of the last \`up\`, and still has 1.2.4`,
+    );
   expect(await project.refuse("drift", "--stack", stack)).toContain(`events of ${named("seed")}`);
 }, 900_000);
 

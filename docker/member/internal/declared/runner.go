@@ -3,6 +3,7 @@
 package declared
 
 import (
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -66,9 +67,11 @@ func (r *Runner) Answer(request results.Action) (*results.Declared, error) {
 		r.failure = ""
 		wait.Notify(r.requests)
 	}
-	return &results.Declared{
-		Outdated: r.taken.missing(declared).firstName(), Due: due.firstName(), Failure: r.failure, HasBegun: r.hasBegun,
-	}, nil
+	state := &results.Declared{Outdated: r.taken.missing(declared).firstName(), Due: due.firstName(), Failure: r.failure, HasBegun: r.hasBegun}
+	for _, event := range r.taken.named(state.Outdated) {
+		state.Payload = fmt.Sprintf("%.60s", event.Payload)
+	}
+	return state, nil
 }
 
 // Run does not return.
@@ -135,6 +138,7 @@ func (r *Runner) end(run, rest eventList, err error) {
 	switch name := run[len(run)-1].Name; {
 	case err == nil && len(rest.named(name)) == 0:
 		r.done, r.failure = append(r.done, run.named(name)...), ""
+		logs.Printf("INFO", "the declared event %s has succeeded", name)
 	// A deployment that has asked meanwhile waits for the next attempt.
 	case err != nil && len(r.requests) == 0:
 		r.failure = err.Error()

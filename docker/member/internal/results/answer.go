@@ -47,6 +47,8 @@ const (
 type Declared struct {
 	// The name of the first event that the member has not taken as it is declared, and of the first taken one that has not succeeded.
 	Outdated, Due string
+	// The beginning of the payload that it has for the outdated event; empty if it has none.
+	Payload string
 	// Why the last attempt has failed, masked.
 	Failure string
 	// False while the events wait for the workload's start.

@@ -103,7 +103,10 @@ test("only new and changed events go to the others, and the members skip them", 
 
 test.each([
   [failed, "for the event deploy, its handler run has failed: exit code 3: no\\nsuch"],
-  [{ ...succeeded, Outdated: "deploy" }, "it has not got the event deploy as it is declared"],
+  [
+    { ...succeeded, Outdated: "deploy", Payload: "1" },
+    "it has not got the event deploy of the last `up`, and still has 1",
+  ],
   [{ ...succeeded, Due: "deploy" }, "it has not finished the event deploy"],
   [null, "it does not say whether it has run the declared events"],
 ])("a member with %j fails the up before anything is sent, and is drift", async (state, reason) => {
