@@ -1,10 +1,7 @@
 /** Completes a verdict with what a preview does besides changing members. With several stacks, a reviewer sees only that line. */
-import { isDeepStrictEqual } from "node:util";
-import { memberEventsType } from "../naming/resourceTypes.ts";
 import { summarizeNames } from "../serf/members.ts";
-import type { DeclaredEvent } from "../settings/events.ts";
 import { changedSettings } from "./facts.ts";
-import { changedScripts } from "./members.ts";
+import { changedEvents, changedScripts } from "./members.ts";
 import { isUsersResource, partsOf, type Preview, type PreviewStep } from "./preview.ts";
 import type { ProgramChange } from "./programs.ts";
 import type { Summary } from "./verdict.ts";
@@ -19,7 +16,7 @@ const plurals = {
   "gets a new image": "get new images",
   "is redeployed": "are redeployed",
   "gets new templates": "get new templates",
-  "is rolled out": "are rolled out",
+  "rolls out": "roll out",
   "is added": "are added",
   "is created": "are created",
   "is scaled up": "are scaled up",
@@ -49,7 +46,7 @@ export function verdictOf(
     ...programs.flatMap((program) => programEffects(program, settings)),
     ...editedTemplates.map((group): Effect => ["The workload", group, "gets new templates"]),
     ...changedScripts(preview.steps ?? []).map((name): Effect => ["The handler", name, "changes"]),
-    ...changedEvents(changed).map((name): Effect => ["The event", name, "is rolled out"]),
+    ...changedEvents(changed).map((name): Effect => ["The event", name, "rolls out"]),
     ...changed.filter(isUsersResource).flatMap(resourceEffect),
   ];
   if (effects.length === 0 && !members.hasChanges) {
@@ -66,18 +63,6 @@ export function verdictOf(
   );
   const more = shown.length < sentences.length ? ["There are more changes."] : [];
   return [...shown, ...more, members.verdict].join(" ");
-}
-
-/** The names of the declared events that are new, or have other payloads. */
-function changedEvents(steps: readonly PreviewStep[]): string[] {
-  const step = steps.find(({ urn }) => partsOf(urn).type === memberEventsType);
-  const [before, after] = [step?.oldState, step?.newState].map((state) =>
-    Map.groupBy((state?.inputs?.["events"] ?? []) as DeclaredEvent[], ({ name }) => name),
-  );
-  const payloads = (events: readonly DeclaredEvent[] = []) => events.map(({ payload }) => payload);
-  return [...after!].flatMap(([name, events]) =>
-    isDeepStrictEqual(payloads(events), payloads(before!.get(name))) ? [] : name,
-  );
 }
 
 /** Every preview repeats a read, and an offline one gives the providers another address. */

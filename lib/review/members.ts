@@ -8,9 +8,12 @@ import {
   commandType,
   containerType,
   hostAgentType,
+  memberEventsType,
   type Outputs,
 } from "../naming/resourceTypes.ts";
+import type { GroupEvent } from "../serf/config.ts";
 import { compareNames, summarizeNames } from "../serf/members.ts";
+import type { DeclaredEvent } from "../settings/events.ts";
 import {
   actionOf,
   changedProperties,
@@ -203,19 +206,37 @@ const revisionIn = (config: Outputs): unknown =>
   (config["templates"] as Outputs | undefined)?.["revision"];
 
 function reloadedGroups(steps: readonly PreviewStep[]): ReloadedGroups {
+  const events = changedEvents(steps);
   const groups = steps.flatMap((step) => {
-    if (actionOf(step) !== "update") return [];
+    if (actionOf(step) !== "update" && actionOf(step) !== "same") return [];
     const previous = groupConfigsIn(step.oldState?.inputs);
-    return [...groupConfigsIn(step.newState?.inputs)].map(([group, config]) => {
-      const before = previous.get(group) ?? config;
+    return [...groupConfigsIn(inputsOf(step))].map(([group, config]) => {
+      const before = (actionOf(step) === "update" && previous.get(group)) || config;
       const hasEditedTemplates =
         revisionIn(config) !== undefined && revisionIn(config) !== revisionIn(before);
-      const keys = differingKeys(before, config);
+      // After a rollout has stopped, the configuration has the events that the members have yet to run.
+      const own = (config["events"] ?? []) as readonly GroupEvent[];
+      const resumed = own.some(({ name }) => events.includes(name)) ? ["events"] : [];
+      const keys = [...new Set([...differingKeys(before, config), ...resumed])];
       const runsEvents = keys.includes("events") && config["events"] !== undefined;
       return [group, { keys, hasEditedTemplates, runsEvents }] as const;
     });
   });
   return new Map(groups.filter(([, { keys }]) => keys.length > 0));
+}
+
+/** The names of the declared events that are new, or have other payloads, since the last `up` that has succeeded. */
+export function changedEvents(steps: readonly PreviewStep[]): string[] {
+  const step = steps.find(
+    (step) => partsOf(step.urn).type === memberEventsType && actionOf(step) !== "same",
+  );
+  const [before, after] = [step?.oldState, step?.newState].map((state) =>
+    Map.groupBy((state?.inputs?.["events"] ?? []) as DeclaredEvent[], ({ name }) => name),
+  );
+  const payloads = (events: readonly DeclaredEvent[] = []) => events.map(({ payload }) => payload);
+  return [...after!].flatMap(([name, events]) =>
+    isDeepStrictEqual(payloads(events), payloads(before!.get(name))) ? [] : name,
+  );
 }
 
 /** The files and subfolders at the top of `handlerFolder` that are added, edited or removed. */

@@ -100,7 +100,7 @@ echo "$version" >> "$SERF_DATA/runs"
   await up();
   await declare("latest");
   const reviewed = await review();
-  expect(reviewed).toContain("The event deploy is rolled out.");
+  expect(reviewed).toContain("The event deploy rolls out.");
   expect(reviewed).toMatch(/events +deploy 1\.2\.4 +deploy latest/);
   expect(reviewed).toMatch(/web-2 +runs the events +step \d/);
   const failure =
@@ -109,6 +109,7 @@ echo "$version" >> "$SERF_DATA/runs"
     expect(await pulumi.fail("up", ...atOnce), `attempt ${attempt}`).toContain(
       `${named("seed")}: ${failure}`,
     );
+  expect(await review()).toMatch(/web-2 +runs the events +step \d/);
   const status = await project.refuse("status", "--stack", stack);
   expect(status).toContain(`${named("seed")}: ${failure}`);
   for (const member of ["host", "joiner-1", "web-1"])
