@@ -30,7 +30,7 @@ import { envArgs, uploadArgs } from "../cluster/userContainer.ts";
 import { checkedMounts, readImageFolders } from "../planning/checks/dataChecks.ts";
 import { isUnitTest } from "../runtime/runMode.ts";
 import { withKeptVariables } from "../../lib/migrations/envFileSpecs.ts";
-import { isUnchangedLegacy, legacyAliases } from "../../lib/migrations/startedInstances.ts";
+import { isUnchangedLegacy, legacyAliases } from "../../lib/migrations/earlyInstances.ts";
 import type { MountedVolume } from "./appVolumes.ts";
 import { commandArgs } from "./commandArgs.ts";
 import { healthCheckArgs } from "./healthCheckArgs.ts";
@@ -52,7 +52,7 @@ export interface PreparedInstance {
   readonly instance: PlannedInstance;
   /** The volumes that the settings name. */
   readonly volumes: readonly MountedVolume[];
-  /** Whether a container of state format 2 keeps running, in which case its declaration must not change. */
+  /** See {@link isUnchangedLegacy}. */
   readonly isLegacy: pulumi.Output<boolean>;
   /** The volumes for the folders in which the image keeps data, and which the settings do not name. */
   readonly folders: pulumi.Output<readonly Mount[]>;

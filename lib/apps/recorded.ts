@@ -18,11 +18,13 @@ import {
   commandType,
   containerType,
   imageType,
+  listIn,
   nameFromUrn,
   type Outputs,
   type RecordedResource,
   serviceType,
 } from "../naming/resourceTypes.ts";
+import { type InstanceTraces, instanceTraces } from "../migrations/earlyInstances.ts";
 import { httpRoutes } from "../settings/apps/routes.ts";
 import type { DeclaredCheck } from "./healthAgent.ts";
 import type { ReleaseInput } from "./release/input.ts";
@@ -118,7 +120,7 @@ function releaseInputIn(input: unknown): Partial<ReleaseInput> {
   return (typeof input === "string" ? JSON.parse(input) : {}) as Partial<ReleaseInput>;
 }
 
-export interface RecordedInstance {
+export interface RecordedInstance extends InstanceTraces {
   readonly container: string;
   /** The ID of its image. */
   readonly image: string;
@@ -136,23 +138,14 @@ export interface RecordedInstance {
   readonly aliases: readonly string[];
   /** The values of its secrets, by file path. */
   readonly files: ReadonlyMap<string, string>;
-  /** Whether its executable files have the provider's mode, as up to state format 5. */
-  readonly hasProviderModes: boolean;
   /** The names of its volumes on the engine, by their paths in the container. */
   readonly volumes: ReadonlyMap<string, string>;
   /** The volumes and host folders that hold its data. An app has data if this is not empty. */
   readonly data: readonly Mount[];
-  /** Whether Pulumi started it, as in state format 2. */
-  readonly isStartedByPulumi: boolean;
 }
 
 export function recordedInstance(outputs: Readonly<Record<string, unknown>>): RecordedInstance {
   const labels = labelsIn(outputs["labels"]);
-  // Commands read the state without its passphrase, so a secret list is a single string to them.
-  const list = (name: string) => {
-    const value = outputs[name];
-    return Array.isArray(value) ? (value as readonly Record<string, unknown>[]) : [];
-  };
   return {
     container: String(outputs["id"]),
     image: String(outputs["image"]),
@@ -162,11 +155,10 @@ export function recordedInstance(outputs: Readonly<Record<string, unknown>>): Re
     command: (outputs["command"] ?? []) as readonly string[],
     variables: recordedVariables(outputs),
     healthcheck: (outputs["healthcheck"] ?? undefined) as DeclaredCheck | undefined,
-    aliases: (list("networksAdvanced")[0]?.["aliases"] ?? []) as readonly string[],
+    aliases: (listIn(outputs["networksAdvanced"])[0]?.["aliases"] ?? []) as readonly string[],
     files: recordedUploads(outputs),
-    hasProviderModes: list("uploads").some(({ executable }) => executable === true),
     volumes: recordedVolumes(outputs),
     data: recordedData(outputs),
-    isStartedByPulumi: outputs["start"] !== false,
+    ...instanceTraces(outputs),
   };
 }

@@ -56,6 +56,11 @@ export interface RecordedResource {
 
 export type Outputs = Readonly<Record<string, unknown>>;
 
+/** Empty if the value is no list. Commands read the state without its passphrase, so a secret list is a single string to them. */
+export function listIn(value: unknown): Outputs[] {
+  return Array.isArray(value) ? (value as Outputs[]) : [];
+}
+
 export function nameFromUrn(urn: string): string {
   return urn.split("::").at(-1)!;
 }

@@ -5,10 +5,13 @@ import {
   writeConfigFiles,
   type WriterArgs,
 } from "../../cluster/containers/configVolume.ts";
-import { exposedFiles } from "../../migrations/balancerFiles.ts";
+import {
+  exposedFiles,
+  refuseEarlierBalancers,
+  withPrivatePaths,
+} from "../../migrations/balancerFiles.ts";
 import type { Engine } from "../../docker/engine.ts";
-import { inspectIfExists } from "../../docker/requests.ts";
-import { configFolder, privateFolder } from "../../serf/config.ts";
+import { privateFolder } from "../../serf/config.ts";
 import { balancerConfigFile } from "./config.ts";
 import { queryBalancer, isStopped } from "./control.ts";
 import { certificateFile } from "./frontends.ts";
@@ -100,7 +103,6 @@ function write(engine: Engine, writer: string, files: Iterable<[string, string]>
   return writeConfigFiles(engine, writer, files, privateFolder);
 }
 
-/** Not before all balancers are replaced: until then, one that restarts needs the files where they were. */
 async function moveExposedFiles(
   engine: Engine,
   writer: string,
@@ -108,15 +110,7 @@ async function moveExposedFiles(
 ): Promise<void> {
   const exposed = exposedFiles(await readConfigVolume(engine, writer));
   if (exposed.length === 0) return;
-  for (const container of containers) {
-    const mounts = (await inspectIfExists(engine, container))?.Mounts;
-    if (mounts?.every(({ Destination }) => Destination !== privateFolder))
-      throw new Error(
-        `${container} runs the program of an earlier version, which an \`up\` without \`--target\` or \`--exclude\` replaces.`,
-      );
-  }
-  const [from, to] = [`${configFolder}/${certificateFile}`, `${privateFolder}/${certificateFile}`];
-  const moved = new Map(exposed.map(([name, content]) => [name, content.replaceAll(from, to)]));
-  await write(engine, writer, moved);
+  await refuseEarlierBalancers(engine, containers);
+  await write(engine, writer, withPrivatePaths(exposed));
   await writeConfigFiles(engine, writer, new Map(exposed.map(([name]) => [name, ""])));
 }

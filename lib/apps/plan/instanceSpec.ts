@@ -23,6 +23,7 @@ import type { App } from "../../settings/apps/app.ts";
 import { scratchFolders } from "../../settings/program/volumes.ts";
 import type { RecordedInstance } from "../recorded.ts";
 import { scratchIn } from "../../docker/mounts.ts";
+import { hasGroupName } from "../../migrations/earlyInstances.ts";
 import { keptSpec } from "../../migrations/envFileSpecs.ts";
 import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
@@ -79,12 +80,12 @@ function settingsHash(
     const flags = { ...(stopFirst && { stopFirst }), ...(needsProxy && { needsProxy }) };
     return hashOf({ ...base, ...flags, ...Object.fromEntries(configured) });
   };
-  // Instances of state formats 2 and 3 have to make way for a proxy before the group can have ports or aliases. Others
+  // An instance with the group's name has to make way for a proxy before the group can have ports or aliases. Others
   // keep running when the group gets its first one, or loses its last.
   const needsProxy = app.ports.length > 0 || app.aliases.length > 0;
   const keepsSpec =
     recorded?.labels.get(specLabel)?.split(".")[0] === hashWith(!needsProxy) &&
-    !recorded.aliases.includes(group);
+    !hasGroupName(recorded, group);
   return hashWith(keepsSpec ? !needsProxy : needsProxy);
 }
 
@@ -170,7 +171,7 @@ export function unchangedContainer(
 }
 
 /**
- * Whether the instances have the group's name as their own alias, as in state formats 2 and 3. An alias
+ * Whether the instances have the group's name as their own alias. An alias
  * cannot be removed from a container, so a group gets its proxy only when its containers are replaced anyway.
  */
 export function hasGroupAlias(context: AppContext, groupApp: GroupApp): boolean {
@@ -178,6 +179,6 @@ export function hasGroupAlias(context: AppContext, groupApp: GroupApp): boolean 
   const { apps } = context.recordedApps;
   if (app.schedule !== undefined) return true;
   return instances
-    .filter(({ name }) => apps.get(name)?.aliases.includes(group))
+    .filter(({ name }) => hasGroupName(apps.get(name), group))
     .some((instance) => unchangedContainer(context, groupApp, instance));
 }

@@ -5,7 +5,7 @@
 import type { EngineImage } from "../../docker/images/pull.ts";
 import { cpuPeriod, cpuQuota } from "../../docker/limits.ts";
 import { secretPath, secretsFolder } from "../../docker/secrets.ts";
-import { orUnknown, type Outputs } from "../../naming/resourceTypes.ts";
+import { listIn, orUnknown, type Outputs } from "../../naming/resourceTypes.ts";
 import { logging } from "../../serf/config.ts";
 import type { Program } from "../../settings/program/program.ts";
 import { type SecretSettings, secretsOf } from "../../settings/program/usedSecrets.ts";
@@ -123,8 +123,7 @@ export function secretFilesOf(
 
 /** The paths of the uploads in a container's outputs, each with its content if that is a secret. */
 export function recordedUploads({ uploads }: Outputs): ReadonlyMap<string, string> {
-  // Commands read the state without its passphrase, so a secret list is a single string to them.
-  const list = (Array.isArray(uploads) ? uploads : []) as { file: string; content?: string }[];
+  const list = listIn(uploads) as { file: string; content?: string }[];
   // The upload of an empty secret has no `content`.
   return new Map(list.map(({ file, content }) => [file, content ?? ""]));
 }

@@ -1,5 +1,5 @@
 import { dataAmong, type Mount } from "../../docker/mounts.ts";
-import type { Outputs } from "../../naming/resourceTypes.ts";
+import { listIn, type Outputs } from "../../naming/resourceTypes.ts";
 import type { Program } from "../../settings/program/program.ts";
 import type { AgentMount } from "./description.ts";
 
@@ -40,22 +40,15 @@ export function workloadMounts(
 
 /** The names of the volumes in a container's outputs, by their paths in it. */
 export function recordedVolumes({ volumes }: Outputs): ReadonlyMap<string, string> {
-  // Commands read the state without its passphrase, so a secret list is a single string to them.
-  const list = (Array.isArray(volumes) ? volumes : []) as {
-    containerPath: string;
-    volumeName?: string | null;
-  }[];
+  const list = listIn(volumes) as { containerPath: string; volumeName?: string | null }[];
   return new Map(list.map(({ containerPath, volumeName }) => [containerPath, volumeName ?? ""]));
 }
 
+type RecordedMount = { type: string; source: string; target: string; readOnly?: boolean };
+
 /** {@link dataAmong} the mounts in the inputs or outputs of a container, as far as they are known. */
 export function recordedData(container: Outputs): Mount[] {
-  const mounts = (Array.isArray(container["mounts"]) ? container["mounts"] : []) as {
-    type: string;
-    source: string;
-    target: string;
-    readOnly?: boolean;
-  }[];
+  const mounts = listIn(container["mounts"]) as RecordedMount[];
   return dataAmong([
     ...[...recordedVolumes(container)].map(([path, name]) => ({ path, name })),
     ...mounts

@@ -1,12 +1,11 @@
 /** Finds the resources that Pulumi's option `--replace` must leave alone. */
 import { destroyCommand } from "../../output/advice.ts";
-import { appRole, roleLabel } from "../../naming/labels.ts";
+import { whyInstanceStays } from "../../migrations/earlyInstances.ts";
 import {
   commandType,
   containerType,
   dockerProviderType,
   imageType,
-  labelIn,
   nameFromUrn,
   networkType,
   type RecordedResource,
@@ -46,10 +45,7 @@ function whyIrreplaceable({ urn, type, outputs = {} }: RecordedResource): string
         ? "an image would be removed while containers use it"
         : undefined;
     case containerType:
-      // Pulumi itself starts an instance of state format 2, and would do so beside the old one.
-      return labelIn(outputs, roleLabel) === appRole && outputs["start"] === true
-        ? "an app of an early version is only released safely after a change of its settings"
-        : undefined;
+      return whyInstanceStays(outputs);
     case dockerProviderType:
       return name === defaultProvider || name.startsWith(engineProvider)
         ? providerReason

@@ -5,14 +5,9 @@
  * stays with the data when the stack is destroyed. A container that never starts keeps `docker volume prune` from it.
  */
 import { ignoreRemoved } from "../../../docker/api.ts";
-import { allowStart, blockStart, setRestartPolicy } from "../../../docker/containerChanges.ts";
+import { allowStart, blockStart } from "../../../docker/containerChanges.ts";
 import { engineNamed, type Engines, listOnEach } from "../../../docker/engine.ts";
-import {
-  findContainers,
-  isManagedContainer,
-  listContainers,
-  listVolumes,
-} from "../../../docker/inventory.ts";
+import { isManagedContainer, listContainers, listVolumes } from "../../../docker/inventory.ts";
 import {
   createContainer,
   removeIfExists,
@@ -23,13 +18,8 @@ import { withContainer } from "../../../docker/temporary.ts";
 import { upCommand } from "../../../output/advice.ts";
 import { UserError } from "../../../system/errors.ts";
 import { onOneLine, printNote } from "../../../output/printable.ts";
-import {
-  copierLabel,
-  ofAnyState,
-  type Owner,
-  restoreLabel,
-  stateLabel,
-} from "../../../naming/labels.ts";
+import { ofAnyState, type Owner, restoreLabel, stateLabel } from "../../../naming/labels.ts";
+import { findCopiers, restoreRestartPolicy } from "../../../migrations/restoreJournals.ts";
 import { type Claim, mountIfExists } from "../claim.ts";
 import { type ProvideImage, runAttributes } from "./attributes.ts";
 import { helperSpec, withVolumes } from "./transfer.ts";
@@ -51,12 +41,7 @@ export interface JournalPart {
   readonly replaced: readonly string[];
   readonly added: readonly string[];
   /** The containers that could use them, as they were before. A job scheduler comes first, and the group's own last. */
-  readonly users: readonly {
-    readonly id: string;
-    readonly wasRunning: boolean;
-    /** Only a restore of state format 8 has this, and has turned the restart policy off. */
-    readonly restartsAlways?: boolean;
-  }[];
+  readonly users: readonly { readonly id: string; readonly wasRunning: boolean }[];
 }
 
 export interface RestoreSite {
@@ -176,11 +161,7 @@ async function cleanUp(site: RestoreSite, journal: Journal): Promise<void> {
   if (isUndone) await stopUsers(site, journal);
   for (const { engine: name, replaced, added } of journal.parts) {
     const engine = engineNamed(engines, name);
-    // Those of state format 8 have no claim with which they would have been removed.
-    const copiers = await findContainers(engine, {
-      label: [copierLabel],
-      volume: [...replaced, ...added],
-    });
+    const copiers = await findCopiers(engine, [...replaced, ...added]);
     await claim.confirm();
     for (const { id } of copiers) await removeIfExists(engine, `/containers/${id}?force=1`);
     for (const volume of isUndone ? added : []) await removeIfExists(engine, `/volumes/${volume}`);
@@ -204,13 +185,13 @@ async function startUsers(
   block: string,
 ): Promise<void> {
   const engine = engineNamed(engines, part.engine);
-  for (const { id, wasRunning, restartsAlways } of part.users.toReversed()) {
+  for (const user of part.users.toReversed()) {
     await claim.confirm();
-    await allowStart(engine, id, block);
-    if (restartsAlways) await setRestartPolicy(engine, id, "always").catch(ignoreRemoved);
-    if (!wasRunning) continue;
+    await allowStart(engine, user.id, block);
+    await restoreRestartPolicy(engine, user);
+    if (!user.wasRunning) continue;
     // The data is whole, so one that cannot start must not keep an `up` from replacing it.
-    await startContainer(engine, id)
+    await startContainer(engine, user.id)
       .catch(ignoreRemoved)
       .catch((error: unknown) => {
         printNote(`A container does not start: ${(error as Error).message}`);

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { recordedApps, recordedInstance } from "../../../../lib/apps/recorded.ts";
 import { pullTriggers, recordedImage } from "../../../../lib/docker/images/tags.ts";
 import { commandType } from "../../../../lib/naming/resourceTypes.ts";
-import { isUnchangedLegacy } from "../../../../lib/migrations/startedInstances.ts";
+import { isUnchangedLegacy } from "../../../../lib/migrations/earlyInstances.ts";
 
 const outputs = {
   id: "c794",
