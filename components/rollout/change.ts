@@ -31,7 +31,7 @@ import {
   runToTheEnd,
   warnIfEndedEarly,
 } from "../runtime/pulumiInternals.ts";
-import { isReadOnlyRun, isRefreshOrDestroy } from "../runtime/runMode.ts";
+import { isReadOnlyRun, isRefreshOrDestroy, qualifiedStackName } from "../runtime/runMode.ts";
 import type { UpLock } from "./upLock.ts";
 
 /** The place of a member or a task in the change. */
@@ -116,7 +116,7 @@ export class Change {
       try {
         await this.#changeMembers(graph, Promise.all([base, layerImages]));
         await awaitOtherResources();
-        if (graph.leaving?.length && (await haveResourcesSucceeded()))
+        if (graph.leaving?.length && (await haveResourcesSucceeded(qualifiedStackName())))
           await this.#removeLeaving(graph);
       } finally {
         await this.#lock.release();

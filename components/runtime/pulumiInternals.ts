@@ -1,7 +1,8 @@
 /**
- * Everything that the program takes from Pulumi beyond its documented interface. `SerfCluster` runs with the SDK of its
- * user, so each function fails with a clear error if its part has changed: a guess could give a wrong plan.
- * test/live/quick/pulumiInternals.test.ts is the contract. Only lib/pulumi/sdkPatches.mjs, which loads before the SDK, is apart.
+ * What the program reads or patches beyond Pulumi's documented interface. `SerfCluster` runs with the SDK of its user, so each
+ * function fails with a clear error if its part has changed: a guess could give a wrong plan. test/live/quick/pulumiInternals.test.ts
+ * is the contract. Not here are the gate by `waitTimeout` in components/cluster/member.ts, the URNs that
+ * components/planning/checks/exclusions.ts predicts, lib/pulumi/sdkPatches.mjs, and the plans that cli/start/planSecrets.ts edits.
  */
 import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
@@ -153,8 +154,8 @@ export function promised(resources: Promise<readonly pulumi.Resource[]>): Promis
   return resources as Promise<unknown> as Promise<pulumi.Resource>;
 }
 
-/** Whether the program runs on `pulumi.runtime.setMocks`, where a user's unit test must not reach a Docker engine. */
-export function hasMocks(): boolean {
+/** Whether the program runs on `pulumi.runtime.setMocks`: there is no engine and no state, and no command prints anything. */
+export function isUnitTest(): boolean {
   const monitor = internal(pulumi.runtime, "getMonitor", isMethod)();
   if (monitor === undefined) return false;
   if (isMap(monitor) && "mocks" in monitor) return true;
@@ -293,11 +294,10 @@ export function runToTheEnd(
 }
 
 /** For the last steps of {@link runToTheEnd}. A failed resource is no error of the program: Pulumi just stops answering. */
-export async function haveResourcesSucceeded(): Promise<boolean> {
+export async function haveResourcesSucceeded(stackName: string): Promise<boolean> {
   if (!isPulumiProgram()) return true;
   if (process.exitCode || pulumi.log.hasErrors() || !pulumi.runtime.hasMonitor()) return false;
-  const stack = [pulumi.getOrganization(), pulumi.getProject(), pulumi.getStack()].join("/");
-  const [{ status }] = await Promise.allSettled([readStackResources(stack)]);
+  const [{ status }] = await Promise.allSettled([readStackResources(stackName)]);
   return status === "fulfilled";
 }
 

@@ -1,15 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
 import { readSavedPlan } from "../../lib/docker/images/savedPlan.ts";
 import { stackFileOf } from "../../lib/pulumi/projectFiles.ts";
-import { hasMocks, pulumiCommand } from "./pulumiInternals.ts";
+import { isUnitTest, pulumiCommand } from "./pulumiInternals.ts";
 
-/**
- * Whether this is a unit test of a program with Pulumi's mocks, as in
- * https://www.pulumi.com/docs/iac/guides/testing/unit: there is no engine and no state, and no command prints anything.
- */
-export function isUnitTest(): boolean {
-  return hasMocks();
-}
+export { isUnitTest };
 
 /** The name by which Pulumi finds this stack in its backend. A unit test has no organization. */
 export function qualifiedStackName(): string {

@@ -27,7 +27,7 @@ const sourceUrn = urn("pulumi:index:Stash", "source");
 const dependentUrn = urn(part, "dependent");
 
 const inEveryRun = {
-  hasMocks: false,
+  isUnitTest: false,
   secretKeys: ["contract:hidden"],
   isPlaceholderCurrent: true,
   aliases: { renamed: [urn(`${part}$${part}`, "previous"), urn(part, "renamed")], plain: [] },

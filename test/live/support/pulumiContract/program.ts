@@ -88,7 +88,7 @@ await internals.runToTheEnd(async (awaitOtherResources) => {
   late.urn.apply(() => (isLateDone = true));
   await awaitOtherResources();
   const wasLateDone = isLateDone;
-  const hasSucceeded = await internals.haveResourcesSucceeded();
+  const hasSucceeded = await internals.haveResourcesSucceeded(stackName);
   // Time for Pulumi to delete, if it did not wait.
   if (process.env["CONTRACT_REMOVES"]) await setTimeout(1000);
   const resources = hasSucceeded ? await internals.readStackResources(stackName) : [];
@@ -109,7 +109,7 @@ async function namesOfSources(output: pulumi.Output<unknown>): Promise<string[]>
 
 const answers = {
   command: internals.pulumiCommand(),
-  hasMocks: internals.hasMocks(),
+  isUnitTest: internals.isUnitTest(),
   secretKeys: internals.secretConfigKeys(),
   isPlaceholderCurrent: (pulumi.runtime.unknownValue as string) === unknownString,
   state,

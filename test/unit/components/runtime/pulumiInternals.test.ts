@@ -126,12 +126,12 @@ describe("a Docker provider's lists", () => {
 describe("mocks", () => {
   test("are recognized", async () => {
     await pulumi.runtime.setMocks({ newResource: () => ({ id: "", state: {} }), call: () => ({}) });
-    expect(internals.hasMocks()).toBe(true);
+    expect(internals.isUnitTest()).toBe(true);
   });
 
   test("are absent without a monitor", () => {
     changed.runtime["getMonitor"] = () => undefined;
-    expect(internals.hasMocks()).toBe(false);
+    expect(internals.isUnitTest()).toBe(false);
   });
 
   test.each([
@@ -140,7 +140,7 @@ describe("mocks", () => {
     ["resource monitor", () => Promise.resolve({ mocks: {} })],
   ])("are not taken for a deployment after a change of %s", async (part, getMonitor) => {
     changed.runtime["getMonitor"] = getMonitor;
-    await expectUnsupported(part, internals.hasMocks);
+    await expectUnsupported(part, internals.isUnitTest);
   });
 });
 
