@@ -1,7 +1,7 @@
 /** `npm run setup`: installs what is missing, and prints each tool's version and source, or the variables that select them. */
 import { parseArgs } from "node:util";
 import { clientEngine } from "../lib/docker/engine.ts";
-import { UserError } from "../lib/system/errors.ts";
+import { argumentProblem, UserError } from "../lib/system/errors.ts";
 import { formatTable } from "../lib/output/table.ts";
 import { help } from "./commandLines/help.ts";
 import { toolCommands } from "./commandLines/tools.ts";
@@ -44,7 +44,7 @@ function readOptions() {
     return parseArgs({ options: { "no-engine": flag, env: flag, help: flag } }).values;
   } catch (error) {
     throw new UserError(
-      `${(error as Error).message.split(".")[0]!}. The command accepts --no-engine, --env, --help.`,
+      `${argumentProblem(error)} The command accepts --no-engine, --env, --help.`,
     );
   }
 }

@@ -1,6 +1,6 @@
 /** `npm run check`: run it before each commit. It does not need Docker. */
 import { parseArgs } from "node:util";
-import { UserError } from "../../lib/system/errors.ts";
+import { argumentProblem, UserError } from "../../lib/system/errors.ts";
 import { type CommandError, run } from "../../lib/system/run.ts";
 import { main } from "../setup/main.ts";
 
@@ -36,7 +36,7 @@ function readOptions() {
     const flag = { type: "boolean" } as const;
     return parseArgs({ options: { changed: flag, "no-tests": flag, help: flag } }).values;
   } catch (error) {
-    throw new UserError(`${(error as Error).message.split(".")[0]!}.\n\n${help}`);
+    throw new UserError(`${argumentProblem(error)}\n\n${help}`);
   }
 }
 

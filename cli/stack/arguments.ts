@@ -7,7 +7,7 @@ import { refusePodman } from "../../lib/docker/unsupported.ts";
 import { enginesFrom } from "../../lib/docker/storedEngines.ts";
 import { scriptLine } from "../../lib/output/advice.ts";
 import { backendAddress, backendName, hasOrganizations } from "../../lib/pulumi/backend.ts";
-import { UserError } from "../../lib/system/errors.ts";
+import { argumentProblem, UserError } from "../../lib/system/errors.ts";
 import { commandStackVariable, parseStackName } from "../../lib/pulumi/organization.ts";
 import { print } from "../../lib/output/printable.ts";
 import { stackFileOf } from "../../lib/pulumi/projectFiles.ts";
@@ -280,9 +280,7 @@ function parse(line: CommandLine, args: readonly string[]) {
       typeof value === "string" ? value.replace("\0", "") : value,
     ) as typeof parsed;
   } catch (error) {
-    // Keep the first sentence, which names the argument; the rest is about Node.js's own syntax.
-    const [message = ""] = (error as Error).message.split(/\.?(?:\s*\n|\. |$)/);
-    throw usageError(line, `${message}.`);
+    throw usageError(line, argumentProblem(error));
   }
 }
 

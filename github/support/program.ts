@@ -1,7 +1,7 @@
 /** Argument parsing and error handling shared by the GitHub scripts. */
 import { readFile } from "node:fs/promises";
 import { inspect, parseArgs, type ParseArgsConfig } from "node:util";
-import { UserError } from "../../lib/system/errors.ts";
+import { argumentProblem, UserError } from "../../lib/system/errors.ts";
 import { printNote } from "../../lib/output/printable.ts";
 
 /** A required and an optional string option. */
@@ -23,9 +23,7 @@ export function parseProgramLine<const Line extends ProgramLine>(
   try {
     parsed = parseArgs({ ...line, args: [...args] });
   } catch (error) {
-    // Keep the first sentence, which names the argument; the rest is about Node.js's own syntax.
-    const [reason = ""] = (error as Error).message.split(/\.?(?:\s*\n|\. |$)/);
-    throw new UserError(`${reason}. Usage: ${usage}`);
+    throw new UserError(`${argumentProblem(error)} Usage: ${usage}`);
   }
   const values = parsed.values as Readonly<Record<string, unknown>>;
   const missing = Object.keys(line.options).find(

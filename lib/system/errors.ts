@@ -11,3 +11,8 @@ export function tryOrUndefined<T>(read: () => T): T | undefined {
     return undefined;
   }
 }
+
+/** The first sentence of an error of `parseArgs`, which names the argument. The rest is about Node.js's own syntax. */
+export function argumentProblem(error: unknown): string {
+  return `${(error as Error).message.split(/\.?(?:\s*\n|\. |$)/)[0]!}.`;
+}
