@@ -16,7 +16,7 @@ import { hostFoldersOf, sharedVolumesOf } from "../lib/settings/apps/mounts.ts";
 import { appCommands } from "./commandLines/deploy.ts";
 import { attributesImage } from "./backup/attributesImage.ts";
 import { stackData } from "./stack/data.ts";
-import { interruptible } from "./stack/interruptible.ts";
+import { interruptible } from "../lib/system/interruptible.ts";
 import { settleKilledRestore } from "./backup/killedRestore.ts";
 import { command, resolveUserPath } from "./stack/arguments.ts";
 import { requireOwnCluster } from "./stack/engineOfStack.ts";

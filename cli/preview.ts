@@ -24,7 +24,7 @@ import {
 } from "./preview/preview.ts";
 import { type Arguments, command, type CommandStack } from "./stack/arguments.ts";
 import { pulumiEnvironment } from "./stack/engineOfStack.ts";
-import { requirePassphrase } from "./stack/passphrase.ts";
+import { requirePassphrase } from "./backend/passphrase.ts";
 import { announceNewStack } from "./stack/selection.ts";
 import { refuseLargeConfig, scratchBackend } from "./stack/settings.ts";
 import { pulumi } from "./pulumi/run.ts";

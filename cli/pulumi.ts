@@ -20,7 +20,7 @@ import { runDestroy } from "./pulumi/destroy.ts";
 import { pulumi, withInput } from "./pulumi/run.ts";
 import { printNote } from "../lib/output/printable.ts";
 import { parseArguments } from "./pulumi/arguments.ts";
-import { keepingStackFile } from "./stack/salt.ts";
+import { keepingStackFile } from "./backend/salt.ts";
 
 /** Pulumi's options that change what a command does, and whether each takes a value. */
 const significantOptions = {

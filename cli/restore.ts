@@ -16,7 +16,7 @@ import { labelsOf, originLabels } from "../lib/naming/labels.ts";
 import { namesOf, project } from "../lib/naming/names.ts";
 import { appCommands } from "./commandLines/deploy.ts";
 import { attributesImage } from "./backup/attributesImage.ts";
-import { interruptible } from "./stack/interruptible.ts";
+import { interruptible } from "../lib/system/interruptible.ts";
 import { settleKilledRestore } from "./backup/killedRestore.ts";
 import { confirmReplacement, previousFileFor, replaceData } from "./backup/restoreInPlace.ts";
 import { command, resolveUserPath } from "./stack/arguments.ts";

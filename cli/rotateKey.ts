@@ -21,7 +21,7 @@ import { hasPendingKeyChange } from "./rotateKey/otherChanges.ts";
 import { command } from "./stack/arguments.ts";
 import { recover } from "./stack/recovery.ts";
 import { refuseLargeConfig } from "./stack/settings.ts";
-import { runPulumi } from "./stack/stack.ts";
+import { runPulumi } from "./backend/runPulumi.ts";
 import { notUpError, ownerOf, readState, refuseUnusable, type Stack } from "./stack/state.ts";
 import { bringUp } from "./start/up.ts";
 

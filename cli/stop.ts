@@ -14,7 +14,7 @@ import { confirmDefaultStack } from "./stack/question.ts";
 import { command } from "./stack/arguments.ts";
 import { keptVolumes, ownerOf } from "./stack/state.ts";
 import { recover, removeEmptyStack, removeStaleLocks } from "./stack/recovery.ts";
-import { hasEmbeddedBackend, archiveState } from "./stack/stateFiles.ts";
+import { hasEmbeddedBackend, archiveState } from "./backend/stateFiles.ts";
 import { destroy } from "./stop/destroy.ts";
 import { settlePinnedImages } from "./stop/keptData.ts";
 import { findKilledRestore, settleKilledRestore } from "./backup/killedRestore.ts";

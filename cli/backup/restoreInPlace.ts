@@ -24,7 +24,7 @@ import { shellQuote } from "../../lib/system/shellQuote.ts";
 import { groupLabel, memberLabel } from "../../lib/naming/labels.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { stackData } from "../stack/data.ts";
-import { interruptible } from "../stack/interruptible.ts";
+import { interruptible } from "../../lib/system/interruptible.ts";
 import { noteKilledRestore } from "./killedRestore.ts";
 import { confirmAtTerminal } from "../stack/question.ts";
 import type { Stack } from "../stack/state.ts";

@@ -16,7 +16,7 @@ import { asText } from "../../lib/settings/values/reader.ts";
 import { replaceFile, withTemporaryFolder } from "../../lib/system/writtenFiles.ts";
 import { createStack } from "../stack/selection.ts";
 import { readSettings, scratchBackend } from "../stack/settings.ts";
-import { runPulumi } from "../stack/stack.ts";
+import { runPulumi } from "../backend/runPulumi.ts";
 import type { Stack } from "../stack/state.ts";
 
 /** The part of a stack's file that Pulumi writes: the encrypted secrets, and how they are encrypted. */

@@ -2,7 +2,7 @@
 import { stackFileOf } from "../../lib/pulumi/projectFiles.ts";
 import { affectedStacks, changedFiles } from "../../lib/review/affectedStacks.ts";
 import { proposedChange } from "../../lib/review/preview.ts";
-import { readHistory } from "../stack/stack.ts";
+import { readHistory } from "../backend/runPulumi.ts";
 import type { Stack } from "../stack/state.ts";
 
 /** The caution for a stack that is behind the pull request's base. Empty if it is not, or if that is unknown. */

@@ -11,8 +11,8 @@ import { violationsIn, parsePreview, type Preview, reasonOf } from "../../lib/re
 import { readText, sizeOf } from "../../lib/system/localFiles.ts";
 import { withTemporaryFolder } from "../../lib/system/writtenFiles.ts";
 import { resolveUserPath } from "../stack/arguments.ts";
-import { withConfigCopy } from "../stack/salt.ts";
-import { runPulumi } from "../stack/stack.ts";
+import { withConfigCopy } from "../backend/salt.ts";
+import { runPulumi } from "../backend/runPulumi.ts";
 import type { Stack } from "../stack/state.ts";
 
 /** Runs `pulumi preview --json`. In another program, previews the program's selected stack. */

@@ -11,12 +11,12 @@ import { stackFileOf, configFiles } from "../../lib/pulumi/projectFiles.ts";
 import { parsePulumiArguments } from "../../lib/pulumi/pulumiCommand.ts";
 import { SettingsError } from "../../lib/settings/settings.ts";
 import { respellingsIn, stackFileErrors } from "../../lib/settings/stackFile.ts";
-import { passphraseSource, refuseEmptyPassphrase } from "../stack/passphrase.ts";
+import { passphraseSource, refuseEmptyPassphrase } from "../backend/passphrase.ts";
 import { parseArguments } from "./arguments.ts";
-import { hasForeignSalt, removeSalt } from "../stack/salt.ts";
+import { hasForeignSalt, removeSalt } from "../backend/salt.ts";
 import { createStack } from "../stack/selection.ts";
 import { mayBeTooLarge, refuseLargeConfig } from "../stack/settings.ts";
-import { isNoStack, runPulumi } from "../stack/stack.ts";
+import { isNoStack, runPulumi } from "../backend/runPulumi.ts";
 
 /** Plain Pulumi reads and rewrites a stack's file when it creates the stack, before the program can check anything. */
 export async function prepareForPlainPulumi(env: NodeJS.ProcessEnv): Promise<void> {

@@ -5,10 +5,10 @@ import { printNote } from "../../lib/output/printable.ts";
 import { destroyCommands } from "../../lib/pulumi/pulumiCommand.ts";
 import { foreground } from "../../lib/system/foreground.mjs";
 import { poll } from "../../lib/system/poll.ts";
-import { concurrencyGroup, taggingArguments } from "../stack/jobTag.ts";
+import { concurrencyGroup, taggingArguments } from "../backend/jobTag.ts";
 import { findEndedRun, recordKilledRun, releaseLeftLock } from "../stack/recovery.ts";
-import { withConfigCopy } from "../stack/salt.ts";
-import { forBackend } from "../stack/stack.ts";
+import { withConfigCopy } from "../backend/salt.ts";
+import { forBackend } from "../backend/runPulumi.ts";
 import { parseArguments } from "./arguments.ts";
 
 export type PulumiOutput = Pick<

@@ -19,7 +19,7 @@ import { main } from "../setup/main.ts";
 import { rejectOptionsConsumedByNpm } from "../setup/npmOptions.ts";
 import { findCluster } from "./clusters.ts";
 import { enginesOf, imageNeeds, namesEngineOrImages, pulumiEnvironment } from "./engineOfStack.ts";
-import { refuseEmptyPassphrase } from "./passphrase.ts";
+import { refuseEmptyPassphrase } from "../backend/passphrase.ts";
 import { defaultStack, followSelection, knownStacksHint } from "./selection.ts";
 import { refuseLargeConfig, stackSettings } from "./settings.ts";
 import {

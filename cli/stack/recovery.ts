@@ -13,11 +13,11 @@ import { readText } from "../../lib/system/localFiles.ts";
 import { ownFolder } from "../../lib/pulumi/ownFolder.ts";
 import { pause } from "../../lib/system/run.ts";
 import { startTimeOf } from "../../lib/system/startTime.mjs";
-import { concurrencyGroup, type PulumiProcess, readJobTag } from "./jobTag.ts";
+import { concurrencyGroup, type PulumiProcess, readJobTag } from "../backend/jobTag.ts";
 import { selectedStack } from "./selection.ts";
-import { readHistory, runPulumi } from "./stack.ts";
+import { readHistory, runPulumi } from "../backend/runPulumi.ts";
 import { editDeployment, readState, type Stack } from "./state.ts";
-import { hasEmbeddedBackend, removeCopies } from "./stateFiles.ts";
+import { hasEmbeddedBackend, removeCopies } from "../backend/stateFiles.ts";
 
 /**
  * Releases the lock of a run that died, and clears its pending operations: the program detects leftovers itself, and

@@ -5,12 +5,12 @@ import { parseStackName, withOrganization, withoutProject } from "../../lib/pulu
 import { printNote } from "../../lib/output/printable.ts";
 import { configFiles, stackFileOf, stackOfFile } from "../../lib/pulumi/projectFiles.ts";
 import { isStackName } from "../../lib/naming/names.ts";
-import { requirePassphrase } from "./passphrase.ts";
+import { requirePassphrase } from "../backend/passphrase.ts";
 import { ask } from "./question.ts";
-import { keepingStackFile } from "./salt.ts";
-import { reasonIn, runPulumi } from "./stack.ts";
+import { keepingStackFile } from "../backend/salt.ts";
+import { reasonIn, runPulumi } from "../backend/runPulumi.ts";
 import { listStacks, type Stack } from "./state.ts";
-import { mayHaveOtherStacks } from "./stateFiles.ts";
+import { mayHaveOtherStacks } from "../backend/stateFiles.ts";
 
 export const defaultStack = "dev";
 

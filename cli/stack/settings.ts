@@ -16,8 +16,8 @@ import { stackFileErrors } from "../../lib/settings/stackFile.ts";
 import { table } from "../../lib/settings/table.ts";
 import type { Configured } from "../../lib/settings/types.ts";
 import { replaceFile } from "../../lib/system/writtenFiles.ts";
-import { saltIn } from "./salt.ts";
-import { failedWith, isNoStack, reasonIn, runPulumi } from "./stack.ts";
+import { saltIn } from "../backend/salt.ts";
+import { failedWith, isNoStack, reasonIn, runPulumi } from "../backend/runPulumi.ts";
 
 /** The settings as the table reads them. An invalid one has its default, and the Pulumi program reports it. */
 export interface StackSettings extends Configured {

@@ -21,11 +21,11 @@ import { namePart, namesFromLabels, project, volumesOn } from "../../lib/naming/
 import { nameFromUrn, type RecordedResource, volumeType } from "../../lib/naming/resourceTypes.ts";
 import { privateVolumeOf } from "../../lib/naming/volumes.ts";
 import { withTemporaryFolder } from "../../lib/system/writtenFiles.ts";
-import { exposedStateError, passphraseError, passphraseSource } from "./passphrase.ts";
-import { keepingStackFile } from "./salt.ts";
+import { exposedStateError, passphraseError, passphraseSource } from "../backend/passphrase.ts";
+import { keepingStackFile } from "../backend/salt.ts";
 import { readSettings, type StackSettings } from "./settings.ts";
-import { isNoStack, reasonIn, runPulumi } from "./stack.ts";
-import { hasEmbeddedBackend, newestBackup, stateFile } from "./stateFiles.ts";
+import { isNoStack, reasonIn, runPulumi } from "../backend/runPulumi.ts";
+import { hasEmbeddedBackend, newestBackup, stateFile } from "../backend/stateFiles.ts";
 
 /** The project whose clusters the commands work on, as the label `serf.project` has it. */
 export function currentProject(): string {

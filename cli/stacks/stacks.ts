@@ -32,7 +32,7 @@ import { usedVolumes } from "../../lib/cluster/data/usedVolumes.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { ttlSeconds } from "../../lib/settings/ownership.ts";
 import { listSwarmOwnershipRecords } from "../../lib/cluster/swarm/inventory.ts";
-import { interruptible } from "../stack/interruptible.ts";
+import { interruptible } from "../../lib/system/interruptible.ts";
 import { confirmAtTerminal } from "../stack/question.ts";
 import {
   keptVolumes,

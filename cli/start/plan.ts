@@ -20,7 +20,7 @@ import { withUnknownSecrets } from "./planSecrets.ts";
 import { interruptibleUp } from "../pulumi/interruptibleUp.ts";
 import { parallelism } from "../pulumi/deploy.ts";
 import type { Stack } from "../stack/state.ts";
-import { hasEmbeddedBackend } from "../stack/stateFiles.ts";
+import { hasEmbeddedBackend } from "../backend/stateFiles.ts";
 
 /** The key of the origin in the plan file. Pulumi ignores this key. */
 const originKey = "serf";

@@ -18,7 +18,7 @@ import {
 } from "../../../lib/settings/writtenConfig.ts";
 import { dockerTools } from "../../setup/toolchain.ts";
 import { parseStack } from "../../import/importedStack.ts";
-import { interruptible } from "../../stack/interruptible.ts";
+import { interruptible } from "../../../lib/system/interruptible.ts";
 import { reviewWriter } from "../preview.ts";
 import { type CheckContext, checkGroup, needsSerfImage, NotChecked } from "./images.ts";
 

@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { parse } from "yaml";
 import "../../../cli/import.ts";
-import { runPulumi } from "../../../cli/stack/stack.ts";
+import { runPulumi } from "../../../cli/backend/runPulumi.ts";
 import type { ComposeService } from "../../../lib/apps/compose/model.ts";
 import { readCompose } from "../../../lib/apps/compose/read.ts";
 import {
@@ -20,7 +20,7 @@ import { type FakeContainer, FakeEngine } from "../support/fakeEngine.ts";
 import { stateOf, types } from "../support/mocks.ts";
 
 vi.mock(import("../../../lib/apps/compose/read.ts"), () => ({ readCompose: vi.fn() }));
-vi.mock(import("../../../cli/stack/stack.ts"), async (original) => ({
+vi.mock(import("../../../cli/backend/runPulumi.ts"), async (original) => ({
   ...(await original()),
   runPulumi: vi.fn(),
 }));

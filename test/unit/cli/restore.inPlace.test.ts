@@ -22,7 +22,7 @@ vi.mock(import("../../../cli/backup/attributesImage.ts"), () => ({
 }));
 vi.mock(import("../../../lib/apps/siteHealth.ts"));
 // A restore that a test has killed would never remove its listeners.
-vi.mock(import("../../../cli/stack/interruptible.ts"), () => ({
+vi.mock(import("../../../lib/system/interruptible.ts"), () => ({
   interruptible: <T>(work: (signal: AbortSignal) => Promise<T>) =>
     work(new AbortController().signal),
 }));

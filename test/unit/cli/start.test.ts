@@ -3,14 +3,14 @@ import { invoke } from "../../support/invoke.ts";
 import "../../../cli/start.ts";
 import { removeEmptyStack } from "../../../cli/stack/recovery.ts";
 import { deploy } from "../../../cli/pulumi/deploy.ts";
-import { runPulumi } from "../../../cli/stack/stack.ts";
+import { runPulumi } from "../../../cli/backend/runPulumi.ts";
 import { resources } from "../support/deployed.ts";
 import { FakeEngine } from "../support/fakeEngine.ts";
 
 vi.mock(import("../../../cli/pulumi/deploy.ts"));
 vi.mock(import("../../../cli/stack/selection.ts"));
 vi.mock(import("../../../cli/stack/recovery.ts"));
-vi.mock(import("../../../cli/stack/stack.ts"));
+vi.mock(import("../../../cli/backend/runPulumi.ts"));
 
 beforeEach(() => {
   vi.resetAllMocks();

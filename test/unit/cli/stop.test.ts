@@ -4,14 +4,14 @@ import { type GivenStack, invoke } from "../../support/invoke.ts";
 import "../../../cli/stop.ts";
 import { removeEmptyStack } from "../../../cli/stack/recovery.ts";
 import { deploy } from "../../../cli/pulumi/deploy.ts";
-import { runPulumi } from "../../../cli/stack/stack.ts";
+import { runPulumi } from "../../../cli/backend/runPulumi.ts";
 import type { RecordedResource } from "../../../lib/naming/resourceTypes.ts";
 import { labels as stackLabels } from "../support/cluster.ts";
 import { FakeEngine } from "../support/fakeEngine.ts";
 import { stateOf, types } from "../support/mocks.ts";
 
 vi.mock(import("../../../cli/pulumi/deploy.ts"));
-vi.mock(import("../../../cli/stack/stack.ts"), async (original) => ({
+vi.mock(import("../../../cli/backend/runPulumi.ts"), async (original) => ({
   ...(await original()),
   runPulumi: vi.fn(),
 }));

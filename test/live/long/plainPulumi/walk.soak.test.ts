@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
-import { removeEmptyAttributes } from "../../../../cli/stack/stateFiles.ts";
+import { removeEmptyAttributes } from "../../../../cli/backend/stateFiles.ts";
 import { pause } from "../../../../lib/system/run.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { killTree } from "../../support/hosts/processes.ts";

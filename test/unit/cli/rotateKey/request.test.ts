@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { invoke } from "../../../support/invoke.ts";
 import "../../../../cli/rotateKey.ts";
 import { previewForReview } from "../../../../cli/preview/preview.ts";
-import { runPulumi } from "../../../../cli/stack/stack.ts";
+import { runPulumi } from "../../../../cli/backend/runPulumi.ts";
 import { readState } from "../../../../cli/stack/state.ts";
 import { bringUp, planRefreshOptions } from "../../../../cli/start/up.ts";
 import { stackFileOf } from "../../../../lib/pulumi/projectFiles.ts";
@@ -19,7 +19,7 @@ import { memberIn, runAgent } from "../../support/fakeMembers.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 vi.mock(import("../../../../cli/stack/recovery.ts"));
-vi.mock(import("../../../../cli/stack/stack.ts"));
+vi.mock(import("../../../../cli/backend/runPulumi.ts"));
 vi.mock(import("../../../../cli/start/up.ts"));
 vi.mock(import("../../../../cli/preview/preview.ts"));
 vi.mock(import("../../../../cli/stack/state.ts"), async (original) => ({

@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { confirmAtTerminal, confirmDefaultStack } from "../../../../cli/stack/question.ts";
-import { runPulumi } from "../../../../cli/stack/stack.ts";
+import { runPulumi } from "../../../../cli/backend/runPulumi.ts";
 import { stackWith } from "../../../support/invoke.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 
 const user = vi.hoisted(() => ({ answer: "" }));
 
-vi.mock(import("../../../../cli/stack/stack.ts"));
+vi.mock(import("../../../../cli/backend/runPulumi.ts"));
 vi.mock("node:readline/promises", () => ({
   createInterface: () => ({ question: () => Promise.resolve(user.answer), close: vi.fn() }),
 }));

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { removeEmptyStack, recover } from "../../../../cli/stack/recovery.ts";
-import { readHistory, runPulumi } from "../../../../cli/stack/stack.ts";
+import { readHistory, runPulumi } from "../../../../cli/backend/runPulumi.ts";
 import { stackWith } from "../../../support/invoke.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
@@ -13,7 +13,7 @@ import { temporaryFolder } from "../../support/temporaryFolder.ts";
 const own = vi.hoisted(() => ({ ownFolder: "/nonexistent" }));
 
 vi.mock("../../../../lib/pulumi/ownFolder.ts", () => own);
-vi.mock(import("../../../../cli/stack/stack.ts"));
+vi.mock(import("../../../../cli/backend/runPulumi.ts"));
 
 beforeEach(() => {
   own.ownFolder = temporaryFolder();

@@ -3,7 +3,7 @@ import { inspectCommands } from "../../../../cli/commandLines/cluster.ts";
 import { deployCommands, appCommands } from "../../../../cli/commandLines/deploy.ts";
 import type { CommandLine } from "../../../../cli/commandLines/types.ts";
 import { command } from "../../../../cli/stack/arguments.ts";
-import { runPulumi } from "../../../../cli/stack/stack.ts";
+import { runPulumi } from "../../../../cli/backend/runPulumi.ts";
 import { labelList } from "../../../../lib/naming/labels.ts";
 import { commandStackVariable } from "../../../../lib/pulumi/organization.ts";
 import { ownershipType, type RecordedResource } from "../../../../lib/naming/resourceTypes.ts";
@@ -11,7 +11,7 @@ import { run } from "../../../../lib/system/run.ts";
 import { labels } from "../../support/cluster.ts";
 import { stateOf, types } from "../../support/mocks.ts";
 
-vi.mock(import("../../../../cli/stack/stack.ts"), async (original) => ({
+vi.mock(import("../../../../cli/backend/runPulumi.ts"), async (original) => ({
   ...(await original()),
   runPulumi: vi.fn(),
 }));

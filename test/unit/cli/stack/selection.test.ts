@@ -7,7 +7,7 @@ import { command } from "../../../../cli/stack/arguments.ts";
 import { ask } from "../../../../cli/stack/question.ts";
 import { removeEmptyStack } from "../../../../cli/stack/recovery.ts";
 import { createStack, selectedStack } from "../../../../cli/stack/selection.ts";
-import { runPulumi } from "../../../../cli/stack/stack.ts";
+import { runPulumi } from "../../../../cli/backend/runPulumi.ts";
 import type { Stack } from "../../../../cli/stack/state.ts";
 import { UserError } from "../../../../lib/system/errors.ts";
 import { commandStackVariable } from "../../../../lib/pulumi/organization.ts";
@@ -17,7 +17,7 @@ import { temporaryFolder } from "../../support/temporaryFolder.ts";
 const env = vi.hoisted(() => ({ PULUMI_BACKEND_URL: "" }));
 
 vi.mock(import("../../../../cli/stack/question.ts"));
-vi.mock(import("../../../../cli/stack/stack.ts"), async (original) => ({
+vi.mock(import("../../../../cli/backend/runPulumi.ts"), async (original) => ({
   ...(await original()),
   runPulumi: vi.fn(),
 }));

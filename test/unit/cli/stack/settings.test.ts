@@ -3,7 +3,7 @@ import { readSettings, stackSettings } from "../../../../cli/stack/settings.ts";
 import { table } from "../../../../lib/settings/table.ts";
 import { run } from "../../../../lib/system/run.ts";
 
-vi.mock("../../../../cli/stack/stack.ts", async (original) => ({
+vi.mock("../../../../cli/backend/runPulumi.ts", async (original) => ({
   ...(await original<object>()),
   runPulumi: () => run("sleep", ["9"], { timeout: 1 }),
 }));

@@ -2,14 +2,14 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { runPulumi } from "../../../../cli/stack/stack.ts";
+import { runPulumi } from "../../../../cli/backend/runPulumi.ts";
 import { readState, refuseUnusable, type Stack } from "../../../../cli/stack/state.ts";
 import { run } from "../../../../lib/system/run.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 const output = vi.hoisted(() => ({ text: "", hangs: false }));
 
-vi.mock("../../../../cli/stack/stack.ts", async (original) => ({
+vi.mock("../../../../cli/backend/runPulumi.ts", async (original) => ({
   ...(await original<object>()),
   runPulumi: vi.fn(() =>
     output.hangs

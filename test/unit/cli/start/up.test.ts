@@ -13,7 +13,7 @@ vi.mock("../../../../cli/pulumi/run.ts", async (original) => ({
   ...(await original<object>()),
   pulumi: () => Promise.resolve(255),
 }));
-vi.mock("../../../../cli/stack/stack.ts", async (original) => ({
+vi.mock("../../../../cli/backend/runPulumi.ts", async (original) => ({
   ...(await original<object>()),
   runPulumi: (args: readonly string[], _: unknown, { input = "" } = {}) => {
     if (args[1] === "import") backend.text = input;

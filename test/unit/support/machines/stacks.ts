@@ -6,7 +6,7 @@ import { hasPendingKeyChange } from "../../../../cli/rotateKey/otherChanges.ts";
 import { invoke } from "../../../support/invoke.ts";
 import "../../../../cli/forget.ts";
 import "../../../../cli/rotateKey.ts";
-import { runPulumi } from "../../../../cli/stack/stack.ts";
+import { runPulumi } from "../../../../cli/backend/runPulumi.ts";
 import { readState } from "../../../../cli/stack/state.ts";
 import { bringUp } from "../../../../cli/start/up.ts";
 import { updateConfigurations } from "../../../../lib/cluster/configuration/configurations.ts";
@@ -30,7 +30,7 @@ import { temporaryFolder } from "../temporaryFolder.ts";
 import { Cluster, type Machine } from "./cluster.ts";
 
 vi.mock(import("../../../../cli/stack/recovery.ts"));
-vi.mock(import("../../../../cli/stack/stack.ts"));
+vi.mock(import("../../../../cli/backend/runPulumi.ts"));
 vi.mock(import("../../../../cli/start/up.ts"));
 vi.mock(import("../../../../cli/rotateKey/otherChanges.ts"));
 vi.mock(import("../../../../cli/stack/state.ts"), async (original) => ({

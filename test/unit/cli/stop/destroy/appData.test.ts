@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { destroy } from "../../../../../cli/stop/destroy.ts";
 import { removeLost } from "../../../../../cli/stop/lostState.ts";
-import { runPulumi } from "../../../../../cli/stack/stack.ts";
+import { runPulumi } from "../../../../../cli/backend/runPulumi.ts";
 import { backendName } from "../../../../../lib/pulumi/backend.ts";
 import { labels } from "../../../support/cluster.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
@@ -12,7 +12,7 @@ import { stackWith } from "../../../../support/invoke.ts";
 vi.mock("../../../../../cli/pulumi/deploy.ts", () => ({
   deploy: () => Promise.resolve(0),
 }));
-vi.mock(import("../../../../../cli/stack/stack.ts"), async (original) => ({
+vi.mock(import("../../../../../cli/backend/runPulumi.ts"), async (original) => ({
   ...(await original()),
   runPulumi: vi.fn(),
 }));

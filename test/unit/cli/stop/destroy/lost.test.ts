@@ -19,7 +19,7 @@ vi.mock("../../../../../lib/migrations/anonymousData.ts", () => ({
 vi.mock("../../../../../cli/pulumi/deploy.ts", () => ({
   deploy: () => Promise.resolve(running.clone!.destroy()),
 }));
-vi.mock("../../../../../cli/stack/stack.ts", async (original) => ({
+vi.mock("../../../../../cli/backend/runPulumi.ts", async (original) => ({
   ...(await original<object>()),
   runPulumi: (args: readonly string[], _: unknown, { input = "" } = {}) => {
     const state = running.clone!.state!;

@@ -17,7 +17,7 @@ vi.mock("../../../../../../cli/pulumi/deploy.ts", () => ({
     return running.clone!.destroy();
   },
 }));
-vi.mock("../../../../../../cli/stack/stack.ts", async (original) => ({
+vi.mock("../../../../../../cli/backend/runPulumi.ts", async (original) => ({
   ...(await original<object>()),
   runPulumi: (args: readonly string[], _: unknown, { input = "" } = {}) => {
     const state = running.clone!.state!;

@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { archiveState, stateFile } from "../../../../cli/stack/stateFiles.ts";
+import { archiveState, stateFile } from "../../../../cli/backend/stateFiles.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 test("a state is put aside with its backup, and without the stacks whose names begin like it", async () => {

@@ -4,7 +4,7 @@
  * one knows that this process has ended, and can tell its lock from anybody else's.
  */
 import { hostname } from "node:os";
-import { runPulumi } from "./stack.ts";
+import { runPulumi } from "./runPulumi.ts";
 
 const jobTag = "serf:job";
 

@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "nod
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { beforeEach, expect, test } from "vitest";
-import { runPulumi } from "../../../../cli/stack/stack.ts";
+import { runPulumi } from "../../../../cli/backend/runPulumi.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 const isWritten = "failed to load checkpoint: EOF";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { passphraseError } from "../../../../cli/stack/passphrase.ts";
+import { passphraseError } from "../../../../cli/backend/passphrase.ts";
 
 const variable = "PULUMI_CONFIG_PASSPHRASE";
 const wrong = "constructing secrets manager: incorrect passphrase";

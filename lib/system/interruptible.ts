@@ -1,5 +1,5 @@
-import { UserError } from "../../lib/system/errors.ts";
-import { stopSignals } from "../../lib/system/foreground.mjs";
+import { UserError } from "./errors.ts";
+import { stopSignals } from "./foreground.mjs";
 
 /** Turns Ctrl-C and similar signals into an abort signal, so that `work` can clean up before the process exits. */
 export async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {

@@ -2,7 +2,7 @@ import { existsSync, rmSync, mkdirSync, readFileSync, writeFileSync } from "node
 import { resolve } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { prepareForPlainPulumi } from "../../../../cli/pulumi/configuring.ts";
-import { keepingStackFile, withConfigCopy } from "../../../../cli/stack/salt.ts";
+import { keepingStackFile, withConfigCopy } from "../../../../cli/backend/salt.ts";
 import { commandStackVariable } from "../../../../lib/pulumi/organization.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
