@@ -50,7 +50,7 @@ export async function deployed(config: Config): Promise<DeployedStack> {
 }
 
 /** Runs the program as a plain offline preview does. */
-export async function plainPreview({ state }: DeployedStack, config: Config): Promise<Declared[]> {
+async function plainPreview({ state }: DeployedStack, config: Config): Promise<Declared[]> {
   vi.stubEnv(offlineVariable, "true");
   stubSecretKeys();
   return (await deployWithUrns({ preview: true, state, config: asText(config) })).declared;
