@@ -228,7 +228,10 @@ function isSecretName(name: string): boolean {
 
 /** Secret-like names of environment variables, and of JSON fields in their values. */
 function secretVariables(environment: unknown): string[] {
-  const all = Object.entries(mapIn(environment));
+  // A group's tags are exempt, as in `secretFields`.
+  const all = Object.entries(mapIn(environment)).filter(
+    ([name]) => !/^SERF_GROUP_\w+_tags$/.test(name),
+  );
   return [
     ...all.filter(([name, value]) => isSecretName(name) && value !== "").map(([name]) => name),
     ...all.flatMap(([, value]) => secretFields(jsonIn(value))),
