@@ -98,8 +98,11 @@ function withVariables(
 
 /** Names the first line that a container cannot be started with. */
 function sizeError(variables: readonly [string, FileVariable][], room: number): string | undefined {
-  const inFileOrder = variables.toSorted(([, a], [, b]) => a.line - b.line);
-  for (const [name, { subject, line, value = "" }] of inFileOrder) {
+  const byFile = Map.groupBy(variables, ([, { subject }]) => subject);
+  const inOrder = [...byFile.values()].flatMap((own) =>
+    own.sort(([, a], [, b]) => a.line - b.line),
+  );
+  for (const [name, { subject, line, value = "" }] of inOrder) {
     const start = `${subject}, in which line ${line}`;
     if (Buffer.byteLength(`${name}=${value}`) > maxExecBytes) return tooLong(start, name);
     // The name may be in a mask list too.

@@ -92,6 +92,15 @@ test("references cannot blow a small file up", () => {
 const repeated = (count: number, line: (index: number) => string) =>
   Array.from({ length: count }, (_, index) => line(index + 1)).join("\n");
 
+test("of several files, the one that exceeds the limit is named", () => {
+  const copies = (name: string) => repeated(14, (n) => `${name}${n}=\${V0}`);
+  const files = { first: `V0=${"a".repeat(100_000)}\n${copies("A")}`, second: copies("B") };
+  const readText = (path: string) => files[path as keyof typeof files];
+  expect(settingsErrorsOf(valuesOf({ envFile: Object.keys(files) }), { readText })).toEqual([
+    expect.stringContaining("envFile has second, in which line 6 brings"),
+  ]);
+});
+
 test.each([30, 9000])("%i references to a large value are refused, and not copied", (count) => {
   const text = `V0=${"a".repeat(100_000)}\n${repeated(count, (n) => `V${n}=\${V0}${n}`)}`;
   const before = process.memoryUsage().heapUsed;
