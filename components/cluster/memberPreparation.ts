@@ -72,14 +72,12 @@ function preparationOf(
   const ports = (workload?.ports ?? []).map(({ port, protocol }) => `${port}/${protocol}`);
   const volumeLabels = { ...labels, ...originLabels(ownership) };
   // Not the planned labels, some of which come from the state: the input would change once the volume is recorded.
-  const declared = dataVolumes.map(({ name, path, labels: { [generationLabel]: generation } }) => ({
-    name,
-    labels: {
-      ...volumeLabels,
-      ...(generation && { [generationLabel]: generation }),
-      [pathLabel]: path,
-    },
-  }));
+  const declared = dataVolumes.map(({ name, path, labels }) => {
+    // A restored volume has no generation, which an offline preview cannot see.
+    const generation = labels[generationLabel] ?? generations.recorded.volumes.get(name);
+    const own = { ...(generation && { [generationLabel]: generation }), [pathLabel]: path };
+    return { name, labels: { ...volumeLabels, ...own } };
+  });
   const data = [
     ...declared,
     ...imageMounts.map((mount) => imageVolume(mount, { ...volumeLabels, [groupLabel]: group })),
