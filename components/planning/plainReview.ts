@@ -2,13 +2,15 @@
 import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import { type Outputs, unknownString } from "../../lib/naming/resourceTypes.ts";
+import { matchesUrn, type PulumiCommand } from "../../lib/pulumi/pulumiCommand.ts";
 import { changedSettings, isReviewed, recordedFacts } from "../../lib/review/facts.ts";
 import { shortReview } from "../../lib/review/markdown.ts";
 import { observedSteps, type PreviewedResource } from "../../lib/review/observedSteps.ts";
+import type { PreviewStep } from "../../lib/review/preview.ts";
 import { type Cluster, withTransformation } from "../runtime/cluster.ts";
 import { knownValue } from "../runtime/outputValues.ts";
-import { isKnown, partlyKnownValue } from "../runtime/pulumiInternals.ts";
-import { isPartialRun, isRefreshOrDestroy, isUnitTest } from "../runtime/runMode.ts";
+import { isKnown, partlyKnownValue, pulumiCommand } from "../runtime/pulumiInternals.ts";
+import { isRefreshOrDestroy, isUnitTest } from "../runtime/runMode.ts";
 import type { StackPlan } from "./model/stackPlan.ts";
 
 export class PlainReview {
@@ -33,15 +35,28 @@ export class PlainReview {
       settings: changedSettings({ facts }),
       retainData: settings.retainData,
     });
-    const review = shortReview({ steps, facts }, { maxUnavailable: settings.maxUnavailable });
+    const command = pulumiCommand();
+    const review = shortReview(
+      { steps: steps.flatMap((step) => asTargeted(step, command)), facts },
+      { maxUnavailable: settings.maxUnavailable },
+    );
     if (review === undefined) return;
-    // Pulumi's answers do not show which creations and deletions it leaves out.
-    const scope = isPartialRun() ? "\n--target or --exclude may leave out some of this." : "";
+    // Only Pulumi knows the dependents.
+    const scope = command.hasDependents
+      ? "\n--target or --exclude may leave out some of this."
+      : "";
     await pulumi.log[review.hasCautions ? "warn" : "info"](
       review.text + scope,
       cluster.options.parent,
     );
   }
+}
+
+/** Pulumi's answers show the replacements that it leaves out, but not the creations and deletions. */
+function asTargeted(step: PreviewStep, { targets, excluded = [] }: PulumiCommand): PreviewStep[] {
+  const matches = (pattern: string) => matchesUrn(pattern, step.urn);
+  if ((targets?.some(matches) ?? true) && !excluded.some(matches)) return [step];
+  return step.op === "create" ? [] : [{ ...step, op: "same" }];
 }
 
 async function answerFor(declared: pulumi.ResourceTransformationArgs): Promise<PreviewedResource> {

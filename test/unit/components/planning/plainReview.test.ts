@@ -60,8 +60,13 @@ test("it has the cautions that only the layer knows of", async () => {
   ]);
 });
 
-test("it says that a partial run may do less", async () => {
-  vi.mocked(pulumiCommand).mockReturnValue(parsePulumiArguments(["preview", "-t", "**::joiner-2"]));
-  const { messages } = await previewWith({ joiners: 3 });
-  expect(messages).toEqual([expect.stringMatching(/2 members join.*\n--target or --exclude may/)]);
+test.each([
+  ["-t **::joiner-2", 3, /1 member joins, no other member is touched\.$/],
+  ["-x **::joiner-2 --exclude-dependents", 3, /1 member joins.*\n--target or --exclude may/],
+  ["-t **::joiner-2", 0, /^$/],
+])("with %s and %i joiners, it names only what Pulumi does", async (options, joiners, expected) => {
+  vi.mocked(pulumiCommand).mockReturnValue(
+    parsePulumiArguments(["preview", ...options.split(" ")]),
+  );
+  expect((await previewWith({ joiners })).messages.join()).toMatch(expected);
 });
