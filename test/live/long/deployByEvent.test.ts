@@ -20,7 +20,7 @@ const [handler = "", settings = "", commands = ""] = blocksOf("events", 1);
 const [balancer = ""] = blocksOf("templates", 0);
 
 const stack = "e2e-deploy-by-event";
-const port = 18_871;
+const port = 18_889;
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 const pulumi = new PlainPulumi(project, stack);
 

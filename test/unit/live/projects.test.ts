@@ -27,8 +27,8 @@ test("each file that `npm test` names exists", () => {
   expect(filesByProject.get("main")!.toSorted()).toEqual(include!.toSorted());
 });
 
-test("`test:all` and `test:soak` together run every project once", () => {
-  const names = [...suites.all.projects, ...suites.soak.projects];
+test("`test:all`, `test:soak` and `test:host` together run every project once", () => {
+  const names = [...suites.all.projects, ...suites.soak.projects, ...suites.host.projects];
   expect(names.toSorted()).toEqual([...filesByProject.keys()].toSorted());
 });
 
