@@ -74,7 +74,7 @@ test("a balancer that runs but does not respond is unhealthy", async () => {
   await signal("STOP");
   const output = await project.exit(1, "status", "--stack", stack);
   await signal("CONT");
-  expect(output).toContain(`${balancer} runs, but HAProxy does not answer in it`);
+  expect(output).toContain(`${balancer} runs, but HAProxy does not answer in time`);
   // The checks that it missed meanwhile may count as failed for a moment.
   await expect.poll(answer, { timeout: 30_000 }).toBe("Hello from web-1");
 });
