@@ -45,14 +45,21 @@ async function balancerFailures(
   balancer: string,
   healthy: ReadonlySet<string>,
 ): Promise<string[]> {
+  const hasAnswered = (found?: BalancerStatus): found is BalancerStatus =>
+    found !== undefined && found.failure === undefined;
+  // On a busy host, one question that times out can use up all the time.
+  const ask = () =>
+    poll(() => balancerStatus(engine, balancer).catch(() => undefined), {
+      until: hasAnswered,
+      attempts: 3,
+    });
   const failuresIn = (found: BalancerStatus | undefined) => {
-    if (found === undefined || found.failure !== undefined)
+    if (!hasAnswered(found))
       return [`${balancer}: HAProxy does not answer; \`docker restart ${balancer}\` restarts it.`];
     return (found.servers ?? [])
       .filter(({ member, status }) => status === "down" && healthy.has(member))
       .map(({ member, check }) => `${balancer} sends no requests to ${member}: ${check}.`);
   };
-  const read = async () =>
-    failuresIn(await balancerStatus(engine, balancer).catch(() => undefined));
+  const read = async () => failuresIn(await ask());
   return await poll(read, { until: ({ length }) => length === 0, timeout: noticeTime });
 }

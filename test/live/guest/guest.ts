@@ -28,7 +28,7 @@ export const sshVariables = {
 };
 
 /** Milliseconds for a boot, and for a command in the guest. */
-const timeout = 300_000;
+const timeout = 600_000;
 
 /** Runs a script in the guest, and returns its output. */
 export async function shell(script: string, as: typeof user | "root" = user): Promise<string> {
@@ -102,7 +102,7 @@ export async function reboot(): Promise<void> {
   await shell("systemd-run --on-active=1 systemctl reboot", "root");
   const after = await poll(() => readBoot().catch(() => before), {
     until: (boot) => boot !== before,
-    timeout: 2 * timeout,
+    timeout,
     interval: 5000,
   });
   if (after === before) throw new Error(`The guest has not rebooted:\n${endOf(consoleLog)}`);

@@ -26,7 +26,13 @@ const database = `echo "start $VERSION" >> /data/log; trap 'echo stop >> /data/l
 
 function configOf(version: string, tier: string) {
   const [environment, startTimeout] = [{ VERSION: version }, patience];
-  const workload = { build: "./plain", command: ["sh", "-c", database], stopTimeout: 60 };
+  // With `after`, fewer containers start at once. Docker has 30 s for each.
+  const workload = {
+    build: "./plain",
+    command: ["sh", "-c", database],
+    stopTimeout: 60,
+    after: ["web"],
+  };
   const web = { port: 8000, check: "/", environment: { VERSION: "page" }, startTimeout };
   return {
     dockerHost: `ssh://${user}@${address}`,

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { findUnhealthy } from "../../../../lib/apps/siteHealth.ts";
 import { EngineError } from "../../../../lib/docker/api.ts";
 import { type FakeContainer, FakeEngine } from "../../support/fakeEngine.ts";
@@ -15,6 +15,23 @@ test.each([
     { ...instance, check: undefined, minUptime: 0, startTimeout: 9 },
   ]);
   expect(failures).toEqual(expected.map((text) => expect.stringContaining(text) as string));
+});
+
+test.each([
+  [2, []],
+  [Infinity, [expect.stringContaining("HAProxy does not answer")]],
+])("a balancer whose first %d answers take too long is reported as %j", async (slow, expected) => {
+  let [now, questions] = [Date.now(), 0];
+  const clock = vi.spyOn(Date, "now").mockImplementation(() => now);
+  onTestFinished(() => clock.mockRestore());
+  const engine = new FakeEngine();
+  const run = () => {
+    if (++questions > slow) return JSON.stringify({ isConfigured: true, servers: [] });
+    now += 11_000;
+    throw new Error("did not answer in time");
+  };
+  engine.addContainer("balancer", { run });
+  expect(await findUnhealthy([], [{ container: "balancer", engine }])).toEqual(expected);
 });
 
 test("a removed container is reported, but an engine that is down is an error", async () => {
