@@ -83,6 +83,21 @@ func TestAReloadKeepsTheMembersOwnTags(t *testing.T) {
 	m.awaitText("/var/lib/serf/hosts", m.host+"\tseed\n")
 }
 
+func TestSerfReloadsOnlyForItsOwnConfiguration(t *testing.T) {
+	inSandbox(t)
+	m := newMember(t, "seed", nil).withHandler("hosts", "member-failed", 5, "")
+	m.config["tags"] = object{"role": "seed"}
+	m.start().signal(syscall.SIGUSR2)
+	// The last step of a reload.
+	m.awaitFile("/var/lib/serf/hosts")
+
+	m.succeed("serf", "tags", "-set", "role=other")
+	m.signal(syscall.SIGUSR2)
+	m.awaitTags(m, object{"role": "seed"})
+	m.awaitLog("Reloading configuration")
+	expect.Equal(t, "reloads", strings.Count(m.log(), "Reloading configuration"), 1)
+}
+
 func TestARestartedMemberFindsTheClusterWithoutItsSeed(t *testing.T) {
 	inSandbox(t)
 	for name, hasWorkload := range map[string]bool{"plain": false, "with a workload": true} {

@@ -4,9 +4,11 @@ package agent
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -230,11 +232,15 @@ func (a *Agent) reload() error {
 	if !isRunning {
 		return nil
 	}
-	if err := a.writeConfig(config, mergeTags(tags, a.config.Tags, config.Tags)); err != nil {
+	merged := mergeTags(tags, a.config.Tags, config.Tags)
+	if err := a.writeConfig(config, merged); err != nil {
 		return err
 	}
+	// Serf gossips the tags whenever it reloads, which an edited script or template does not need.
+	if !maps.Equal(merged, tags) || !reflect.DeepEqual(config.All, a.config.All) {
+		a.Signal(syscall.SIGHUP)
+	}
 	a.config = config
-	a.Signal(syscall.SIGHUP)
 	// The handler "hosts" writes its file when members change. If it has just been turned on, that may take days.
 	if config.HasHandler("hosts") {
 		command := exec.Command(container.OwnPath, "handle", "hosts", "5")
