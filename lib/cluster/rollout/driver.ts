@@ -32,6 +32,9 @@ const maxObservationAge = 5;
 
 const seconds = (): number => Date.now() / 1000;
 
+const newFirst = (a: ScheduledMember, b: ScheduledMember): number =>
+  Number(b.planned.isNew) - Number(a.planned.isNew);
+
 /** @returns the last observation. The failures are in the schedule. */
 export async function drive(schedule: Schedule, deployment: Deployment): Promise<ObservedMembers> {
   const { userTasks } = deployment;
@@ -58,7 +61,8 @@ export async function drive(schedule: Schedule, deployment: Deployment): Promise
   const begin = ({ members, tasks }: ReturnType<Schedule["next"]>) => {
     deployment.track();
     userTasks.setBlocked(schedule.underWay.some(({ isInPulumisHands }) => isInPulumisHands));
-    for (const member of members) {
+    // Pulumi compares the members one after the other, and can meanwhile create the new ones.
+    for (const member of members.toSorted(newFirst)) {
       const change = deployment.change(member);
       if (schedule.underWay.includes(member)) changes.push(change);
       results.add(change, (outcome) => {
