@@ -68,6 +68,9 @@ export async function unhealthyInstances(
   });
 }
 
+/** The failure of a workload that has not answered. */
+export const uncheckable = "cannot be checked";
+
 /** The workloads that have exited, fail their checks, or have only just started. */
 export async function unreadyWorkloads(
   containers: readonly FoundContainer[],
@@ -78,7 +81,7 @@ export async function unreadyWorkloads(
   return await queryContainers([...restarting, ...running], async (container) => {
     const failure = await readWorkload(container).then(
       (state) => failureOf(state, restarting.includes(container)),
-      () => "cannot be checked",
+      () => uncheckable,
     );
     return failure === undefined ? undefined : { member: container.name, failure };
   });

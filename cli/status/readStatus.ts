@@ -20,6 +20,7 @@ import {
   unboundContainers,
   unhealthyInstances,
   unreadyWorkloads,
+  uncheckable,
 } from "../drift/health.ts";
 import { type DriftObservation, unrecorded } from "../drift/inspect.ts";
 import type { RateMeter } from "../drift/rates.ts";
@@ -92,7 +93,7 @@ async function statusOf(
   const { members = [], others, peers = [], containers, views, balancers, faults } = observed;
   const { unanswered, pausedByBackup = [] } = observed;
   if (unanswered) {
-    const unready = unanswered.map((member) => ({ member, failure: "cannot be checked" }));
+    const unready = unanswered.map((member) => ({ member, failure: uncheckable }));
     const unasked = { ...observed, servers: undefined, unready };
     return {
       groups: groupsOf(unasked),

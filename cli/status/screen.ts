@@ -10,6 +10,7 @@ import { onOneLine } from "../../lib/output/printable.ts";
 import { formatTable } from "../../lib/output/table.ts";
 import { type Member, summarizeNames } from "../../lib/serf/members.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
+import { uncheckable } from "../drift/health.ts";
 import { withData } from "../drift/rows.ts";
 import type { VolumeStatus } from "../drift/topology.ts";
 import { withoutRepeats } from "./causes.ts";
@@ -193,7 +194,19 @@ function namesByAddress(found: readonly Pick<Member, "name" | "address">[] = [])
 
 export function formatHeadline(stack: string, status: Status): string {
   if (status.unanswered) return `${stackTitle(stack)} does not answer.`;
-  return `${stackTitle(stack)} is ${isHealthy(status) ? "healthy" : "unhealthy"}.`;
+  if (isHealthy(status)) return `${stackTitle(stack)} is healthy.`;
+  const verdict = isHealthy(onlyAnswers(status)) ? "cannot be checked completely" : "is unhealthy";
+  return `${stackTitle(stack)} ${verdict}.`;
+}
+
+/** Without the questions that have not been answered, as on an overloaded host. */
+function onlyAnswers(status: Status): Status {
+  return {
+    ...status,
+    silent: status.unconfigured ?? [],
+    schedulerErrors: [],
+    unready: status.unready?.filter(({ failure }) => failure !== uncheckable) ?? [],
+  };
 }
 
 /** The status as text for people. {@link statusNotes} describes the last argument, which is false by default. */

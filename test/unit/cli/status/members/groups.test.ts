@@ -5,6 +5,7 @@ import { membersOf } from "../../../../../cli/status/members.ts";
 import {
   isHealthy,
   noStatus,
+  formatHeadline,
   formatStatus,
   statusNotes,
 } from "../../../../../cli/status/screen.ts";
@@ -152,6 +153,19 @@ test.each([
   const status = { ...noStatus, ...found };
   expect(isHealthy(status)).toBe(false);
   expect(formatStatus("dev", status)).toContain(sentence);
+});
+
+test.each([
+  [{ silent: ["balancer-1"] }, "cannot be checked completely"],
+  [{ schedulerErrors: ["clock cannot list its jobs"] }, "cannot be checked completely"],
+  [{ unready: [{ member: "db-1", failure: "cannot be checked" }] }, "cannot be checked completely"],
+  [{ silent: ["balancer-1"], unconfigured: ["balancer-1"] }, "is unhealthy"],
+  [
+    { silent: ["balancer-1"], unready: [{ member: "db-1", failure: "has exited" }] },
+    "is unhealthy",
+  ],
+])("with %j the stack %s", (found, verdict) => {
+  expect(formatHeadline("dev", { ...noStatus, ...found })).toBe(`Stack dev ${verdict}.`);
 });
 
 test("after a failed first release nothing is said to have stopped answering", () => {
