@@ -15,6 +15,7 @@ import { limit } from "./contenders/limit.ts";
 import { ours } from "./contenders/ours.ts";
 import { plainPulumi } from "./contenders/plainPulumi.ts";
 import { terraform } from "./contenders/terraform.ts";
+import { measureEveryday } from "./everyday/measure.ts";
 import { measureFirstUp } from "./firstUp/measure.ts";
 import { onCleanEngine } from "./measure/cleanEngine.ts";
 import { best, tryParallelisms } from "./measure/parallelism.ts";
@@ -61,6 +62,7 @@ await main(async () => {
     await claimEntries(clientEngine(), "bench", neighbours);
     try {
       const { env } = await toolchain(clientEngine());
+      const measure = options.isEveryday ? measureEveryday : measureContenders;
       await onCleanEngine(env, (copy, setting) => measure(options, copy, setting));
     } finally {
       await releaseEntries(clientEngine(), "bench");
@@ -70,7 +72,11 @@ await main(async () => {
 });
 
 /** Measures the chosen contenders, and writes the results even when the run is interrupted. */
-async function measure(options: Options, copy: ProjectCopy, setting: Setting): Promise<void> {
+async function measureContenders(
+  options: Options,
+  copy: ProjectCopy,
+  setting: Setting,
+): Promise<void> {
   const { sizes, rounds, out, profile } = options;
   const { contenders, missing } = await findContenders(copy);
   for (const [name, why] of Object.entries(missing)) say(`${name} is missing: ${why}`);

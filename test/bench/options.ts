@@ -1,6 +1,8 @@
 import { parseArgs } from "node:util";
 import { profiles } from "../../lib/serf/start.ts";
 import { UserError } from "../../lib/system/errors.ts";
+import { changes } from "./everyday/changes.ts";
+import { shapes } from "./everyday/stack.ts";
 import { scenarios } from "./firstUp/scenarios.ts";
 import { contenderNames } from "./support/result.ts";
 
@@ -10,6 +12,9 @@ const mostJoiners = 220;
 const options = {
   "first-up": { type: "boolean", default: false },
   scenario: { type: "string", multiple: true },
+  everyday: { type: "boolean", default: false },
+  shape: { type: "string", multiple: true },
+  change: { type: "string", multiple: true },
   large: { type: "boolean", default: false },
   rounds: { type: "string", default: "3" },
   only: { type: "string" },
@@ -33,15 +38,16 @@ export const takesValue = Object.fromEntries(
 export function parseOptions(args: readonly string[]) {
   const values = valuesIn(args);
   const { large, rounds, only, contender, out, parallelism, profile, render, scenario } = values;
-  const allScenarios = Object.keys(scenarios);
   const usual = [3, 20, 100, ...(large ? [200] : [])];
   return {
     sizes: only?.split(",").map((text) => count("only", text, mostJoiners)) ?? usual,
     rounds: count("rounds", rounds, 100),
-    contenders:
-      contender?.map((text) => oneOf("contender", text, contenderNames)) ?? contenderNames,
+    contenders: someOf("contender", contender, contenderNames),
     isFirstUp: values["first-up"],
-    scenarios: scenario?.map((text) => oneOf("scenario", text, allScenarios)) ?? allScenarios,
+    scenarios: someOf("scenario", scenario, Object.keys(scenarios)),
+    isEveryday: values.everyday,
+    shapes: someOf("shape", values.shape, Object.keys(shapes)),
+    changes: someOf("change", values.change, Object.keys(changes)),
     out,
     profile: oneOf("profile", profile, profiles),
     parallelism: parallelism === undefined ? undefined : count("parallelism", parallelism, 64),
@@ -55,9 +61,19 @@ function valuesIn(args: readonly string[]) {
   } catch (error) {
     throw new UserError(
       `${(error as Error).message.replace(/\.?$/, ".")} The options are --large, --rounds R, ` +
-        "--only N,N…, --contender NAME, --out DIR, --parallelism P, --profile P, --render FILE, --first-up and --scenario NAME.",
+        "--only N,N…, --contender NAME, --out DIR, --parallelism P, --profile P, --render FILE, --first-up, " +
+        "--scenario NAME, --everyday, --shape NAME and --change NAME.",
     );
   }
+}
+
+/** All values, unless the option names some. */
+function someOf<T extends string>(
+  option: string,
+  texts: readonly string[] | undefined,
+  values: readonly T[],
+): readonly T[] {
+  return texts?.map((text) => oneOf(option, text, values)) ?? values;
 }
 
 function oneOf<T extends string>(option: string, text: string, values: readonly T[]): T {
