@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"serf-member/internal/expect"
+	"serf-member/internal/results"
 	"serf-member/internal/workload"
 )
 
@@ -63,6 +64,22 @@ func TestAPathIsCheckedAtTheMembersAddress(t *testing.T) {
 	await(t, "a closed port", func() bool {
 		return strings.Contains(program.RunChecks().Text, "does not accept connections at "+containerAddress)
 	})
+}
+
+func TestADeploymentHearsOfReadinessWithoutAProcess(t *testing.T) {
+	inSandbox(t)
+	web := newDeployed(t, nil, "deploy held").withWorkload("true" + idle).withPort()
+	listener := web.listen(containerAddress)
+	web.start().awaitReadiness("waits for the handlers")
+	expect.Equal(t, "before its event", web.request(results.Check).IsReady, false)
+	web.write("/go", "", 0o644)
+	web.awaitReadiness("")
+	expect.Equal(t, "after it", web.request(results.Check).IsReady, true)
+	listener.Close()
+	expect.Equal(t, "with a closed port", web.request(results.Check).IsReady, false)
+
+	plain := newMember(t, "plain", nil).start()
+	expect.Equal(t, "without a workload", plain.request(results.Check).IsReady, false)
 }
 
 func TestThePortAndTheCommandMustBothPass(t *testing.T) {

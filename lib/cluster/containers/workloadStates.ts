@@ -30,24 +30,32 @@ export const notRunning: NotReady = { kind: "notRunning", text: "its container i
 /** By member. A member without a container has none. */
 export type WorkloadStates = ReadonlyMap<string, WorkloadState>;
 
+/** @param findReady spares those that it returns a process in their container, which takes most of the time. */
 export async function readWorkloads(
   { engines, labels }: { readonly engines: Engines; readonly labels: Labels },
   names: readonly string[],
+  findReady?: (containers: readonly FoundContainer[]) => Promise<FoundContainer[]>,
 ): Promise<WorkloadStates> {
   const agents = await agentContainersOn(engines, labels);
   const states = new Map<string, WorkloadState>();
   const wanted = agents.filter(({ name }) => names.includes(name));
+  const running = wanted.filter((found) => hasWorkload(found) && found.state === "running");
+  const ready = new Set(await findReady?.(running));
   await mapParallel(wanted, maxParallelChecks, async (container) => {
-    const state = await readWorkload(container).catch(ignoreRemoved);
+    const state = await readWorkload(container, ready.has(container)).catch(ignoreRemoved);
     if (state !== undefined) states.set(container.name, state);
   });
   return states;
 }
 
-export async function readWorkload(container: FoundContainer): Promise<WorkloadState> {
+export async function readWorkload(
+  container: FoundContainer,
+  isKnownReady = false,
+): Promise<WorkloadState> {
   const { id, engine } = container;
   // A group that is getting its first workload still has plain agents.
-  const check = () => (hasWorkload(container) ? whyWorkloadIsNotReady(container) : undefined);
+  const check = () =>
+    hasWorkload(container) && !isKnownReady ? whyWorkloadIsNotReady(container) : undefined;
   // One failed request must not make a member count as down, which would give it a permit before the others.
   const checked = await poll(check, {
     until: (reason) => reason?.kind !== "uncheckable" || !container.isRunning,

@@ -15,7 +15,7 @@ export interface Sent extends LamportRange {
 
 /** About an event that has been sent, or with an action about the declared events; see `Action` in answer.go. */
 export interface Request extends Partial<Sent> {
-  readonly action?: "take" | "withdraw and take" | "repeat" | "skip";
+  readonly action?: "take" | "withdraw and take" | "repeat" | "skip" | "check";
 }
 
 /** How far a member is with the declared events. */
@@ -30,6 +30,8 @@ export interface EventState {
   readonly Failure: string;
   /** False while the events wait for its workload's start. */
   readonly HasBegun: boolean;
+  /** Whether its workload is ready. The action `check` asks for this, and for nothing else. */
+  readonly IsReady?: boolean;
 }
 
 export interface Run {

@@ -1,8 +1,9 @@
 /** The rollout's part in the declared events: it gives changed ones to a member that has its permit. */
+import type { FoundContainer } from "../../docker/found.ts";
 import { UserError } from "../../system/errors.ts";
 import { poll } from "../../system/poll.ts";
 import type { ScheduledMember } from "./member.ts";
-import type { ContainerMember } from "../events/members.ts";
+import { type ContainerMember, foundMember } from "../events/members.ts";
 import { describeState, type EventStates, hasFailed, hasSucceeded } from "../events/states.ts";
 
 export interface HandlingMember extends ContainerMember {
@@ -43,6 +44,13 @@ export class EventRollout {
     });
     if (!state?.HasBegun || hasSucceeded(state)) return true;
     throw new UserError(`${name}: ${describeState(state)}.`);
+  }
+
+  /** Those whose workloads say that they are ready, all in one request. */
+  async findReady(containers: readonly FoundContainer[]): Promise<FoundContainer[]> {
+    const members = containers.map(foundMember).map(({ name, address }) => ({ name, address }));
+    const states = await this.#states.read(members, { action: "check" });
+    return containers.filter((_, index) => states[index]?.IsReady);
   }
 
   /** Why members without a workload are not up, by name. A workload's readiness includes its events. */

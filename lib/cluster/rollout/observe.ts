@@ -16,14 +16,15 @@ const namesOf = (members: readonly ScheduledMember[]): string[] => members.map((
 
 /**
  * @param checks what members without a workload must pass after a change, by name.
- * @param events default: the stack declares none.
+ * @param events default: the stack declares none, and each workload is asked by itself.
  */
 export function observerOf(
   cluster: WatchedCluster,
   checks: ReadonlyMap<string, ReadinessCheck | undefined> = new Map(),
-  events?: Pick<EventRollout, "reasonsOf">,
+  events?: Pick<EventRollout, "reasonsOf" | "findReady">,
 ): (members: readonly ScheduledMember[]) => Promise<ObservedMembers> {
   const readViews = watch(cluster);
+  const findReady = events?.findReady.bind(events);
   const isSeed = ({ name }: ScheduledMember) => name === cluster.seed.name;
   return async (all) => {
     const members = all.filter(
@@ -60,7 +61,9 @@ export function observerOf(
       ...inspected.map(({ name }) => name),
       ...(behind?.keys() ?? []),
     ];
-    const containers = new Map(names.length > 0 ? await readWorkloads(cluster, names) : []);
+    const containers = new Map(
+      names.length > 0 ? await readWorkloads(cluster, names, findReady) : [],
+    );
     for (const [name, state] of containers)
       containers.set(name, { ...state, reason: state.reason ?? behind?.get(name) });
     for (const { name } of starting) {

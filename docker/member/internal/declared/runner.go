@@ -52,6 +52,9 @@ func New(file string, program *workload.Workload) (*Runner, error) {
 
 // Answer carries out a deployment's request, and returns the member's state.
 func (r *Runner) Answer(request results.Action) (*results.Declared, error) {
+	if request == results.Check {
+		return &results.Declared{IsReady: r.program != nil && r.program.IsReady()}, nil
+	}
 	declared, err := group.ReadEvents(r.file)
 	if err != nil {
 		return nil, err

@@ -41,6 +41,8 @@ const (
 	WithdrawAndTake Action = "withdraw and take"
 	// The event of the question is about to be sent for the guests and other stacks, and the member has already run it.
 	Skip Action = "skip"
+	// Asks only for IsReady.
+	Check Action = "check"
 )
 
 // Declared is a member's state in the declared events.
@@ -53,6 +55,8 @@ type Declared struct {
 	Failure string
 	// False while the events wait for the workload's start.
 	HasBegun bool
+	// Whether its workload is ready, which includes that the events have succeeded.
+	IsReady bool
 }
 
 // A DeclaredEvents is the runner of the package declared.

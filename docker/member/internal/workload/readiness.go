@@ -114,7 +114,7 @@ func (w *Workload) currentReadiness() (sinceStart readiness, awaited Reason) {
 
 // check records the result of one round of checks, and returns the pause until the next one.
 func (w *Workload) check() time.Duration {
-	// Without a tag only ReportReadiness needs further checks, and it runs them itself.
+	// Without a tag only whyNotReady needs further checks, and it runs them itself.
 	if !w.HasReadyTag() && w.IsUp() {
 		return steadyInterval
 	}

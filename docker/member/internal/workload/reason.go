@@ -53,17 +53,24 @@ func recordedReadiness() (reason Reason) {
 	return reason
 }
 
+func (s Settings) whyNotReady() Reason {
+	reason := recordedReadiness()
+	if reason.isNone() && s.Port != 0 && !s.HasReadyTag() {
+		return s.checkPort()
+	}
+	return reason
+}
+
+// IsReady reports whether ReportReadiness would print nothing.
+func (s Settings) IsReady() bool { return s.whyNotReady().isNone() }
+
 // ReportReadiness prints why the workload is not ready, with --json as a Reason. It prints nothing if it is ready.
 func ReportReadiness(arguments []string) int {
 	settings, err := readSettings()
 	if err != nil {
 		return exit.Of(err)
 	}
-	reason := recordedReadiness()
-	if reason.isNone() && settings.Port != 0 && !settings.HasReadyTag() {
-		reason = settings.checkPort()
-	}
-	switch {
+	switch reason := settings.whyNotReady(); {
 	case reason.isNone():
 	case slices.Contains(arguments, "--json"):
 		json.NewEncoder(os.Stdout).Encode(reason)
