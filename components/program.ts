@@ -1,7 +1,6 @@
 /** The Pulumi program around `index.ts`: it plans a cluster, chooses its topology, and declares it. */
 import * as pulumi from "@pulumi/pulumi";
 import { destroyVariable } from "../lib/cluster/preflight/offline.ts";
-import { unlistedEngines } from "../lib/docker/storedEngines.ts";
 import { UserError } from "../lib/system/errors.ts";
 import { patchLoadedSdk } from "../lib/pulumi/sdkPatches.mjs";
 import { configSizeWarning } from "../lib/settings/configSize.ts";
@@ -15,16 +14,13 @@ import {
 import { allOrNothing } from "./rollout/allOrNothing.ts";
 import { type Cluster, stackCluster, withTransformation } from "./runtime/cluster.ts";
 import { withExclusionCheck } from "./planning/checks/exclusions.ts";
-import { explicitAddress, linkEngine } from "./planning/engine/engineLink.ts";
-import { resolveOwner, readClusterState } from "./runtime/identity.ts";
+import { reconcileForDestroy } from "./planning/destroy.ts";
 import { runError } from "./runtime/inputError.ts";
 import type { LayerFactory } from "./planning/model/layer.ts";
-import { loadSettings } from "./planning/loadSettings.ts";
 import type { DeclaredCluster, StackOutputs } from "./runtime/outputs.ts";
 import { PlainReview } from "./planning/plainReview.ts";
 import { planStack } from "./planning/plan.ts";
 import { withProviderEngine } from "./planning/engine/providerEngine.ts";
-import { removeUnrecordedObjects } from "./planning/reconcile.ts";
 import type { StackPlan } from "./planning/model/stackPlan.ts";
 import type { Topology } from "./planning/model/topology.ts";
 import { UpLock } from "./rollout/upLock.ts";
@@ -107,20 +103,4 @@ async function runStack(
     const isForUser = pulumi.RunError.isInstance(error) || error instanceof UserError;
     throw isForUser ? runError(error.message) : error;
   }
-}
-
-/** Removes what an interrupted `up` has created but not recorded, before the rest of the stack is destroyed. */
-async function reconcileForDestroy(
-  cluster: Cluster,
-  chooseTopology: (settings: Settings) => Topology,
-): Promise<void> {
-  const { engines } = cluster;
-  const recorded = await readClusterState(cluster);
-  const settings = (await loadSettings(cluster, recorded)).parse();
-  const { providers } = linkEngine(cluster, explicitAddress(engines[0]), false);
-  const owner = await resolveOwner(cluster, providers.docker, recorded);
-  const unlisted = unlistedEngines(recorded.engineHosts, engines);
-  const found = await chooseTopology(settings).readObjects([...engines, ...unlisted], owner);
-  const mayChange = !pulumi.runtime.isDryRun();
-  await removeUnrecordedObjects(owner, found, { mayChange, isDestroy: true });
 }
