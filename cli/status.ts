@@ -26,10 +26,10 @@ import type { Status } from "./status/types.ts";
 const pollInterval = 2000;
 
 /**
- * Milliseconds between the page's slow reads of the stack's state: when healthy, and when an `up` may be repairing the
- * stack.
+ * Milliseconds between the page's slow reads of the stack's state: when it is healthy and quiet, and when an `up` may be
+ * changing it.
  */
-const [stateInterval, unhealthyStateInterval] = [30_000, 5000];
+const [stateInterval, changingStateInterval] = [30_000, 5000];
 
 /** Milliseconds after which a status counts as out of date, as on the page. */
 const maxAge = 10_000;
@@ -113,6 +113,7 @@ async function keepPageUpdated(
   let state = stateOf(status);
   let observedAt = Date.now();
   let containerChanges = 0;
+  let changedAt = 0;
   let wakeUp = Promise.withResolvers<undefined>();
   page.onViewer = () => wakeUp.resolve(undefined);
   signal.addEventListener("abort", () => wakeUp.resolve(undefined));
@@ -137,6 +138,7 @@ async function keepPageUpdated(
           // Temporary containers have random names.
           if (!name.startsWith(prefix)) continue;
           containerChanges++;
+          changedAt = Date.now();
           recordEvent({ type: `container-${action}`, names: [name] });
         }
       }),
@@ -146,8 +148,8 @@ async function keepPageUpdated(
   while (!signal.aborted) {
     wakeUp = Promise.withResolvers();
     if (page.isWatched) {
-      if (Date.now() - readAt > (state.isHealthy ? stateInterval : unhealthyStateInterval))
-        void readAgain();
+      const isQuiet = state.isHealthy && Date.now() - changedAt > stateInterval;
+      if (Date.now() - readAt > (isQuiet ? stateInterval : changingStateInterval)) void readAgain();
       const before = containerChanges;
       const next = stateOf(await read(target).catch((error: unknown) => error as Error));
       // Such a status is partly from before a change, and contradicts itself. But in a roll there may be no other.

@@ -5,8 +5,10 @@ import type { DriftRow } from "../drift/rows.ts";
 import { isLeaving, isServerOf } from "./members.ts";
 import type { Status } from "./types.ts";
 
-/** The servers, the drift and the silent balancers that repeat neither a note nor each other. */
-export function withoutRepeats(status: Status): Pick<Status, "waiting" | "faults" | "silent"> {
+/** The servers, the drift, the silent balancers and the events' problems that repeat neither a note nor each other. */
+export function withoutRepeats(
+  status: Status,
+): Pick<Status, "waiting" | "faults" | "silent" | "eventProblems"> {
   const {
     groups,
     members,
@@ -72,6 +74,7 @@ export function withoutRepeats(status: Status): Pick<Status, "waiting" | "faults
     waiting: waiting.filter((server) => !isRepeatedServer(server)),
     faults: faults.filter((row) => !isRepeatedDrift(row)),
     silent: (status.silent ?? []).filter((name) => !stopping.includes(name)),
+    eventProblems: (status.eventProblems ?? []).filter(({ member }) => !stopping.includes(member)),
   };
 }
 

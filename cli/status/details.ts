@@ -1,5 +1,6 @@
 /** The sentences below the notes of `status`. */
 import type { BalancedServer, HostCertificate } from "../../lib/apps/balancer/control.ts";
+import { agentDrift } from "../../lib/cluster/observe/observedCluster.ts";
 import type { DriftRow } from "../drift/rows.ts";
 
 export function describeServer({ member, address, port, status, check }: BalancedServer): string {
@@ -14,6 +15,9 @@ export function describeCertificate({ host, until, fault: orderError }: HostCert
 }
 
 export function describeDrift({ what, declared, found }: DriftRow): string {
+  const [, member] = /^container (.+): agent$/.exec(what) ?? [];
+  if (member !== undefined && found === agentDrift.silent.found)
+    return `The agent of ${member} does not answer. Its container is replaced, with any workload in it.`;
   const subject = `The ${what.replace(/^the /, "")}`;
   if (["exited", "failed", "left", "wrong tags"].includes(found)) return `${subject} has ${found}.`;
   if (["removed", "changed"].includes(found)) return `${subject} was ${found}.`;

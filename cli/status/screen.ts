@@ -50,7 +50,7 @@ export interface Note {
 /** @param isUnderMaintenance whether the balancer answers every request with its maintenance page. */
 export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[] {
   const { groups, jobs = [], connections, certificates = [] } = status;
-  const { waiting, faults, silent = [] } = withoutRepeats(status);
+  const { waiting, faults, silent = [], eventProblems = [] } = withoutRepeats(status);
   const { unfinished = [], unreleased = [], rejected = [], unconfigured = [] } = status;
   const notes: Note[] = [];
   const addNote = (text: string, details: Note["details"] = []) => notes.push({ text, details });
@@ -133,10 +133,10 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
       !isMemberDown || !status.unready?.some((workload) => workload.member === member),
   );
   for (const text of describeTemplateProblems(templateProblems)) addNote(text);
-  if (status.eventProblems !== undefined) {
+  if (eventProblems.length > 0) {
     addNote(
       `These members have not succeeded on the declared events, which ${upCommand()} runs again:`,
-      status.eventProblems.map(({ member, reason }) => `${member}: ${reason}`),
+      eventProblems.map(({ member, reason }) => `${member}: ${reason}`),
     );
   }
   if (status.staleKey !== undefined) addNote(status.staleKey);

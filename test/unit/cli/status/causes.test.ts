@@ -87,12 +87,19 @@ test("a member that is stopping has left, and its silence is no second failure",
       { what: "member web-1", declared: "alive", found, side: "membership" },
     ];
     const members = [{ ...status.members[0]!, status: found }];
-    const notes = statusNotes({ ...status, members, faults, silent: ["web-1"] }, false);
+    const eventProblems = [{ member: "web-1", reason: "it does not say" }];
+    const notes = statusNotes(
+      { ...status, members, faults, silent: ["web-1"], eventProblems },
+      false,
+    );
     return notes.flatMap(({ text, details }) => (details.length > 0 ? details : [text]));
   };
   expect(sentencesIf("left")).toEqual(["The member web-1 has left."]);
   expect(sentencesIf("leaving")).toEqual(["The member web-1 is leaving."]);
-  expect(sentencesIf("failed")).toHaveLength(3);
+  expect(sentencesIf("failed")).toHaveLength(4);
+  expect(sentencesIf("failed")).toContain(
+    "The agent of web-1 does not answer. Its container is replaced, with any workload in it.",
+  );
 });
 
 test("a paused instance is called paused, also if it is the only one", () => {

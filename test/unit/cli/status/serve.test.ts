@@ -1,6 +1,6 @@
 import { EventEmitter } from "node:events";
 import { PassThrough } from "node:stream";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { invoke } from "../../../support/invoke.ts";
 import "../../../../cli/status.ts";
 import { PageServer, type PageState } from "../../../../cli/status/pageServer.ts";
@@ -8,7 +8,12 @@ import { readStatus } from "../../../../cli/status/readStatus.ts";
 import { noStatus } from "../../../../cli/status/screen.ts";
 import { onlyEngine } from "../../support/engines.ts";
 
-const dockerEvents = new PassThrough();
+let dockerEvents: PassThrough;
+
+beforeEach(() => {
+  dockerEvents = new PassThrough();
+  vi.mocked(readStatus).mockReset();
+});
 
 const leftMeanwhile = {
   name: "web-1",
@@ -53,4 +58,22 @@ test("the page gets no status that was read while a container stopped or a membe
     [],
     ["The site is down"],
   ]);
+});
+
+test("after a container has started, the page soon reads which members the stack declares", async () => {
+  const page = { isWatched: true, publish() {}, stop() {} };
+  vi.spyOn(PageServer, "start").mockResolvedValue(page as unknown as PageServer);
+  const on = vi.spyOn(process, "on").mockReturnValue(process);
+  onTestFinished(() => void vi.restoreAllMocks());
+  const { mock } = vi.mocked(readStatus).mockResolvedValue(noStatus);
+
+  const ended = invoke("status", ["--serve"], { engines: [onlyEngine] });
+  await vi.waitUntil(() => mock.calls.length > 1);
+  vi.spyOn(Date, "now").mockReturnValue(Date.now() + 6000);
+  dockerEvents.write("start serf-test-db-3\n");
+  await expect
+    .poll(() => new Set(mock.calls.map(([stack]) => stack)).size, { timeout: 5000 })
+    .toBe(2);
+  (on.mock.calls.find(([name]) => name === "SIGTERM")![1] as () => void)();
+  await ended;
 });
