@@ -213,7 +213,8 @@ function planMember(
     : generations.runs(name);
   const isNew = generations.isOffline ? !isRecorded : !found && !hostProcess;
   const displaces = isNew ? portHolders(generations, container.workload?.ports ?? []) : [];
-  const resource = found && recorded.resources.find(({ id }) => id === found.id);
+  // The program gets only the outputs of the recorded resources.
+  const resource = found && recorded.resources.find(({ outputs }) => outputs?.["id"] === found.id);
   const isNamedIn = (patterns: readonly string[] = []) =>
     resource !== undefined && patterns.some((pattern) => matchesUrn(pattern, resource.urn));
   return {
