@@ -10,10 +10,13 @@ import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts"
 import { storedEngines } from "../../../../../lib/docker/storedEngines.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
+import { containerType } from "../../../../../lib/naming/resourceTypes.ts";
+import { parsePulumiArguments } from "../../../../../lib/pulumi/pulumiCommand.ts";
 import { type AgentStartup, runningHostAgent } from "../../../../../lib/serf/process.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { onlyEngine } from "../../../support/engines.ts";
 import { emptyInventory } from "../../../support/inventory.ts";
+import { stateOf } from "../../../support/mocks.ts";
 import { planInput } from "../../../support/planInput.ts";
 import { place } from "../../../support/settings.ts";
 
@@ -281,4 +284,30 @@ describe("the groups with a workload", () => {
       expect(planned({ image }, found)).toMatchObject([{ isReverted }]);
     },
   );
+});
+
+test.each([
+  ["--replace", "isExpected"],
+  ["--exclude", "isSkipped"],
+] as const)("%s finds its member in the state as a program gets it", (option, flag) => {
+  const input = inputOf({ joiners: "2", hostAgent: "false" });
+  const wanted = [...containersOf(input.agents)];
+  const containers = wanted.map(([name, container]) => {
+    const labels = { "serf.spec": specOf(container), "serf.generation": "1" };
+    return { id: `id-${name}`, name, isRunning: true, labels, published: [], engine: onlyEngine };
+  });
+  const recorded = {
+    ...readRecordedState(
+      stateOf(containers.map(({ id, name }) => [containerType, name, { id, name }])),
+    ),
+    containers: new Map(wanted.map(([name]) => [name, "1"])),
+  };
+  const generations = new Generations(recorded, { inventory: { ...emptyInventory, containers } });
+  const command = parsePulumiArguments(["up", option, "**:Container::*joiner-2"]);
+
+  const { seed, joiners } = input.agents;
+  const { groups } = planGraph({ ...input, recorded, generations, command }, [seed, ...joiners]);
+
+  const flagged = groups.flatMap(({ members }) => members).filter((member) => member[flag]);
+  expect(flagged.map(({ name }) => name)).toEqual(["serf-test-joiner-2"]);
 });
