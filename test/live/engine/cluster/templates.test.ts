@@ -89,7 +89,11 @@ test("a template has host names that resolve, and its group's count", async () =
 test("a member with a hostile tag is left out and reported, and one whose tag is not printed stays", async () => {
   await setTags(web1, "dc=eu\nserver evil");
   await setTags(web2, "note=eu west");
-  await expect.poll(problems, soon).toEqual([`${web1} (its tag "dc" is "eu\\nserver evil")`]);
+  await expect
+    .poll(problems, soon)
+    .toEqual([
+      `${web1} (its tag "dc" is "eu\\nserver evil", and "\\n" there is safe only with json, not with quote)`,
+    ]);
   expect(await rendered()).toMatch(new RegExp(`^${web2} \\S+ -\n$`));
   await setTags(web1, "dc=eu");
   await expect.poll(problems, soon).toEqual([]);
