@@ -214,7 +214,7 @@ function planMember(
   const isNew = generations.isOffline ? !isRecorded : !found && !hostProcess;
   const displaces = isNew ? portHolders(generations, container.workload?.ports ?? []) : [];
   // The program gets only the outputs of the recorded resources.
-  const resource = found && recorded.resources.find(({ outputs }) => outputs?.["id"] === found.id);
+  const resource = found && recorded.resources.find(({ outputs }) => outputs["id"] === found.id);
   const isNamedIn = (patterns: readonly string[] = []) =>
     resource !== undefined && patterns.some((pattern) => matchesUrn(pattern, resource.urn));
   return {
