@@ -34,6 +34,9 @@ const [stateInterval, changingStateInterval] = [30_000, 5000];
 /** Milliseconds after which a status counts as out of date, as on the page. */
 const maxAge = 10_000;
 
+/** Milliseconds for which Docker may list a container as it was before its last event. */
+const listDelay = 1000;
+
 const maxEvents = 50;
 
 await command(
@@ -158,7 +161,8 @@ async function keepPageUpdated(
       [state, observedAt] = [next, Date.now()];
     }
     publish();
-    await Promise.race([wakeUp.promise, pause(pollInterval)]);
+    const mayBeOutdated = Date.now() - changedAt < listDelay;
+    await Promise.race([wakeUp.promise, pause(mayBeOutdated ? listDelay / 4 : pollInterval)]);
   }
 
   /** Without a viewer, the state is not read and may be old. */
