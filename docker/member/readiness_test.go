@@ -109,10 +109,11 @@ func TestTheImagesCheckCountsOnRequestAndIsKilledIfItHangs(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inSandbox(t)
 			web := newMember(t, "web", nil).withWorkload(idle)
-			web.program.Healthcheck.Test = []string{"CMD-SHELL", "[ -e /checked ] && exit; touch /checked; echo waiting; trap '' TERM; sleep 777 & wait"}
+			web.program.Healthcheck.Test = []string{"CMD-SHELL", "touch /checked; [ -e /cured ] && exit; echo waiting; trap '' TERM; sleep 777 & wait"}
 			web.program.Healthcheck.Timeout = time.Second
 			web.settings.CheckCommand, web.settings.MinUptime = test.checkCommand, 0
 			web.start().awaitText("/run/serf/readiness", test.reason)
+			web.write("/cured", "", 0o644)
 			web.awaitReadiness("")
 			expect.Equal(t, "the check has run", web.has("/checked"), test.reason != "")
 			expect.Equal(t, "a process of the check", web.findProcess("sleep 777"), 0)
