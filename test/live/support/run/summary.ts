@@ -144,8 +144,10 @@ function resultOf(
   const name = nameOf(module);
   const state = module.state();
   if (state === "failed") {
-    const details = [...module.children.allTests("failed")].map(({ fullName }) => fullName);
-    return { name, outcome: "failed", details };
+    const tests = [...module.children.allTests("failed")].map(({ fullName }) => fullName);
+    // A hook's error belongs to no test, and a log's end may be all that is kept of a run.
+    const hooks = module.errors().map(({ message }) => message.split("\n")[0]!);
+    return { name, outcome: "failed", details: [...tests, ...hooks] };
   }
   if (state !== "passed" && state !== "skipped") return notRun(name);
   const tests = [...module.children.allTests()];

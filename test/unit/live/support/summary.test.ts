@@ -58,6 +58,12 @@ test("names the commit, and every file that failed or skipped a test", () => {
   ]);
 });
 
+test("names the error of a file's hook", () => {
+  const hook = 'afterAll(() => { throw new Error("Still in use.\\nMore."); });';
+  addFile("hook.test.js", `test("works", () => {}); ${hook}`);
+  expect(vitest("hook").stdout).toContain("failed: hook.test.js (small)\n    Still in use.\nFiles");
+});
+
 test("fails merged shards that leave a file out, and names that file", () => {
   addFile("notes.txt", "");
   const shard = vitest("good", "--reporter=blob", "--outputFile.blob=shards/1.json");
