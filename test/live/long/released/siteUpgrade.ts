@@ -21,6 +21,7 @@ const seed = `serf-${stack}-seed`;
 
 const config = { joiners: 1, maxUnavailable: 1, groups: { web }, balancer: { port, count: 2 } };
 
+const groupProxy = `serf-${stack}-web-proxy`;
 const portProxy = `serf-${stack}-balancer-port-${port}`;
 const portProxyConfig = "docker/balancer/port.cfg";
 
@@ -48,7 +49,7 @@ async function failuresDuring(work: () => Promise<unknown>): Promise<Failure[]> 
 }
 
 /** The tests run in order. */
-export function testSiteUpgrade(commit: string): void {
+export function testSiteUpgrade(commit: string, { keepsProxy = false } = {}): void {
   beforeAll(() => installReleasedTools(commit), installTimeout);
 
   const project = projectWith({ [stack]: config }, { isUp: false, timeout: 850_000 });
@@ -68,7 +69,7 @@ export function testSiteUpgrade(commit: string): void {
     const review = await command("preview", "--summary");
     expect(review).toContain("6 members are replaced; at most 1 of 6 is down at a time");
     expect(review).toContain("replaces every member once");
-    expect(review).toContain("The proxy of web is replaced");
+    expect(review.includes("The proxy of web is replaced"), review).toBe(!keepsProxy);
     expect(review).not.toContain("The ports of the balancers are reopened");
   });
 
@@ -80,8 +81,8 @@ export function testSiteUpgrade(commit: string): void {
     expectRollingUpgrade(output, 6);
     expect(await keptOf(stack)).toEqual(before);
     const after = await containersOf(stack);
-    for (const name of [seed, `serf-${stack}-web-proxy`])
-      expect(after[name]).not.toBe(containers[name]);
+    expect(after[seed]).not.toBe(containers[seed]);
+    expect(after[groupProxy] === containers[groupProxy]).toBe(keepsProxy);
     expect(after[portProxy]).toBe(containers[portProxy]);
     for (const name of ["web", "my_web"]) {
       expect(await docker(["exec", seed, "wget", "-qO-", `http://${name}:8000`])).toContain(
