@@ -173,6 +173,7 @@ describe("hosts", () => {
     await inA("sh", "-c", `for i in 1 2 3 4 5 6 7 8; do ${byHand} < /dev/null & done; wait`);
     await expectHosts(line.a, line.b);
     expect((await inA("ls", "-A", "/var/lib/serf")).split("\n").filter(Boolean).sort()).toEqual([
+      ".kept-events",
       "event-position",
       "hosts",
       "snapshot",
