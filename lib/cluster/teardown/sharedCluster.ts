@@ -34,7 +34,8 @@ interface Removal {
 
 /**
  * Removes all members of a stack. If others share its cluster, they must see them as left, not as failed. When many agents
- * leave at once, their messages may reach only each other, so one stays until it has passed them on.
+ * leave at once, their messages may reach only each other, so one stays until it has passed them on, and each witness until
+ * it has them.
  */
 export async function removeMembers(
   engine: Engine,
@@ -51,31 +52,49 @@ export async function removeMembers(
     removeContainers(engine, first, mode),
     host && stopHostAgent(engine, host, mode),
   ]);
+  const hosts = host ? [{ name: host.name, memberName: `${host.name}${suffix ?? ""}` }] : [];
+  const inform = (member: FoundContainer, staying: readonly FoundContainer[]): Promise<void> =>
+    announceLeaves(engine, member.name, {
+      agents: [...hosts, ...agents],
+      staying: staying.map(({ name }) => name),
+      isWitness: witnesses.includes(member),
+      // The destroy goes on without an agent that does not answer.
+    }).catch(() => undefined);
+  await Promise.all(second.map((witness) => inform(witness, last ? [...second, last] : second)));
   await removeContainers(engine, second, mode);
   if (last === undefined) return;
-  const hosts = host ? [{ name: host.name, memberName: `${host.name}${suffix!}` }] : [];
-  // The destroy goes on without an agent that does not answer.
-  await announceLeaves(engine, last.name, [...hosts, ...agents]).catch(() => undefined);
+  await inform(last, [last]);
   await removeContainers(engine, [last]);
+}
+
+interface Announcement {
+  /** All agents of the stack. */
+  readonly agents: readonly NamedAgent[];
+  /** The names of those that have not been removed. */
+  readonly staying: readonly string[];
+  /** Whether the member's own handlers wait for the leaves. */
+  readonly isWitness: boolean;
 }
 
 /** A state sync, unlike gossip, is reliable, but says that a member has left only once the sender lists it as `left`. */
 async function announceLeaves(
   engine: Engine,
-  last: string,
-  agents: readonly NamedAgent[],
+  container: string,
+  { agents, staying, isWitness }: Announcement,
 ): Promise<void> {
-  const isRemoved = (name: string) => name !== last && agents.some((agent) => agent.name === name);
+  const isRemoved = (name: string) =>
+    !staying.includes(name) && agents.some((agent) => agent.name === name);
   const notLeft = (members: readonly Member[]) =>
     ownMembers(members, agents).filter(
       ({ name, status }) => status === "failed" || (status !== "left" && isRemoved(name)),
     );
   const remaining = (members: readonly Member[]) =>
     otherMembers(members, agents).filter(({ status }) => status === "alive");
-  const rpc = await openInContainer(engine, last, { timeout });
+  const rpc = await openInContainer(engine, container, { timeout });
   try {
     const members = await poll(() => rpc.members(), {
-      until: (members) => remaining(members).length === 0 || notLeft(members).length === 0,
+      until: (members) =>
+        notLeft(members).length === 0 || (!isWitness && remaining(members).length === 0),
       timeout: detectionTime,
       between: async (members) => {
         for (const member of notLeft(members).filter(({ status }) => status !== "leaving")) {

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { removeAgentsUsingVolume } from "../../../../../lib/cluster/teardown/teardown.ts";
-import { labelsOf, memberNameLabel } from "../../../../../lib/naming/labels.ts";
-import { configFolder } from "../../../../../lib/serf/config.ts";
+import { groupLabel, labelsOf, memberNameLabel } from "../../../../../lib/naming/labels.ts";
+import { configFile, configFolder } from "../../../../../lib/serf/config.ts";
 import type { Member } from "../../../../../lib/serf/members.ts";
 import { randomNumbers } from "../../../../support/random.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
-import { runAgent } from "../../../support/fakeMembers.ts";
+import { memberIn, runAgent } from "../../../support/fakeMembers.ts";
 
 const labels = labelsOf("serf", "test");
 const statuses = ["alive", "leaving", "failed", "left"] as const;
@@ -60,3 +60,38 @@ test("the last member syncs with a peer only when it lists all the others as lef
     }),
   );
 });
+
+test.each(statuses)(
+  "a member with a handler for leaves stays until a removed member that it lists as %s has left",
+  async (missed) => {
+    const engine = new FakeEngine();
+    const [seed, registry] = ["seed", "registry"].map((id) =>
+      engine.addContainer(id, {
+        labels: { ...labels, "serf.role": "joiner", [groupLabel]: id },
+        volumes: { [configFolder]: "serf-test-config" },
+      }),
+    );
+    runAgent(seed!, () => [seed!, registry!].map(memberIn), {
+      [`${configFolder}/${configFile("seed")}`]: '{"event_handlers":[]}',
+      [`${configFolder}/${configFile("registry")}`]: '{"event_handlers":["member-leave=x"]}',
+    });
+    let status = missed;
+    let listed: string | undefined;
+    const agent = runAgent(registry!, () => {
+      listed = status;
+      if (status === "leaving") status = "left";
+      return [{ ...memberIn(seed!), status: listed as Member["status"] }, memberIn(registry!)];
+    });
+    const forced: unknown[] = [];
+    agent.on["force-leave"] = ({ body, answer }) => {
+      forced.push(body["Node"]);
+      status = status === "alive" ? "leaving" : "left";
+      answer("");
+    };
+    const input = { labels, volume: "serf-test-config", retainData: false };
+    await removeAgentsUsingVolume(engine, input, () => Promise.resolve());
+    expect(engine.containers).toEqual([]);
+    expect(listed).toBe("left");
+    expect(forced).not.toContain("registry");
+  },
+);
