@@ -130,7 +130,8 @@ export class Agents {
   async remove(): Promise<void> {
     const named = ["--filter", `name=^/${this.name}-`, "--format", "{{.Names}}"];
     const containers = (await docker(["ps", "--all", ...named])).split("\n").filter(Boolean);
-    if (containers.length > 0) await docker(["rm", "--force", ...containers], 60_000);
+    // If many exit at once, Docker before 28 may miscount the network's endpoints, and then refuses to remove it.
+    for (const container of containers) await docker(["rm", "--force", container]);
     const networks = await docker(["network", "ls", "--quiet", "--filter", `name=^${this.name}$`]);
     if (networks !== "") await docker(["network", "rm", this.name]);
     const images = await docker(["image", "ls", "--quiet", this.name]);
