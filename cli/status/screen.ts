@@ -135,7 +135,7 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
   for (const text of describeTemplateProblems(templateProblems)) addNote(text);
   if (eventProblems.length > 0) {
     addNote(
-      `These members have not succeeded on the declared events, which ${upCommand()} runs again:`,
+      `These members have not succeeded on the declared events. Fix or revert what has failed, and run ${upCommand()}:`,
       eventProblems.map(({ member, reason }) => `${member}: ${reason}`),
     );
   }
