@@ -5,6 +5,8 @@ export type Pair = readonly [change: number, base: number];
 
 interface Change {
   readonly title: string;
+  /** The stack's setting during all pairs. Default: all. */
+  readonly maxUnavailable?: number;
   /** Measures one pair, on a stack that is up and stays so. */
   readonly measure: (stack: EverydayStack) => Promise<Pair>;
 }
@@ -24,14 +26,6 @@ function edit(value: keyof EverydayStack["values"]): Change["measure"] {
     });
 }
 
-async function roll(stack: EverydayStack): Promise<Pair> {
-  stack.maxUnavailable = 1;
-  const pair = await edit("payload")(stack);
-  stack.maxUnavailable = "all";
-  await stack.save();
-  return pair;
-}
-
 async function stop(stack: EverydayStack): Promise<Pair> {
   const base = await stack.time("pulumi", "destroy", "--yes", "--skip-preview");
   await stack.time("start");
@@ -44,7 +38,7 @@ export const changes: Readonly<Record<string, Change>> = {
   tag: { title: "a changed tag", measure: edit("tag") },
   handler: { title: "an edited handler", measure: edit("script") },
   payload: { title: "a changed payload, all at once", measure: edit("payload") },
-  roll: { title: "a changed payload, one at a time", measure: roll },
+  roll: { title: "a changed payload, one at a time", measure: edit("payload"), maxUnavailable: 1 },
   member: { title: "one more member", measure: edit("count") },
   key: {
     title: "`rotate-key`",

@@ -41,10 +41,12 @@ async function measureStack(
   choice: Choice,
 ): Promise<Map<string, Pair[]>> {
   const stack = new EverydayStack(copy, shape);
-  await stack.save();
-  await stack.time("start");
   const pairs = new Map<string, Pair[]>();
-  for (const { title, measure } of choice.changes.map((name) => changes[name]!)) {
+  for (const { title, measure, maxUnavailable } of choice.changes.map((name) => changes[name]!)) {
+    // Deployed before the pairs, so that neither of their halves has this change.
+    stack.maxUnavailable = maxUnavailable ?? "all";
+    await stack.save();
+    await stack.time("start");
     pairs.set(title, []);
     for (let round = 1; round <= choice.rounds; round++) {
       await rest(settleTime);
