@@ -104,19 +104,11 @@ func readConfig() (config, error) {
 }
 
 func parseConfig(content []byte) (config, error) {
-	var file struct {
-		config
-		// State format 2 has only server options by backend, and trusts every member.
-		Backends map[string]string `json:"backends"`
+	var cfg config
+	if err := json.Unmarshal(content, &cfg); err != nil || cfg.Apps != nil {
+		return cfg, err
 	}
-	err := json.Unmarshal(content, &file)
-	if file.Apps == nil {
-		file.Apps, file.Networks = map[string]app{}, connectedNetworks()
-		for backend, options := range file.Backends {
-			file.Apps[backend] = app{Options: options, Guests: []string{"*"}}
-		}
-	}
-	return file.config, err
+	return migrateBackends(cfg, content)
 }
 
 // canSwitchTo reports whether the next configuration differs only in instances that can change without a reload.

@@ -1,4 +1,5 @@
 /** The environment variables of a command that writes the agents' configurations. */
+import { withGroupList } from "../../migrations/groupList.ts";
 import type { GroupConfig } from "../../serf/config.ts";
 import { parseJson } from "../../system/json.ts";
 import type { ConfigurationsInput } from "./configurations.ts";
@@ -22,7 +23,6 @@ export function configurationsIn(environment: unknown): Partial<ConfigurationsIn
   }
   const parts = ["SERF_CONFIGURATIONS", "SERF_GROUPS", "SERF_ROSTER"].map(read);
   if (parts[0] === undefined && parts[1] === undefined && groups.size === 0) return undefined;
-  // Up to state format 9 the groups are one list, in one of the first two variables.
-  const { fleets, ...input } = Object.assign({}, ...parts) as { fleets?: GroupConfig[] };
-  return { ...input, groupConfigs: fleets ?? ([...groups.values()] as GroupConfig[]) };
+  const input = Object.assign({}, ...parts) as Partial<ConfigurationsInput>;
+  return withGroupList({ ...input, groupConfigs: [...groups.values()] as GroupConfig[] });
 }

@@ -7,6 +7,7 @@ import { ignoreEngineError } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { findImage } from "../../docker/images/pull.ts";
 import { isAnonymous, isSameFolder, isTemporary, type Mount } from "../../docker/mounts.ts";
+import { isUnlabelledVolume } from "../../migrations/unlabelledVolumes.ts";
 import { onOneLine } from "../../output/printable.ts";
 import { dataFolder } from "../../serf/config.ts";
 import { reservedPathAt } from "../../settings/program/memberPaths.ts";
@@ -79,12 +80,8 @@ function lasts(mount: Mount, instance: InstanceFolders): boolean {
   return groupKeys.includes(entryOf(mount.name, instance).key) && !isGivenUp(mount, instance);
 }
 
-/** Up to state format 8, an entry that names the volume for an image's folder has no effect, and may be left from a rename. */
 function isGivenUp(mount: Mount, instance: InstanceFolders): boolean {
-  const isOlder = instance.stored.some(
-    ({ name, path, imageFolder }) => name === mount.name && !(path ?? imageFolder),
-  );
-  return isDetached(mount, instance) && !isOlder;
+  return isDetached(mount, instance) && !isUnlabelledVolume(mount.name, instance.stored);
 }
 
 interface DataFolders {

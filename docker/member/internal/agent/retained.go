@@ -7,9 +7,9 @@ import (
 
 	"serf-member/internal/container"
 	"serf-member/internal/disk"
-	"serf-member/internal/events"
 	"serf-member/internal/keyring"
 	"serf-member/internal/logs"
+	"serf-member/internal/migrations"
 )
 
 // forgetPreviousStack takes a member out of the cluster that a destroyed stack was in. With retainData, or from a backup, the
@@ -29,7 +29,7 @@ func forgetPreviousStack() {
 }
 
 func forgetCluster() {
-	for _, file := range []string{advertisedSnapshotPath(), knownPath(), keyring.RotatedPath(), events.LegacyClockPath()} {
+	for _, file := range []string{advertisedSnapshotPath(), knownPath(), keyring.RotatedPath(), migrations.ClockPath()} {
 		logs.WarnOf(disk.Remove(file), "a file of the previous cluster stays")
 	}
 }

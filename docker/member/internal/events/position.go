@@ -7,6 +7,7 @@ import (
 	"serf-member/internal/container"
 	"serf-member/internal/disk"
 	"serf-member/internal/logs"
+	"serf-member/internal/migrations"
 )
 
 // A Position says which events a member has had. It outlasts the member's containers, and counts for as long as the member
@@ -26,9 +27,6 @@ type Position struct {
 func containerName() string { return filepath.Base(container.DataFolder()) }
 func PositionPath() string  { return filepath.Join(container.DataFolder(), "event-position") }
 
-// LegacyClockPath returns the file in which a member of state format 6 has its clock.
-func LegacyClockPath() string { return filepath.Join(container.DataFolder(), "event-clock") }
-
 // ReadPosition returns one without a clock for a new member. The files of an earlier member with its name may still exist, so a
 // deployment gives a member a new ID whenever it is added; see lib/cluster/configuration/roster.ts.
 func ReadPosition() (position Position, isAddedAgain bool) {
@@ -37,7 +35,7 @@ func ReadPosition() (position Position, isAddedAgain bool) {
 	id, isKnown := roster[containerName()]
 	if err := disk.ReadJSON(PositionPath(), &position); err != nil {
 		logs.WarnOf(disk.UnlessMissing(err), "the position in the events is lost")
-		clock := int(disk.NumberIn(LegacyClockPath(), ""))
+		clock := migrations.Clock()
 		return Position{ID: id, Clock: clock, Settled: clock}, false
 	}
 	if isKnown && id != position.ID {

@@ -22,6 +22,7 @@ import (
 	"serf-member/internal/container"
 	"serf-member/internal/disk"
 	"serf-member/internal/logs"
+	"serf-member/internal/migrations"
 	"serf-member/internal/serfrpc"
 )
 
@@ -67,7 +68,7 @@ func CreateRecord(position Position) error {
 		position.Handled = map[string]int{}
 	}
 	position.save()
-	logs.WarnOf(disk.Remove(LegacyClockPath()), "an outdated event clock stays")
+	logs.WarnOf(disk.Remove(migrations.ClockPath()), "an outdated event clock stays")
 	record := eventRecord{Position: position, Earlier: position.Handled}
 	return errors.Join(os.WriteFile(handlersPath(), nil, 0o600), disk.WriteJSON(eventRecordPath(), record, 0o600))
 }
