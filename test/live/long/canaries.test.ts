@@ -198,7 +198,10 @@ test("each container can read only its own", async () => {
 
 test("no command prints one, although every program and a handler do", async () => {
   expect(await record("logs")).toContain("URL=[secret]");
-  expect(await record("query", "tell", "--expect", "all")).toContain("KEY=[secret]");
+  // Gossip may miss the member that answers.
+  await expect
+    .poll(() => record("query", "tell", "--expect", "all"), { timeout: 120_000 })
+    .toContain("KEY=[secret]");
   expect(await record("event", "tell", "--wait")).toContain("KEY=[secret]");
   await record("query", "tell", "--json");
   for (const name of ["status", "drift", "members"]) {

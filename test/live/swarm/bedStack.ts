@@ -5,6 +5,7 @@ import { listedEngine } from "../../../lib/docker/storedEngines.ts";
 import { pause } from "../../../lib/system/run.ts";
 import type { Member } from "../../../lib/serf/members.ts";
 import { stableTaskName } from "../../../lib/naming/names.ts";
+import { askEveryMember } from "../support/gossip.ts";
 import { loadWarmImages } from "../support/hosts/warmImages.ts";
 import type { Project } from "../support/project.ts";
 import { record } from "../support/recording/record.ts";
@@ -150,7 +151,9 @@ export class BedStack {
   /** The gossip keys, as the agent of an engine's host lists them: each with how many members have it. */
   async keysSeenOn(engine: BedEngine): Promise<string[]> {
     const [agent] = await this.idsOn(engine, "host");
-    const list = await engine.docker(["exec", agent!, "serf", "keys", "-list"]);
+    const list = await askEveryMember(() =>
+      engine.docker(["exec", agent!, "serf", "keys", "-list"]),
+    );
     return list.match(/\[\d+\/\d+\]/g) ?? [];
   }
 

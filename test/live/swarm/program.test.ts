@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { toolchain } from "../../../cli/setup/toolchain.ts";
 import { clientEngine } from "../../../lib/docker/engine.ts";
 import { describeUnless } from "../support/describeUnless.ts";
+import { askEveryMember } from "../support/gossip.ts";
 import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import { packedPackage, type Program, programFor } from "../support/installedProgram.ts";
 import type { BedEngine } from "./bed/bedEngine.ts";
@@ -68,7 +69,9 @@ describeUnless(whyHostsUnavailable(), "a cluster of a program", () => {
     expect([...first, ...second].sort()).toEqual(names);
     expect(second).toHaveLength(1);
 
-    const answers = await program.command("query", "where", "--expect", "all");
+    const answers = await askEveryMember(() =>
+      program.command("query", "where", "--expect", "all"),
+    );
     expect(answers.match(/here/g)).toHaveLength(3);
     expect(await program.command("status")).toContain("test-app is healthy");
     expect(await program.command("drift")).toContain("nothing differs");

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { run } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
+import { askEveryMember } from "../../support/gossip.ts";
 import { packedPackage, programFor } from "../../support/installedProgram.ts";
 import { remainsOf } from "../../support/inspect.ts";
 import { configText, removeRemains } from "../../support/project.ts";
@@ -83,7 +84,7 @@ describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
     );
     await project.succeed("event", "deploy", "1.2.3", "--stack", stack);
     const query = ["load", "--tag", "role=seed|joiner", "--expect", "all"];
-    await project.succeed("query", ...query, "--stack", stack);
+    await askEveryMember(() => project.succeed("query", ...query, "--stack", stack));
     const results = await project.exit(1, "event", "unhandled", "--wait", "--stack", stack);
     expect(results).toContain(`Members: ${names.length}, no handler: ${names.length}.`);
     await whileUp?.();

@@ -1,9 +1,9 @@
 import { beforeAll, expect, test } from "vitest";
-import { retry } from "../../../../lib/system/poll.ts";
 import { pause } from "../../../../lib/system/run.ts";
 import { newKey } from "../../../../lib/serf/keyring.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
+import { askEveryMember } from "../../support/gossip.ts";
 import { whyHostsUnavailable } from "../../support/hosts/site.ts";
 import { census, type Machine, machines, stack } from "./machines.ts";
 
@@ -38,10 +38,8 @@ describeUnless(whyHostsUnavailable(), "changes of a cluster across machines", ()
     }
   }
 
-  /** Serf sends this query once, and fails unless every member answers within seconds. */
   async function keysOf(machine: Machine) {
-    const list = () => machine.serf("seed", "keys", "-list");
-    const listed = await retry(list, { isTransient: () => true, attempts: 3, interval: 2000 });
+    const listed = await askEveryMember(() => machine.serf("seed", "keys", "-list"));
     return listed.match(/\S+= +\[\d+\/\d+\]/g);
   }
 

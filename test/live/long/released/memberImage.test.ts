@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
+import { askEveryMember } from "../../support/gossip.ts";
 import { containersOf, remainsOf } from "../../support/inspect.ts";
 import {
   checkOutReleased,
@@ -106,7 +107,7 @@ describe("a cluster of 0.4.0 with an app, and a workload with data and a templat
 
   test("can be inspected before the upgrade", async () => {
     expect(await command("status")).toContain("is healthy");
-    await command("query", "load", "--expect", "all");
+    await askEveryMember(() => command("query", "load", "--expect", "all"));
   });
 
   test("gets new members one at a time, and keeps its app, data, rendered file, key and addresses", async () => {

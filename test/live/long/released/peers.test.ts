@@ -2,6 +2,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { newKey } from "../../../../lib/serf/keyring.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
+import { askEveryMember } from "../../support/gossip.ts";
 import { whyHostsUnavailable } from "../../support/hosts/site.ts";
 import {
   checkOutReleased,
@@ -111,9 +112,11 @@ function testUpgrade(commit: string): void {
     await sendEvents(phase);
     await onBoth(async (machine) => {
       expect.soft(await machine.serf("seed", "info")).toMatch(/event_time = \d{16}\n/);
-      const keys = await machine.serf("seed", "keys", "-list");
+      const keys = await askEveryMember(() => machine.serf("seed", "keys", "-list"));
       expect.soft(keys.match(/\S{43}=/g)).toEqual([key]);
-      const answers = await machine.project.succeed("query", "load", "--expect", "all");
+      const answers = await askEveryMember(() =>
+        machine.project.succeed("query", "load", "--expect", "all"),
+      );
       for (const { name } of members.filter(({ tags }) => tags["role"] !== "host"))
         expect.soft(answers).toContain(name);
       expect.soft(await machine.project.succeed("status")).toContain("is healthy");

@@ -6,6 +6,7 @@ import { pause } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { ask } from "../../support/ask.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
+import { askEveryMember } from "../../support/gossip.ts";
 import { containersOf, membersIn, remainsOf } from "../../support/inspect.ts";
 import {
   checkOutReleased,
@@ -65,7 +66,7 @@ export function testSiteUpgrade(commit: string, { keepsProxy = false } = {}): vo
 
   test("can be inspected before the upgrade, which its review announces", async () => {
     expect(await command("status")).toContain("is healthy");
-    await command("query", "load", "--expect", "all");
+    await askEveryMember(() => command("query", "load", "--expect", "all"));
     const review = await command("preview", "--summary");
     expect(review).toContain("6 members are replaced; at most 1 of 6 is down at a time");
     expect(review).toContain("replaces every member once");
