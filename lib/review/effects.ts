@@ -1,7 +1,8 @@
 /** Completes a verdict with what a preview does besides changing members. With several stacks, a reviewer sees only that line. */
 import { summarizeNames } from "../serf/members.ts";
+import { rollingEvents } from "./events.ts";
 import { changedSettings } from "./facts.ts";
-import { changedEvents, changedScripts } from "./members.ts";
+import { changedScripts } from "./members.ts";
 import { isUsersResource, partsOf, type Preview, type PreviewStep } from "./preview.ts";
 import type { ProgramChange } from "./programs.ts";
 import type { Summary } from "./verdict.ts";
@@ -46,7 +47,7 @@ export function verdictOf(
     ...programs.flatMap((program) => programEffects(program, settings)),
     ...editedTemplates.map((group): Effect => ["The workload", group, "gets new templates"]),
     ...changedScripts(preview.steps ?? []).map((name): Effect => ["The handler", name, "changes"]),
-    ...changedEvents(changed).map((name): Effect => ["The event", name, "rolls out"]),
+    ...rollingEvents(changed).map((name): Effect => ["The event", name, "rolls out"]),
     ...changed.filter(isUsersResource).flatMap(resourceEffect),
   ];
   if (effects.length === 0 && !members.hasChanges) {

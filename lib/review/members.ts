@@ -8,12 +8,11 @@ import {
   commandType,
   containerType,
   hostAgentType,
-  memberEventsType,
   type Outputs,
 } from "../naming/resourceTypes.ts";
 import type { GroupEvent } from "../serf/config.ts";
 import { compareNames, summarizeNames } from "../serf/members.ts";
-import type { DeclaredEvent } from "../settings/events.ts";
+import { changedEvents } from "./events.ts";
 import {
   actionOf,
   changedProperties,
@@ -223,20 +222,6 @@ function reloadedGroups(steps: readonly PreviewStep[]): ReloadedGroups {
     });
   });
   return new Map(groups.filter(([, { keys }]) => keys.length > 0));
-}
-
-/** The names of the declared events that are new, or have other payloads, since the last `up` that has succeeded. */
-export function changedEvents(steps: readonly PreviewStep[]): string[] {
-  const step = steps.find(
-    (step) => partsOf(step.urn).type === memberEventsType && actionOf(step) !== "same",
-  );
-  const [before, after] = [step?.oldState, step?.newState].map((state) =>
-    Map.groupBy((state?.inputs?.["events"] ?? []) as DeclaredEvent[], ({ name }) => name),
-  );
-  const payloads = (events: readonly DeclaredEvent[] = []) => events.map(({ payload }) => payload);
-  return [...after!].flatMap(([name, events]) =>
-    isDeepStrictEqual(payloads(events), payloads(before!.get(name))) ? [] : name,
-  );
 }
 
 /** The files and subfolders at the top of `handlerFolder` that are added, edited or removed. */

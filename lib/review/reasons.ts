@@ -104,7 +104,7 @@ const causes: readonly Cause[] = [
   },
   { inputs: "workloadPorts", settings: "workload.port", phrase: "the ports for templates" },
   { inputs: "eventHandlers", settings: "handlers", phrase: "other handlers" },
-  { inputs: "events", settings: "events handlers", phrase: "other events" },
+  { inputs: "events", settings: "events handlers", phrase: "if it has another payload" },
   { inputs: "edition", settings: "handlerFolder" },
   {
     inputs: "join joinPort isFirst peers",

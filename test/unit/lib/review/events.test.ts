@@ -28,3 +28,13 @@ test("it names those members again after the rollout has stopped", async () => {
   const preview = await previewOf({ ...stopped, declared }, declaring("2"));
   expect(textReview(preview, { stack: "test", maxUnavailable: 1 })).toMatch(steps);
 });
+
+test("a revert after a stopped rollout names the event, which only members with another payload run", async () => {
+  const [before, stopped] = [await deployed(declaring("1")), await deployed(declaring("2"))];
+  const confirmed = before.declared.find(({ type }) => type === memberEventsType)!;
+  const declared = stopped.declared.map((one) => (one.type === memberEventsType ? confirmed : one));
+  const preview = await previewOf({ ...before, declared }, declaring("1"));
+  const review = textReview(preview, { stack: "test", maxUnavailable: 1 });
+  expect(review).toContain("The event deploy rolls out.");
+  expect(review).toMatch(/web-2 +runs the events +step 2 +if it has another payload/);
+});

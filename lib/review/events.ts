@@ -1,0 +1,44 @@
+/** Which declared events a preview rolls out. */
+import { isDeepStrictEqual } from "node:util";
+import { configurationsIn } from "../cluster/configuration/configurationVariables.ts";
+import { memberEventsType, type Outputs } from "../naming/resourceTypes.ts";
+import type { DeclaredEvent } from "../settings/events.ts";
+import { actionOf, inputsOf, partsOf, type PreviewStep } from "./preview.ts";
+
+/** The names of the declared events that are new, or have other payloads, since the last `up` that has succeeded. */
+export function changedEvents(steps: readonly PreviewStep[]): string[] {
+  const step = steps.find(
+    (step) => partsOf(step.urn).type === memberEventsType && actionOf(step) !== "same",
+  );
+  const eventsIn = (inputs: Outputs = {}) => (inputs["events"] ?? []) as DeclaredEvent[];
+  return differingNames(eventsIn(step?.oldState?.inputs), eventsIn(step?.newState?.inputs));
+}
+
+/** As {@link changedEvents}, and those that an `up` that has failed has given some members with another payload. */
+export function rollingEvents(steps: readonly PreviewStep[]): string[] {
+  const reverted = steps
+    .filter((step) => actionOf(step) === "update")
+    .flatMap((step) => {
+      const before = groupEventsIn(step.oldState?.inputs);
+      return [...groupEventsIn(inputsOf(step))].flatMap(([group, events]) =>
+        differingNames(before.get(group) ?? events, events),
+      );
+    });
+  return [...new Set([...changedEvents(steps), ...reverted])];
+}
+
+/** The events that a command writes into the groups' configurations, by group. A group without any is left out. */
+function groupEventsIn(inputs: Outputs = {}): ReadonlyMap<string, readonly DeclaredEvent[]> {
+  const groupConfigs = configurationsIn(inputs["environment"])?.groupConfigs ?? [];
+  return new Map(groupConfigs.flatMap(({ group, events }) => (events ? [[group, events]] : [])));
+}
+
+function differingNames(
+  before: readonly DeclaredEvent[],
+  after: readonly DeclaredEvent[],
+): string[] {
+  const payloads = (events: readonly DeclaredEvent[], wanted: string) =>
+    events.filter(({ name }) => name === wanted).map(({ payload }) => payload);
+  const names = [...new Set(after.map(({ name }) => name))];
+  return names.filter((name) => !isDeepStrictEqual(payloads(before, name), payloads(after, name)));
+}
