@@ -5,7 +5,7 @@ import { lateAddressAdvice } from "../../lib/cluster/containers/lateAddress.ts";
 import { peerNotes } from "../../lib/cluster/membership/peers.ts";
 import { adviceOnUnanswered } from "../../lib/cluster/observe/unanswered.ts";
 import { describeTemplateProblems } from "../../lib/cluster/templates/report.ts";
-import { ownCommand, stackTitle, upCommand } from "../../lib/output/advice.ts";
+import { byUsage, ownCommand, stackTitle, upCommand } from "../../lib/output/advice.ts";
 import { onOneLine } from "../../lib/output/printable.ts";
 import { formatTable } from "../../lib/output/table.ts";
 import { type Member, summarizeNames } from "../../lib/serf/members.ts";
@@ -169,8 +169,9 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
   }
   if (faults.length > 0) {
     const condition = status.staleKey === undefined ? "" : " with the new key";
+    const preview = byUsage(ownCommand("preview"), "`pulumi preview`");
     const text = faults.some(({ declared }) => declared === withData)
-      ? `Data is lost. ${upCommand()} changes nothing yet, and says how to restore it or to start without it:`
+      ? `Data is lost. An \`up\` starts without it only if \`detachedVolumes\` allows that. ${preview} says what to do:`
       : `The next ${upCommand()}${condition} repairs:`;
     addNote(text, faults.map(describeDrift));
   }

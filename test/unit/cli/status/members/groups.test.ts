@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { engineRow } from "../../../../../cli/drift/rows.ts";
+import { engineRow, withData } from "../../../../../cli/drift/rows.ts";
 import { groupsOf } from "../../../../../cli/status/groups.ts";
 import { membersOf } from "../../../../../cli/status/members.ts";
 import {
@@ -122,6 +122,13 @@ test("a stopped app is reported once, and other failures still are", () => {
     { text: "web is down: no instance runs. `npm start` brings it back.", details: [] },
     { text: "The next `npm start` repairs:", details: ["The container web-2 has exited."] },
   ]);
+});
+
+test("for lost data it advises a preview, since an `up` may be allowed to start without it", () => {
+  const faults = [engineRow("volume serf-dev-db-1-data", withData, "removed")];
+  const { text } = statusNotes({ ...noStatus, faults }, false)[0]!;
+  expect(text).toMatch(/^Data is lost\..* `npm run preview` says what to do:$/);
+  expect(text).not.toContain("npm start");
 });
 
 test("the screen shows overall health first, and repairs last", () => {
