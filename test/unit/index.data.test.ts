@@ -438,10 +438,9 @@ describe.each(kinds)("a deleted volume of %s", (kind) => {
     expect(mounts).toEqual(first.mounts);
     expect(warnings).toContain("The volume serf-test-db-1-x has been deleted, so /x starts empty.");
     const later = refreshed(declared);
-    expect(advice(await refusal(later, { db }))?.sort()).toEqual([
-      "data@deleted-2: /data",
-      "x@deleted-2: /x",
-    ]);
+    const message = await refusal(later, { db });
+    expect(advice(message)?.sort()).toEqual(["data@deleted-2: /data", "x@deleted-2: /x"]);
+    expect(message).toContain("merge `detachedVolumes: { x@deleted-2: /x }` into the present");
     for (const key of ["data", "x"]) later.engines[0].addVolume(`serf-test-db-1-${key}`, labels);
     await accepted({ ...later, preview: true }, { db });
   });

@@ -18,6 +18,7 @@ import { imageVolumeName } from "../../naming/volumes.ts";
 import {
   deletionKey,
   detachingKey,
+  entryAdvice,
   type Entries,
   entriesInUse,
   entryOf,
@@ -118,7 +119,7 @@ function deletionError({ name, path }: Mount, instance: InstanceData): string[] 
   if (isSameFolder(detached[key] ?? "", path)) return [];
   return [
     `groups.${group}.${kind} would start without its data in ${path}, since the volume ${name} has been deleted. To restore a ` +
-      `backup, run ${ownCommand("restore", `${group} FILE`)}. To start with an empty volume, add \`detachedVolumes: { ${key}: ${path} }\`.`,
+      `backup, run ${ownCommand("restore", `${group} FILE`)}. To start with an empty volume, ${entryAdvice(key, path, instance)}.`,
   ];
 }
 
@@ -261,26 +262,26 @@ function describeLoss(
       `${restore ?? `take ${path} out of volumes`}. To start without it, remove the container with \`docker rm --force --volumes\`.`
     );
   }
-  const entry = `{ ${detachingKey(name, instance, leftEngine)}: ${path} }`;
+  const addEntry = entryAdvice(detachingKey(name, instance, leftEngine), path, instance);
   if (isHostFolder({ name })) {
     const keep =
       leftEngine === undefined
         ? (restore ?? `set \`hostFolders: { ${path}: ${name} }\``)
         : `leave the group on the engine ${leftEngine}`;
     return (
-      `${loss} in the host folder ${name}. To keep the data, ${keep}. If you have moved it, or to start without it, add ` +
-      `\`detachedVolumes: ${entry}\`.`
+      `${loss} in the host folder ${name}. To keep the data, ${keep}. If you have moved it, or to start without it, ` +
+      `${addEntry}.`
     );
   }
   const setEntry = `set \`${isShared ? "sharedVolumes" : "volumes"}: { ${key}: ${path} }\``;
   if (leftEngine === undefined && instance.deleted?.includes(name))
-    return `${loss} in the deleted volume ${name}. Before you restore a backup, ${restore ?? setEntry}. To start without it, add \`detachedVolumes: ${entry}\`.`;
+    return `${loss} in the deleted volume ${name}. Before you restore a backup, ${restore ?? setEntry}. To start without it, ${addEntry}.`;
   const folder = instance.declared.find((mount) => mount.path === path && isHostFolder(mount));
   // The volume may be a mere copy of the folder, as after an import.
   if (folder !== undefined && instance.previous === undefined) {
     return (
       `groups.${group}.${kind} has the host folder ${folder.name} at ${path}, and would leave the volume ${name} unused. If the folder ` +
-      `has the current data, add \`detachedVolumes: ${entry}\`. If the volume has it, ${restore ?? setEntry} in place of the folder.`
+      `has the current data, ${addEntry}. If the volume has it, ${restore ?? setEntry} in place of the folder.`
     );
   }
   const keep =
@@ -292,7 +293,7 @@ function describeLoss(
   );
   const start = older ? `with the older data in ${older.name}` : "without it";
   return (
-    `${loss} ${keep}, or copy it as docs/containers/data.md shows. To start ${start}, add \`detachedVolumes: ${entry}\`; ` +
+    `${loss} ${keep}, or copy it as docs/containers/data.md shows. To start ${start}, ${addEntry}; ` +
     `the volume stays on the engine.${scratchNote(path, detachingKey(name, instance, leftEngine), instance)}`
   );
 }

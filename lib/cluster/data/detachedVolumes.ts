@@ -70,6 +70,14 @@ export function deletionKey(volume: string, instance: Entries): string {
   return key;
 }
 
+/** How to add an entry. YAML refuses a second key `detachedVolumes`. */
+export function entryAdvice(key: string, path: string, { detached }: Entries): string {
+  const entry = `\`detachedVolumes: { ${key}: ${path} }\``;
+  return Object.keys(detached).length === 0
+    ? `add ${entry}`
+    : `merge ${entry} into the present entries`;
+}
+
 /** No entry gives up an anonymous volume, which Docker would delete. */
 export function isDetached({ path, name }: Mount, instance: Entries, leftEngine?: string): boolean {
   const folder = instance.detached[detachingKey(name, instance, leftEngine)];

@@ -16,7 +16,7 @@ import { scratchFolders } from "../../settings/program/volumes.ts";
 import { isAtOrBelow } from "../../settings/values/paths.ts";
 import { imageVolumeName, imageVolumeSuffix, newImageMount } from "../../naming/volumes.ts";
 import { dataLosses, type InstanceData, likelyLosses } from "./dataGuard.ts";
-import { entriesInUse, entryOf, isDetached } from "./detachedVolumes.ts";
+import { entriesInUse, entryAdvice, entryOf, isDetached } from "./detachedVolumes.ts";
 
 export interface InstanceFolders extends InstanceData {
   /** The name prefix of its volumes. */
@@ -114,7 +114,7 @@ function reservedFolderError({ path, name }: Mount, instance: InstanceData): str
   if (!taken || isAtOrBelow(dataFolder, path)) return [];
   return [
     `The image of groups.${instance.group}.workload keeps data in ${onOneLine(path)}, but the stack needs ${taken} in each member. ` +
-      `If that folder need not last, add \`detachedVolumes: { ${entryOf(name, instance).key}: ${onOneLine(path)} }\`; otherwise use \`app\`.`,
+      `If that folder need not last, ${entryAdvice(entryOf(name, instance).key, onOneLine(path), instance)}; otherwise use \`app\`.`,
   ];
 }
 
