@@ -54,8 +54,9 @@ await command(appCommands.backup, async ({ positionals: [group = "", typed = ""]
           rejoinMembers(target.engines, labels, group),
         ),
       );
-      const megabytes = (Number(sizeOf(file)) / 2 ** 20).toFixed(1);
-      print(`Wrote ${volumes.map(({ name }) => name).join(", ")} to ${typed} (${megabytes} MB).`);
+      const kB = Number(sizeOf(file)) / 1024;
+      const size = kB < 1024 ? `${Math.ceil(kB)} kB` : `${(kB / 1024).toFixed(1)} MB`;
+      print(`Wrote ${volumes.map(({ name }) => name).join(", ")} to ${typed} (${size}).`);
       return 0;
     },
   );

@@ -50,7 +50,9 @@ test("a backup has the user's volumes too, and neither takes nor pauses a group 
   const [{ volumes }] = await verifyArchive(join(folder, "db.tar.gz"));
   expect(volumes.map(({ name }) => name)).toEqual(["db-1-data", "db-2-own"]);
   expect(engine.printed.join().match(/(?<=Pausing )\S+/g)).toEqual(["db", "db-too"]);
-  expect(engine.printed.at(-1)).toContain(`Wrote ${volume}, serf-test-db-2-own to db.tar.gz`);
+  expect(engine.printed.at(-1)).toContain(
+    `Wrote ${volume}, serf-test-db-2-own to db.tar.gz (1 kB)`,
+  );
 });
 
 test("the data that an app writes outside its group's volumes is named", async () => {
