@@ -17,14 +17,14 @@ const upgrades: Readonly<Record<string, { maxUnavailable?: number; verdict: stri
     maxUnavailable: 1,
     verdict: "5 members are replaced; at most 1 of 5 is down at a time",
   },
-  "released-site-030": { verdict: "7 members are replaced; at most 7 of 7 are down at a time" },
+  "released-site-030": { verdict: "5 members are replaced; at most 5 of 5 are down at a time" },
   "released-templates": {
     maxUnavailable: 1,
     verdict: "5 members are replaced; at most 1 of 5 is down at a time",
   },
   "released-site-040": {
     maxUnavailable: 1,
-    verdict: "8 members are replaced; at most 1 of 8 is down at a time",
+    verdict: "5 members are replaced; at most 1 of 5 is down at a time",
   },
   "released-metrics": {
     maxUnavailable: 1,
@@ -45,7 +45,7 @@ const upgrades: Readonly<Record<string, { maxUnavailable?: number; verdict: stri
   },
   "released-site-050": {
     maxUnavailable: 1,
-    verdict: "8 members are replaced; at most 1 of 8 is down at a time",
+    verdict: "5 members are replaced; at most 1 of 5 is down at a time",
   },
 };
 
@@ -98,8 +98,22 @@ const newWorkloadImage = (group: string) => [
 const newScheduler = [...newSupportImage("clock-image"), "replace clock (image)"];
 const newProxies = [
   ...newSupportImage("group.proxy-image"),
-  ...["api", "db", "my_api", "web"].map((name) => `replace ${name}-proxy (image)`),
+  ...["api", "db", "my_api"].map((name) => `replace ${name}-proxy (image)`),
   "update proxy-check (stdin)",
+];
+
+/** The changes of the small site, up to 0.5.0. */
+const smallSite = [
+  ...newImage,
+  ...newProxies,
+  ...["seed", "api-1", "db-1"].map(
+    (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs})`,
+  ),
+  `replace balancer-1 (image, labels[4], labels[5], ${tmpfs}, volumes)`,
+  `replace balancer-image (build.buildArgs.SERF_IMAGE, ${balancerBuild}, name)`,
+  "replace balancer-image-removal (stdin, triggers[0])",
+  "create storage-private ()",
+  "update release (stdin)",
 ];
 
 /** The changes that a stack's preview shows. No existing app, job, volume, key or address is among them. */
@@ -153,21 +167,7 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "update host (stdin)",
     "update image-trial (stdin)",
   ],
-  "released-site-030": [
-    ...newImage,
-    ...newProxies,
-    ...newScheduler,
-    ...["seed", "host", "api-1", "db-1", "report-1", "web-1"].map(
-      (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs})`,
-    ),
-    ...["balancer-1"].map(
-      (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs}, volumes)`,
-    ),
-    `replace balancer-image (build.buildArgs.SERF_IMAGE, ${balancerBuild}, name)`,
-    "replace balancer-image-removal (stdin, triggers[0])",
-    "create storage-private ()",
-    "update release (stdin)",
-  ],
+  "released-site-030": [...smallSite, `replace host (image, labels[4], labels[5], ${tmpfs})`],
   "released-templates": [
     ...newImage,
     ...["seed", "host", "joiner-1"].map(
@@ -183,23 +183,7 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "update db-1-preparation (stdin)",
     "update image-trial (stdin)",
   ],
-  "released-site-040": [
-    ...newImage,
-    ...newProxies,
-    ...newScheduler,
-    ...["seed", "api-1", "db-1", "report-1", "web-1"].map(
-      (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs})`,
-    ),
-    ...["balancer-1", "balancer-2"].map(
-      (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs}, volumes)`,
-    ),
-    `replace balancer-image (build.buildArgs.SERF_IMAGE, ${balancerBuild}, name)`,
-    "replace balancer-image-removal (stdin, triggers[0])",
-    "create storage-private ()",
-    "update host (stdin)",
-    "update image-trial (stdin)",
-    "update release (stdin)",
-  ],
+  "released-site-040": [...smallSite, "update host (stdin)", "update image-trial (stdin)"],
   // The scripts of handlerFolder leave the image, so the provider builds it, and no longer the docker client.
   "released-metrics": [
     "delete image-build ()",
@@ -223,23 +207,7 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "update db-1-preparation (stdin)",
     "update image-trial (stdin)",
   ],
-  "released-site-050": [
-    ...newImage,
-    ...newProxies,
-    ...newScheduler,
-    ...["seed", "api-1", "db-1", "report-1", "web-1"].map(
-      (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs})`,
-    ),
-    ...["balancer-1", "balancer-2"].map(
-      (member) => `replace ${member} (image, labels[4], labels[5], ${tmpfs}, volumes)`,
-    ),
-    `replace balancer-image (build.buildArgs.SERF_IMAGE, ${balancerBuild}, name)`,
-    "replace balancer-image-removal (stdin, triggers[0])",
-    "create storage-private ()",
-    "update host (stdin)",
-    "update image-trial (stdin)",
-    "update release (stdin)",
-  ],
+  "released-site-050": [...smallSite, "update host (stdin)", "update image-trial (stdin)"],
   "released-results": [
     ...newImage,
     "delete storage-events ()",
@@ -265,6 +233,7 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
   "released-site-060": [
     ...newImage,
     ...newProxies,
+    "replace web-proxy (image)",
     ...newScheduler,
     ...["seed", "api-1", "db-1", "report-1", "web-1"].map(
       (member) => `replace ${member} (image, labels[4], labels[5])`,
@@ -361,8 +330,8 @@ test.concurrent.for(recordedStacks)("%s changes only as listed", async (stack, {
   expect(review).not.toContain("The handler");
   // The proxies and the scheduler are as in 0.7.0.
   if (!stack.includes("site") || stack === "released-site-070") return;
-  expect(review).toContain("The proxy of web is replaced");
-  expect(review).toContain("The job scheduler is replaced");
+  expect(review).toContain("The proxy of db is replaced");
+  expect(review.includes("The job scheduler is replaced")).toBe(stack === "released-site-060");
 });
 
 test("members of format 1 are not upgraded under maxUnavailable, and the advised value upgrades them", async ({

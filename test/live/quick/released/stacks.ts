@@ -104,12 +104,19 @@ export const withBackups = {
 
 const site = siteWith(program.command);
 
-/** That site with 0.3.0, on one engine and with the host agent in a container. */
+/** For the formats between those of the two whole sites, whose built app, job and certificate it lacks. */
+const smallSite = {
+  ...site,
+  groups: { api: site.groups.api, db: site.groups.db },
+  balancer: { port: 18_144 },
+} as const;
+
+/** The small site with 0.3.0, on one engine and with the host agent in a container. */
 export const besideWorkloads = {
   "released-site-030": {
-    ...site,
+    ...smallSite,
     hostAgentIn: "container",
-    balancer: { ...site.balancer, trustedProxies: ["host"] },
+    balancer: { ...smallSite.balancer, trustedProxies: ["host"] },
   },
 } as const;
 
@@ -136,9 +143,9 @@ export function withWorkloads(advertise: string) {
   } as const;
 }
 
-/** That site with 0.4.0, and with two balancers that change one at a time. */
+/** The small site with 0.4.0, whose members change one at a time. */
 export const besideTemplates = {
-  "released-site-040": { ...site, maxUnavailable: 1, balancer: { ...site.balancer, count: 2 } },
+  "released-site-040": { ...smallSite, maxUnavailable: 1 },
 } as const;
 
 /** That site with 0.5.0. */
@@ -146,10 +153,12 @@ export const besideMetrics = {
   "released-site-050": besideTemplates["released-site-040"],
 } as const;
 
-/** That site with 0.6.0, with an env file for an app and for the job. */
+/** The whole site with 0.6.0, with two balancers, and an env file for an app and for the job. */
 export const besideResults = {
   "released-site-060": {
-    ...besideTemplates["released-site-040"],
+    ...site,
+    maxUnavailable: 1,
+    balancer: { ...site.balancer, count: 2 },
     groups: {
       ...site.groups,
       api: { count: 1, app: { ...site.groups.api.app, envFile: "./site.env" } },
@@ -158,12 +167,11 @@ export const besideResults = {
   },
 } as const;
 
-/** A smaller site with 0.7.0. */
+/** The small site with 0.7.0, and with that env file. */
 export const besideDeclaredEvents = {
   "released-site-070": {
-    ...site,
-    groups: { api: besideResults["released-site-060"].groups.api, db: site.groups.db },
-    balancer: { port: 18_144 },
+    ...smallSite,
+    groups: { ...smallSite.groups, api: besideResults["released-site-060"].groups.api },
   },
 } as const;
 
