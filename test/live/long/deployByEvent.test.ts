@@ -119,6 +119,13 @@ echo "$version" >> "$SERF_DATA/runs"
   expect(await project.refuse("drift", "--stack", stack)).toContain(`events of ${named("seed")}`);
 }, 900_000);
 
+test("the review of its revert names the event", async () => {
+  await declare("1.2.4");
+  const reviewed = await review();
+  expect(reviewed).toContain("The event deploy rolls out.");
+  expect(reviewed).toMatch(/web-2 +runs the events +step \d +if it has another payload/);
+});
+
 test("a member that restarts meanwhile keeps its version", async () => {
   await inMember("joiner-1", 'rm "$SERF_DATA/runs"');
   await docker(["restart", named("joiner-1")], 60_000);
