@@ -2,15 +2,17 @@
 import { isDeepStrictEqual } from "node:util";
 import { configurationsIn } from "../cluster/configuration/configurationVariables.ts";
 import { memberEventsType, type Outputs } from "../naming/resourceTypes.ts";
-import type { DeclaredEvent } from "../settings/events.ts";
+import type { GroupEvent } from "../serf/config.ts";
 import { actionOf, inputsOf, partsOf, type PreviewStep } from "./preview.ts";
+
+type NamedPayload = Pick<GroupEvent, "name" | "payload">;
 
 /** The names of the declared events that are new, or have other payloads, since the last `up` that has succeeded. */
 export function changedEvents(steps: readonly PreviewStep[]): string[] {
   const step = steps.find(
     (step) => partsOf(step.urn).type === memberEventsType && actionOf(step) !== "same",
   );
-  const eventsIn = (inputs: Outputs = {}) => (inputs["events"] ?? []) as DeclaredEvent[];
+  const eventsIn = (inputs: Outputs = {}) => (inputs["events"] ?? []) as NamedPayload[];
   return differingNames(eventsIn(step?.oldState?.inputs), eventsIn(step?.newState?.inputs));
 }
 
@@ -28,16 +30,13 @@ export function rollingEvents(steps: readonly PreviewStep[]): string[] {
 }
 
 /** The events that a command writes into the groups' configurations, by group. A group without any is left out. */
-function groupEventsIn(inputs: Outputs = {}): ReadonlyMap<string, readonly DeclaredEvent[]> {
+function groupEventsIn(inputs: Outputs = {}): ReadonlyMap<string, readonly NamedPayload[]> {
   const groupConfigs = configurationsIn(inputs["environment"])?.groupConfigs ?? [];
   return new Map(groupConfigs.flatMap(({ group, events }) => (events ? [[group, events]] : [])));
 }
 
-function differingNames(
-  before: readonly DeclaredEvent[],
-  after: readonly DeclaredEvent[],
-): string[] {
-  const payloads = (events: readonly DeclaredEvent[], wanted: string) =>
+function differingNames(before: readonly NamedPayload[], after: readonly NamedPayload[]): string[] {
+  const payloads = (events: readonly NamedPayload[], wanted: string) =>
     events.filter(({ name }) => name === wanted).map(({ payload }) => payload);
   const names = [...new Set(after.map(({ name }) => name))];
   return names.filter((name) => !isDeepStrictEqual(payloads(before, name), payloads(after, name)));
