@@ -135,7 +135,8 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
   for (const text of describeTemplateProblems(templateProblems)) addNote(text);
   if (eventProblems.length > 0) {
     addNote(
-      `These members have not succeeded on the declared events. Fix or revert what has failed, and run ${upCommand()}:`,
+      "The declared events are not complete on these members. A new payload stops at the first member that fails it, or is " +
+        `not ready with it. Fix or revert that, and run ${upCommand()}:`,
       eventProblems.map(({ member, reason }) => `${member}: ${reason}`),
     );
   }
