@@ -7,7 +7,7 @@ import { ignoreEngineError } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { findImage } from "../../docker/images/pull.ts";
 import { isAnonymous, isSameFolder, isTemporary, type Mount } from "../../docker/mounts.ts";
-import { isUnlabelledVolume } from "../../migrations/unlabelledVolumes.ts";
+import { isUnlabelled } from "../../migrations/unlabelledVolumes.ts";
 import { onOneLine } from "../../output/printable.ts";
 import { dataFolder } from "../../serf/config.ts";
 import { reservedPathAt } from "../../settings/program/memberPaths.ts";
@@ -81,7 +81,8 @@ function lasts(mount: Mount, instance: InstanceFolders): boolean {
 }
 
 function isGivenUp(mount: Mount, instance: InstanceFolders): boolean {
-  return isDetached(mount, instance) && !isUnlabelledVolume(mount.name, instance.stored);
+  const stored = instance.stored.filter(({ name }) => name === mount.name);
+  return isDetached(mount, instance) && !stored.some(isUnlabelled);
 }
 
 interface DataFolders {
