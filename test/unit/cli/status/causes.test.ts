@@ -102,6 +102,14 @@ test("a member that is stopping has left, and its silence is no second failure",
   );
 });
 
+test("healthy members that a payload has not reached are listed with the reason, and with what to type", () => {
+  const eventProblems = [{ member: "web-1", reason: "it still has v1" }];
+  const [note, ...others] = statusNotes({ ...statusOf([healthy]), eventProblems }, false);
+  expect(others).toEqual([]);
+  expect(note?.text).toMatch(/stops at the first member that fails it.* run `npm start`:$/);
+  expect(note?.details).toEqual(["web-1: it still has v1"]);
+});
+
 test("a paused instance is called paused, also if it is the only one", () => {
   const paused = { ...healthy, app: "paused" };
   expect(sentencesOf(paused, healthy)).toEqual(["The container web-1-app-e0df116 is paused."]);
