@@ -72,6 +72,20 @@ func TestAMemberReportsEachHandlerOfAnEventEvenWhileOneRuns(t *testing.T) {
 	expect.Equal(t, "the handlers of the seed", len(seed.awaitRuns(event, seed).Handlers), 0)
 }
 
+func TestARequestReloadsAMemberWithOrWithoutAWorkload(t *testing.T) {
+	inSandbox(t)
+	seed := startSeed(t)
+	web := newMember(t, "web", seed).withWorkload(idle).start()
+	seed.awaitJoin(web)
+	for _, m := range []*testMember{seed, web} {
+		m.config["tags"] = object{"rack": "7"}
+		m.deploy()
+		expect.Equal(t, "the answer to a question", seed.ask(results.Request{}, m).Answer.IsReloading, false)
+		expect.Equal(t, "the answer to the request", seed.ask(results.Request{Action: results.Reload}, m).Answer.IsReloading, true)
+		seed.awaitTags(m, object{"rack": "7"})
+	}
+}
+
 func TestAResultIsThatOfOneEvent(t *testing.T) {
 	inSandbox(t)
 	m := newMember(t, "seed", nil).withHandler("deploy", "user:deploy", 30, "[ ! -e /broken ]").start()

@@ -35,12 +35,12 @@ import {
   writeConfigVolume,
 } from "../containers/configVolume.ts";
 import { abandonedFiles } from "../../migrations/balancerFiles.ts";
-import { reloadAgent } from "../containers/lifecycle.ts";
 import { runningAgentContainers, type FoundContainer } from "../../docker/found.ts";
 import { listContainers } from "../../docker/inventory.ts";
 import { checkKeyChange } from "../keys/keyChange.ts";
 import { namedAgent, suffixesOf } from "../membership/own.ts";
 import { pointerTo, provideEdition, unusedEditions, volumeFilesOf } from "../editions/volume.ts";
+import { reloadAgents } from "./reload.ts";
 import { awaitTagRemoval } from "./removedTags.ts";
 import { type Roster, rosterFiles } from "./roster.ts";
 import { notRotated, rotateTo } from "../keys/rotation.ts";
@@ -153,7 +153,7 @@ export async function updateConfigurations(
     await writeConfigVolume(engine, writer, outdatedFiles(new Map([...erased, ...files]), entries));
     const running = await runningAgents(engine, labels);
     const affected = running.filter((agent) => changed.includes(configFileOf(agent)));
-    await Promise.all(affected.map(reloadAgent));
+    await reloadAgents(affected);
     await awaitTagRemoval(
       engine,
       affected.map((agent) => ({

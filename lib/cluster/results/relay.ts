@@ -13,9 +13,9 @@ export interface Sent extends LamportRange {
   readonly payload: Uint8Array;
 }
 
-/** About an event that has been sent, or with an action about the declared events; see `Action` in answer.go. */
+/** About an event that has been sent, or with an action; see `Action` in answer.go. */
 export interface Request extends Partial<Sent> {
-  readonly action?: "take" | "withdraw and take" | "repeat" | "skip" | "check";
+  readonly action?: "take" | "withdraw and take" | "repeat" | "skip" | "check" | "reload";
 }
 
 /** How far a member is with the declared events. */
@@ -54,6 +54,8 @@ export interface Reply {
     readonly IsBusy?: boolean;
     readonly ResponseLimit: number;
     readonly Declared?: EventState;
+    /** The answer to the action `reload`, which an earlier version does not know. */
+    readonly IsReloading?: boolean;
   } | null;
   readonly Error: string;
 }

@@ -11,7 +11,9 @@ import (
 	"encoding/json"
 	"errors"
 	"net"
+	"os"
 	"strings"
+	"syscall"
 
 	"serf-member/internal/container"
 	"serf-member/internal/disk"
@@ -32,7 +34,7 @@ type question struct {
 	Action Action
 }
 
-// An Action is what a deployment wants a member to do about the declared events; see lib/cluster/events/states.ts.
+// An Action is what a deployment wants a member to do, mostly about the declared events; see lib/cluster/events/states.ts.
 type Action string
 
 // Any other one only repeats failed events at once.
@@ -43,6 +45,8 @@ const (
 	Skip Action = "skip"
 	// Asks only for IsReady.
 	Check Action = "check"
+	// Has the effect of the reload signal; see lib/cluster/configuration/reload.ts.
+	Reload Action = "reload"
 )
 
 // Declared is a member's state in the declared events.
@@ -76,6 +80,8 @@ type Answer struct {
 	// Zero for Serf's default.
 	ResponseLimit int
 	Declared      *Declared
+	// The only answer to Reload.
+	IsReloading bool
 }
 
 // More than Serf allows for an event's name.
@@ -101,6 +107,10 @@ func replyTo(packet []byte, member, configPath string, declared DeclaredEvents) 
 	var asked question
 	if err != nil || unseal(key, packet, []byte(member), &asked) != nil {
 		return nil, err
+	}
+	if asked.Action == Reload {
+		err := syscall.Kill(os.Getpid(), container.ReloadSignal)
+		return seal(key, Answer{IsReloading: err == nil}, packet), err
 	}
 	var config group.Config
 	runs, err := readRuns()
