@@ -1,9 +1,7 @@
-import { withDataLock } from "../cluster/data/dataLock.ts";
 import { recordLastUse } from "../cluster/data/lastUse.ts";
 import { migrateAnonymousVolumes } from "../migrations/anonymousData.ts";
 import { refuseBlockingContainers, type TeardownInput } from "../cluster/teardown/teardown.ts";
-import { printNote } from "../output/printable.ts";
-import { awaitRunningRelease } from "./release/lock.ts";
+import { betweenChanges } from "./release/lock.ts";
 
 /** Set by `npm stop`, which does the same as {@link prepareDestroy} before it calls Pulumi, and has options for it. */
 export const preparedVariable = "SERF_DESTROY_PREPARED";
@@ -17,8 +15,7 @@ export const preparedVariable = "SERF_DESTROY_PREPARED";
 export async function prepareDestroy(input: TeardownInput): Promise<void> {
   const { labels, engines } = input;
   if (process.env[preparedVariable]) return;
-  await withDataLock({ engines, labels, onWait: printNote }, "destroy", async () => {
-    await awaitRunningRelease(labels);
+  await betweenChanges({ engines, labels, purpose: "destroy" }, async () => {
     await refuseBlockingContainers(input);
     await Promise.all(engines.map((engine) => migrateAnonymousVolumes(engine, labels)));
     await Promise.all(engines.map((engine) => recordLastUse(engine, labels)));

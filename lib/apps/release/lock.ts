@@ -15,9 +15,11 @@ export function withReleaseLock<T>(labels: Labels, work: () => Promise<T>): Prom
   return withLock(lockPath(labels, "release"), work);
 }
 
-/** For a backup or a restore. No release can begin meanwhile, since an `up` needs the same lock. */
+type Purpose = "backup" | "restore" | "destroy";
+
+/** For a backup, a restore or a destroy. No release can begin meanwhile, since an `up` needs the same lock. */
 export function betweenChanges<T>(
-  { engines, labels, purpose }: { engines: Engines; labels: Labels; purpose: "backup" | "restore" },
+  { engines, labels, purpose }: { engines: Engines; labels: Labels; purpose: Purpose },
   work: (claim: Claim) => Promise<T>,
 ): Promise<T> {
   return withDataLock({ engines, labels, onWait: printNote }, purpose, async (claim) => {
