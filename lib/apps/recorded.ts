@@ -138,8 +138,7 @@ export interface RecordedInstance extends InstanceTraces {
   readonly aliases: readonly string[];
   /** The values of its secrets, by file path. */
   readonly files: ReadonlyMap<string, string>;
-  /** The names of its volumes on the engine, by their paths in the container. */
-  readonly volumes: ReadonlyMap<string, string>;
+  readonly volumes: readonly Mount[];
   /** The volumes and host folders that hold its data. An app has data if this is not empty. */
   readonly data: readonly Mount[];
 }
@@ -157,7 +156,7 @@ export function recordedInstance(outputs: Readonly<Record<string, unknown>>): Re
     healthcheck: (outputs["healthcheck"] ?? undefined) as DeclaredCheck | undefined,
     aliases: (listIn(outputs["networksAdvanced"])[0]?.["aliases"] ?? []) as readonly string[],
     files: recordedUploads(outputs),
-    volumes: recordedVolumes(outputs),
+    volumes: [...recordedVolumes(outputs)].map(([path, name]) => ({ path, name })),
     data: recordedData(outputs),
     ...instanceTraces(outputs),
   };

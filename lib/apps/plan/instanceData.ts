@@ -74,10 +74,10 @@ export function appInstanceData(
   const { group, app } = groupApp;
   const { id, name, engine } = instance;
   const recorded = recordedApps.apps.get(name);
-  const ofState = [...(recorded?.volumes ?? [])].map(([path, name]) => ({ path, name }));
+  const ofState = recorded?.volumes ?? [];
   const unnamed = data
     .unnamedIn(recorded?.container)
-    .filter(({ path }) => !recorded!.volumes.has(path));
+    .filter(({ path }) => !ofState.some((mount) => mount.path === path));
   const served = data.lastWorkload(name) ?? appState.releasedContainer(name);
   const last = served && { ...served, mounts: [...served.mounts, ...unnamed] };
   const unchanged = unchangedContainer(context, groupApp, instance);

@@ -45,7 +45,9 @@ test("one that a release has started is declared as such", () => {
 });
 
 test("the volumes of a container are known by their folders", () => {
-  expect(recordedInstance(outputs).volumes).toEqual(new Map([["/data", "serf-dev-web-1-data"]]));
+  expect(recordedInstance(outputs).volumes).toEqual([
+    { path: "/data", name: "serf-dev-web-1-data" },
+  ]);
 });
 
 test("Pulumi looks an image up again when its tag points to another image", () => {
