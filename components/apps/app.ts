@@ -20,15 +20,10 @@ import { runScript } from "../runtime/runScript.ts";
 import type { GroupContainer, GroupContainers } from "../planning/model/groupContainers.ts";
 import { declareAppImage, type DeclaredImage } from "./appImages.ts";
 import type { MountedVolume, SharedVolumes } from "./appVolumes.ts";
+import type { ContainerContext } from "./containerContext.ts";
 import { type GroupProxies, networkOf } from "./groupProxies.ts";
 import { warnOfUnheededCheck } from "./healthCheckArgs.ts";
-import {
-  type ContainerContext,
-  prepareInstance,
-  instanceArgs,
-  releaseArgs,
-  settledOptions,
-} from "./instanceArgs.ts";
+import { prepareInstance, instanceArgs, releaseArgs, settledOptions } from "./instanceArgs.ts";
 import { declarePreparation } from "./preparation.ts";
 
 export interface AppArgs {

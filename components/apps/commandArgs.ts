@@ -8,26 +8,19 @@ import {
   secretsEntrypoint,
   waitEntrypoint,
 } from "../../lib/apps/entrypoint.ts";
-import type { AppPlan, PlannedContainer } from "../../lib/apps/plan/app.ts";
+import type { PlannedContainer } from "../../lib/apps/plan/app.ts";
 import { programArgs } from "../../lib/cluster/containers/args.ts";
 import { assignments, commandLine } from "../../lib/cluster/containers/userContainer.ts";
 import { EngineError, ignoreEngineError } from "../../lib/docker/api.ts";
-import type { Engine } from "../../lib/docker/engine.ts";
 import { specLabel } from "../../lib/naming/labels.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
 import { secretIf } from "../cluster/userContainer.ts";
 import { isRefreshOrDestroy, isUnitTest } from "../runtime/runMode.ts";
-
-interface ProgramContext {
-  readonly plan: Pick<AppPlan, "labels" | "app">;
-  /** The image's ID. */
-  readonly image: pulumi.Output<string>;
-  readonly engine: Engine;
-}
+import type { ContainerContext } from "./containerContext.ts";
 
 /** A container's command, wrapped in the entrypoint scripts that it needs; see `lib/apps/entrypoint.ts`. */
 export function commandArgs(
-  context: ProgramContext,
+  context: ContainerContext,
   { spec, recorded, others }: PlannedContainer,
   command: readonly string[],
 ) {
@@ -73,10 +66,10 @@ export function commandArgs(
 }
 
 /** The instances of an app on one engine share their context. */
-const shells = new WeakMap<ProgramContext, Promise<boolean>>();
+const shells = new WeakMap<ContainerContext, Promise<boolean>>();
 
 /** A preview that cannot ask the engine assumes a shell. */
-async function hasShell(context: ProgramContext, image: string): Promise<boolean> {
+async function hasShell(context: ContainerContext, image: string): Promise<boolean> {
   if (isUnitTest() || isRefreshOrDestroy()) return true;
   const found = shells.get(context) ?? imageHasShell(context.engine, image, context.plan.labels);
   shells.set(context, found);

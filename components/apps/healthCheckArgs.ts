@@ -18,15 +18,7 @@ import { noCheck } from "../../lib/settings/program/commands.ts";
 import { knownValue } from "../runtime/outputValues.ts";
 import { warn } from "../planning/checks/preflight.ts";
 import { isUnitTest } from "../runtime/runMode.ts";
-
-interface CheckContext {
-  readonly plan: Pick<AppPlan, "app">;
-  /** The image's ID. */
-  readonly image: pulumi.Output<string>;
-  readonly engine: Engine;
-  /** The health agent comes from the group's proxy. */
-  readonly hasProxy: boolean;
-}
+import type { ContainerContext } from "./containerContext.ts";
 
 /** In seconds. */
 const configuredTimes = { interval: 10, timeout: 10, retries: 3 };
@@ -35,11 +27,12 @@ const configuredTimes = { interval: 10, timeout: 10, retries: 3 };
 const unknownCheck = unknownString as unknown as DeclaredCheck;
 
 export function healthCheckArgs(
-  context: CheckContext,
+  context: ContainerContext,
   { recorded, isUnchanged }: PlannedInstance,
 ): Pick<docker.ContainerArgs, "healthcheck"> {
   const { app } = context.plan;
   const configured = configuredCheck(app);
+  // The health agent comes from the group's proxy.
   if (isCheckOff(app) || !context.hasProxy || app.containerOptions.readOnly === true)
     return configured ? { healthcheck: configured } : {};
   const check = async (): Promise<DeclaredCheck | undefined> => {

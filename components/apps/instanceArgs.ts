@@ -25,7 +25,6 @@ import {
 } from "../../lib/naming/labels.ts";
 import type { App } from "../../lib/settings/apps/app.ts";
 import { hostFoldersOf } from "../../lib/settings/apps/mounts.ts";
-import type { StackEngine } from "../cluster/engines.ts";
 import { envArgs, uploadArgs } from "../cluster/userContainer.ts";
 import { checkedMounts, readImageFolders } from "../planning/checks/dataChecks.ts";
 import { isUnitTest } from "../runtime/runMode.ts";
@@ -33,19 +32,8 @@ import { withKeptVariables } from "../../lib/migrations/envFileSpecs.ts";
 import { isUnchangedLegacy, legacyAliases } from "../../lib/migrations/earlyInstances.ts";
 import type { MountedVolume } from "./appVolumes.ts";
 import { commandArgs } from "./commandArgs.ts";
+import type { ContainerContext } from "./containerContext.ts";
 import { healthCheckArgs } from "./healthCheckArgs.ts";
-
-/** What the containers of an app on one engine have in common. */
-export interface ContainerContext {
-  readonly plan: AppPlan;
-  /** The name of the app's network. */
-  readonly network: pulumi.Input<string>;
-  /** The image's ID. */
-  readonly image: pulumi.Output<string>;
-  readonly engine: StackEngine;
-  /** Whether a proxy has the group's DNS name. Otherwise the instances have that name. */
-  readonly hasProxy: boolean;
-}
 
 /** An instance with its volumes, and the properties that depend on its image. */
 export interface PreparedInstance {

@@ -8,7 +8,8 @@ import { storedVariables } from "../../lib/docker/storedEngines.ts";
 import { perEngineName, preparationName } from "../../lib/naming/names.ts";
 import { runScript } from "../runtime/runScript.ts";
 import { imageVolume } from "../../lib/naming/volumes.ts";
-import type { ContainerContext, PreparedInstance } from "./instanceArgs.ts";
+import type { ContainerContext } from "./containerContext.ts";
+import type { PreparedInstance } from "./instanceArgs.ts";
 
 /**
  * Declares the command that prepares an app's new containers on one engine. It starts no process if there is nothing to

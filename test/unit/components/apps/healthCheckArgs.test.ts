@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { expect, test } from "vitest";
+import type { ContainerContext } from "../../../../components/apps/containerContext.ts";
 import { healthCheckArgs } from "../../../../components/apps/healthCheckArgs.ts";
 import type { PlannedInstance } from "../../../../lib/apps/plan/app.ts";
 import { unknownString } from "../../../../lib/naming/resourceTypes.ts";
@@ -23,7 +24,7 @@ async function checkOf(settings: object, recorded?: object, isOffline = false): 
   let check: unknown;
   const program = async () => {
     const context = { plan, engine, image: pulumi.output("shop"), hasProxy: true };
-    check = await healthCheckArgs(context, instance).healthcheck;
+    check = await healthCheckArgs(context as unknown as ContainerContext, instance).healthcheck;
   };
   await declare(program, { preview: true });
   return check;

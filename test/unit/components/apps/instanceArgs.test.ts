@@ -1,9 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { expect, test } from "vitest";
-import {
-  type ContainerContext,
-  prepareInstance,
-} from "../../../../components/apps/instanceArgs.ts";
+import type { ContainerContext } from "../../../../components/apps/containerContext.ts";
+import { prepareInstance } from "../../../../components/apps/instanceArgs.ts";
 import type { InstanceFolders } from "../../../../lib/cluster/data/imageFolders.ts";
 import type { PlannedInstance } from "../../../../lib/apps/plan/app.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
