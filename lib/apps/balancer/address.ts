@@ -7,10 +7,10 @@ export interface BalancerAddress {
   readonly url: string;
 }
 
-/** @param engine the address of the balancer's engine. Default: it is on this machine. */
+/** @param engine the address of the balancer's engine. */
 export function balancerAddress(
   { balancer }: { readonly balancer?: Balancer | undefined },
-  engine: string | undefined,
+  engine: string,
 ): BalancerAddress | undefined {
   if (balancer === undefined) return undefined;
   const { tls, port } = balancer;
@@ -22,8 +22,8 @@ export function balancerAddress(
 }
 
 /** The host at which clients reach a port that an engine publishes on an address. */
-export function reachableAddress(address: string, engine: string | undefined): string {
-  const host = engine === undefined ? undefined : parseEngineHost(engine);
+export function reachableAddress(address: string, engine: string): string {
+  const host = parseEngineHost(engine);
   const hostname = host !== undefined && "hostname" in host ? host.hostname : "127.0.0.1";
   return address === "0.0.0.0" ? hostname : address;
 }

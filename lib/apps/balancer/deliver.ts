@@ -25,7 +25,7 @@ export interface BalancerTarget extends Pick<WriterArgs, "image" | "volumes"> {
 }
 
 /** The configuration, and who reads it. */
-interface BalancerConfigInput extends WriterArgs, Pick<BalancerTarget, "generation"> {
+interface BalancerConfigInput extends WriterArgs {
   /** The content of {@link balancerConfigFile}. */
   readonly config: string;
   /** The certificates and the private key in PEM, a secret. Default: the balancer has no HTTPS. */

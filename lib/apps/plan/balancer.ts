@@ -122,16 +122,13 @@ function planService({ groups, guests, subnet }: Settings, balancer: Balancer): 
 
 /** The balancer's container ports after the last `up`, by host port. */
 function recordedPorts(resources: readonly RecordedResource[]): Map<number, number> {
-  const containers = resources
+  const ports = resources
     .filter(({ type }) => type === containerType)
     .flatMap(({ outputs = {} }): Container[] =>
       labelIn(outputs, groupLabel) === balancerGroup ? [outputs] : [],
-    );
-  return new Map(
-    containers
-      .flatMap(({ ports = [] }) => ports)
-      .map(({ external, internal }) => [external, internal]),
-  );
+    )
+    .flatMap(({ ports = [] }) => ports);
+  return new Map(ports.map(({ external, internal }) => [external, internal]));
 }
 
 /** The volume for ACME certificates. It is named like an app's volume, so that it survives a destroy. */

@@ -33,10 +33,11 @@ export async function switchTraffic(
 ): Promise<Undo> {
   const directed = apps.map(async (app) => {
     const appRelease = released.find(({ group }) => group === app.group);
-    const instances = appRelease?.instances.map((instance) =>
+    if (appRelease === undefined) return app;
+    const instances = appRelease.instances.map((instance) =>
       toBalancedInstance(instance, appRelease, app.check),
     );
-    return { ...app, instances: instances ? await Promise.all(instances) : app.instances };
+    return { ...app, instances: await Promise.all(instances) };
   });
   const directedApps = await Promise.all(directed);
   // Multiple balancers are on the same engine and share their volumes.

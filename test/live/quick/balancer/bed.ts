@@ -101,7 +101,6 @@ export class Bed extends Agents {
       image: this.name,
       volumes: this.#volumes,
       labels: this.#labels,
-      generation: "",
     });
   }
 

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { balancerAddress } from "../../../../../lib/apps/balancer/address.ts";
 import { parseBalancer } from "../../../../../lib/settings/apps/balancer.ts";
 
-function urlOf(values: object, engine?: string): string | undefined {
+function urlOf(values: object, engine = "unix:///run/docker.sock"): string | undefined {
   const balancer = parseBalancer({ ...values }, expect.unreachable);
   return balancerAddress({ balancer }, engine)?.url;
 }

@@ -36,7 +36,6 @@ const deliver = (certificate?: string) =>
     image: "image",
     volumes: { config: "config", data: "data" },
     labels: labelsOf("serf", "test"),
-    generation: "1",
   });
 
 test("a balancer is rolled back to the previous configuration if reloading the new one fails", async () => {
