@@ -9,8 +9,8 @@ import type { FoundContainer } from "../docker/found.ts";
 import { runContainer } from "../docker/temporary.ts";
 import { onOneLine } from "../output/printable.ts";
 import { groupLabel, type Labels, proxyRole, roleLabel } from "../naming/labels.ts";
+import { healthAgentPort } from "../settings/apps/app.ts";
 import type { CheckedInstance } from "./health.ts";
-import { healthAgentPort } from "./healthAgent.ts";
 import { dnsName } from "./instances.ts";
 import type { ProxyContainer } from "./release/input.ts";
 

@@ -9,8 +9,6 @@ import type { Engine } from "../docker/engine.ts";
 /** Where the agent is in an instance. */
 export const healthAgentPath = "/.serf/health-agent";
 
-export { healthAgentPort } from "../settings/apps/app.ts";
-
 /** The input and output `healthcheck` of a container. Durations are in Go's notation. */
 export interface DeclaredCheck {
   readonly tests: string[];

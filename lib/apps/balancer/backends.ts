@@ -2,7 +2,7 @@
 import { hostsOf, mainHost, withoutSlash } from "../../settings/apps/routes.ts";
 import type { BalancedApp } from "../../settings/apps/balancedApps.ts";
 import type { Balancer } from "../../settings/apps/balancer.ts";
-import { healthAgentPort } from "../healthAgent.ts";
+import { healthAgentPort } from "../../settings/apps/app.ts";
 
 /** The Host header in the health checks of an app without a host. */
 export const anyHost = "localhost";
