@@ -10,7 +10,7 @@ import type { Variables } from "./variables.ts";
 
 type Words = readonly string[];
 
-/** The timeout of a `checkCommand` in seconds; see `components/apps/instanceArgs.ts`. */
+/** The timeout of a `checkCommand` in seconds; see `components/apps/healthCheckArgs.ts`. */
 const checkTimeout = 10;
 
 /** What a container runs. A part is undefined if it is the image's, and that is unknown. */
@@ -131,11 +131,8 @@ function convertPrograms(
     const copy = compose.entrypoint
       ? ""
       : " The stack's file now has a copy of the image's entrypoint.";
-    (isKnown ? note : requireDecision)(
-      isKnown
-        ? `command: ${reason}${copy}`
-        : `command: ${reason} It lacks the image's entrypoint. ${pullAdvice}.`,
-    );
+    if (isKnown) note(`command: ${reason}${copy}`);
+    else requireDecision(`command: ${reason} It lacks the image's entrypoint. ${pullAdvice}.`);
     return {
       entrypoint: [shell, "-c"],
       command: [scripts.of([wordsOf(own)])],

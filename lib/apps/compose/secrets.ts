@@ -95,12 +95,10 @@ export class Secrets {
 
   /** The passwords and private parts in the words of a command joined by spaces, in order and without overlaps. */
   spansIn(words: readonly string[]): Span[] {
-    let offset = 0;
-    const known = words.flatMap((word) => {
-      const spans = this.#knownSpans(word, words.join(" ").slice(0, offset));
-      offset += word.length + 1;
-      return spans;
-    });
+    const text = words.join(" ");
+    const known = spansOfWords(words).flatMap(({ start, end }) =>
+      this.#knownSpans(text.slice(start, end), text.slice(0, start)),
+    );
     const merged: Span[] = [];
     for (const span of [
       ...passwordSpansInCommand(words),
