@@ -3,7 +3,7 @@
  * mask, which is often more than before. The program in `docker/attributes` saves and restores them.
  */
 import { once } from "node:events";
-import { filesOfArchive, getArchive } from "../../../docker/archive.ts";
+import { getFiles } from "../../../docker/archive.ts";
 import type { Engine } from "../../../docker/engine.ts";
 import { buildImage } from "../../../docker/images/build.ts";
 import { findImage } from "../../../docker/images/pull.ts";
@@ -69,7 +69,7 @@ export async function runAttributes(
     once(signal, "abort"),
   ]);
   signal.throwIfAborted();
-  const [file] = await filesOfArchive(await getArchive(engine, container, "/report.json"));
+  const [file] = await getFiles(engine, container, "/report.json");
   if (code !== 0 || file === undefined) throw new Error("its helper container was killed");
   const report = JSON.parse(file.content.toString()) as AttributeReport;
   if (report.error !== undefined) throw new Error(onOneLine(report.error));
