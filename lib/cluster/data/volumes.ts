@@ -68,12 +68,7 @@ export function volumeConflicts(
   groups: StackGroups["groups"],
   joiners: readonly Pick<PlacedMember, "id" | "group">[],
   prefix: string,
-  {
-    containers,
-    foreign,
-  }: Pick<Inventory, "containers"> & {
-    readonly foreign: Pick<Inventory["foreign"], "stackVolumes">;
-  },
+  { containers, foreign }: Inventory,
 ): string[] {
   const wanted = joiners.flatMap(({ id, group }) => {
     const { app, workload } = groups.find(({ name }) => name === group) ?? {};

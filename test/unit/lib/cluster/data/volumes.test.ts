@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { volumeConflicts } from "../../../../../lib/cluster/data/volumes.ts";
 import type { FoundContainer } from "../../../../../lib/docker/found.ts";
+import { emptyInventory } from "../../../support/inventory.ts";
 
 const volumes = { data: "/data" };
 
@@ -9,8 +10,8 @@ test.each([{ app: { volumes, sharedVolumes: {} } }, { workload: { volumes } }])(
   (program) => {
     const errors = (id: string, ...stackVolumes: string[]) =>
       volumeConflicts([{ name: "a-db", ...program }], [{ id, group: "a-db" }], "serf-test", {
-        containers: [],
-        foreign: { stackVolumes },
+        ...emptyInventory,
+        foreign: { ...emptyInventory.foreign, stackVolumes },
       });
     expect(errors("a-db-1")).toEqual([]);
     expect(errors("a-db-1", "serf-test-a-db-1-data")).toEqual([
@@ -35,7 +36,7 @@ test("two groups whose volumes have the same name are refused, also while one of
       volumes: { "/data": "serf-test-db-1-a-1-data" },
     }) as unknown as FoundContainer;
   const errors = (declared: typeof joiners, ...containers: FoundContainer[]) =>
-    volumeConflicts(groups, declared, "serf-test", { containers, foreign: { stackVolumes: [] } });
+    volumeConflicts(groups, declared, "serf-test", { ...emptyInventory, containers });
   const error =
     "the groups db and db-1-a would write to the same volume, serf-test-db-1-a-1-data; rename the entry of volumes in groups.db";
   expect(errors(joiners)).toEqual([error]);
