@@ -13,19 +13,15 @@ import { printNote } from "../../../output/printable.ts";
 import { pathLabel } from "../../../naming/labels.ts";
 import type { Claim } from "../claim.ts";
 import { type Manifest, manifestFile, rootFolder, verifyArchive } from "./archive.ts";
-import { omissionsOf, type ProvideImage, runAttributes, withoutAcl } from "./attributes.ts";
+import { omissionsOf, runAttributes, withoutAcl } from "./attributes.ts";
 import { parseIdMap } from "./owners.ts";
 import { editEntries } from "./tarEntries.ts";
-import { copy, withVolumes } from "./transfer.ts";
+import { copy, type VolumeAccess, withVolumes } from "./transfer.ts";
 import { whilePaused } from "./writers.ts";
 
-export interface BackupSource {
+export interface BackupSource extends VolumeAccess {
   readonly group: string;
-  /** The stack's prefix of names. */
-  readonly prefix: string;
   readonly volumes: readonly FoundVolume[];
-  readonly provideImage: ProvideImage;
-  readonly claim: Claim;
 }
 
 /** The file exists only once the backup is complete and verified, and is never overwritten. */

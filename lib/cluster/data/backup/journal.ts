@@ -20,9 +20,9 @@ import { UserError } from "../../../system/errors.ts";
 import { onOneLine, printNote } from "../../../output/printable.ts";
 import { ofAnyState, type Owner, restoreLabel, stateLabel } from "../../../naming/labels.ts";
 import { findCopiers, restoreRestartPolicy } from "../../../migrations/restoreJournals.ts";
-import { type Claim, mountIfExists } from "../claim.ts";
-import { type ProvideImage, runAttributes } from "./attributes.ts";
-import { helperSpec, withVolumes } from "./transfer.ts";
+import { mountIfExists } from "../claim.ts";
+import { runAttributes } from "./attributes.ts";
+import { helperSpec, type VolumeAccess, withVolumes } from "./transfer.ts";
 
 export interface Journal {
   readonly id: string;
@@ -44,13 +44,9 @@ export interface JournalPart {
   readonly users: readonly { readonly id: string; readonly wasRunning: boolean }[];
 }
 
-export interface RestoreSite {
+export interface RestoreSite extends VolumeAccess {
   readonly engines: Engines;
   readonly owner: Owner;
-  /** The stack's prefix of names. */
-  readonly prefix: string;
-  readonly provideImage: ProvideImage;
-  readonly claim: Claim;
 }
 
 const volumeOf = (prefix: string, outcome: Journal["outcome"]) => `${prefix}.restore-${outcome}`;

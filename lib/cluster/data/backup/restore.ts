@@ -21,18 +21,14 @@ import {
 } from "../../../naming/labels.ts";
 import type { Claim } from "../claim.ts";
 import { attributesFile, type Manifest, manifestFile, volumesFolder } from "./archive.ts";
-import { describeFiles, type ProvideImage, runAttributes, withoutAcl } from "./attributes.ts";
+import { describeFiles, runAttributes, withoutAcl } from "./attributes.ts";
 import { containerId, inferIdMaps, nobody } from "./owners.ts";
 import { editEntries, type FileOwner, type TarEntry } from "./tarEntries.ts";
-import { copy, withVolumes } from "./transfer.ts";
+import { copy, type VolumeAccess, withVolumes } from "./transfer.ts";
 
-export interface RestoreTarget {
-  /** The stack's prefix of names. */
-  readonly prefix: string;
+export interface RestoreTarget extends VolumeAccess {
   /** The labels of new volumes. */
   readonly labels: Labels;
-  readonly provideImage: ProvideImage;
-  readonly claim: Claim;
 }
 
 /** A part of a backup, and the engine that gets it. */
@@ -177,18 +173,13 @@ export async function refuseUnlessEmpty(
 function hasData(engine: Engine, claim: Claim, volume: string): Promise<boolean> {
   const found = new Error("The volume has an entry.");
   return withVolumes(engine, claim, new Map([["volume", volume]]), async (container) => {
-    const read = copy(
-      engine,
-      [`${container}:/${volumesFolder}/volume`, "-"],
-      async ({ stdout }) => {
+    try {
+      await copy(engine, [`${container}:/${volumesFolder}/volume`, "-"], async ({ stdout }) => {
         for await (const entry of stdout.pipe(extract())) {
           if (entry.header.name !== "volume/") throw found;
           entry.resume();
         }
-      },
-    );
-    try {
-      await read;
+      });
       return false;
     } catch (error) {
       if (error === found) return true;

@@ -10,6 +10,15 @@ import { run } from "../../../system/run.ts";
 import { copierLabel } from "../../../naming/labels.ts";
 import type { Claim } from "../claim.ts";
 import { volumesFolder } from "./archive.ts";
+import type { ProvideImage } from "./attributes.ts";
+
+/** What a backup or a restore needs to reach the volumes of a stack. */
+export interface VolumeAccess {
+  /** The stack's prefix of names. */
+  readonly prefix: string;
+  readonly provideImage: ProvideImage;
+  readonly claim: Claim;
+}
 
 /** A tar archive without entries. */
 const emptyArchive = "\0".repeat(1024);
