@@ -21,10 +21,8 @@ const restart = "restart";
 const change =
   "the members render the file again and reload the workload, or are replaced if reload is restart";
 
-const command = (description: string) => ({
-  ...argumentList({ description, argument: "string | readonly string[]", meaning: "none" }),
-  change,
-});
+const command = (description: string) =>
+  argumentList({ description, argument: "string | readonly string[]", meaning: "none", change });
 
 export const templateSettings = {
   source: {

@@ -23,28 +23,25 @@ function reworded<T>(setting: Setting<T>, wording: Partial<Described> = {}): Set
   return { ...setting, change: replacesMembers, ...wording };
 }
 
-const { image, build, command, environment, secretEnvironment, user, port, ports, limits } =
-  programSettings;
-
 export const workloadSettings = {
-  image: reworded(image, { meaning: "none; then build must be set" }),
-  build: reworded(build, { meaning: "none; then image must be set" }),
-  command: reworded(command),
-  environment: reworded(environment),
-  secretEnvironment: reworded(secretEnvironment),
-  user: reworded(user, {
+  image: reworded(programSettings.image, { meaning: "none; then build must be set" }),
+  build: reworded(programSettings.build, { meaning: "none; then image must be set" }),
+  command: reworded(programSettings.command),
+  environment: reworded(programSettings.environment),
+  secretEnvironment: reworded(programSettings.secretEnvironment),
+  user: reworded(programSettings.user, {
     description: "The user and group that the workload, the agent and the handlers run as",
   }),
-  port: reworded(port, {
+  port: reworded(programSettings.port, {
     description:
       "The TCP port that the workload listens on. Without joinFirst, the member joins once that port accepts connections",
     meaning: "none; then the member joins after one second",
   }),
-  ports: reworded(ports, {
+  ports: reworded(programSettings.ports, {
     description:
       "TCP or UDP ports to publish on the Docker host, by default on 127.0.0.1, for a group of one member",
   }),
-  limits: reworded(limits, {
+  limits: reworded(programSettings.limits, {
     description:
       "The memory and CPU limits of each member, for the workload and the agent together",
   }),
@@ -69,15 +66,14 @@ export const workloadSettings = {
     description:
       "The health check path at port, which must return a status below 400 when the workload is ready",
   }),
-  checkCommand: reworded(
-    shellCommand(
-      {
-        description:
-          "A command that runs in the container, and exits with 0 when the workload is ready. The value image stands for the image's HEALTHCHECK",
-        meaning: "none",
-      },
-      [imageCheck, noCheck],
-    ),
+  checkCommand: shellCommand(
+    {
+      description:
+        "A command that runs in the container, and exits with 0 when the workload is ready. The value image stands for the image's HEALTHCHECK",
+      meaning: "none",
+      change: replacesMembers,
+    },
+    [imageCheck, noCheck],
   ),
   minUptime: reworded(programSettings.minUptime, {
     description:
@@ -94,22 +90,18 @@ export const workloadSettings = {
   stopTimeout: reworded(programSettings.stopTimeout, {
     description: "Seconds to wait for the workload to exit after its stop signal",
   }),
-  preStopCommand: reworded(
-    shellCommand({
-      description:
-        "A command that runs in a ready member before an up replaces or removes it, for example a primary's switchover",
-      meaning: "none",
-    }),
-    { change: "takes effect with the next change" },
-  ),
-  leaveCommand: reworded(
-    shellCommand({
-      description:
-        "A command that runs in a member before a lower count or the removal of its group removes it, for example to hand over its data",
-      meaning: "none",
-    }),
-    { change: "takes effect with the next change" },
-  ),
+  preStopCommand: shellCommand({
+    description:
+      "A command that runs in a ready member before an up replaces or removes it, for example a primary's switchover",
+    meaning: "none",
+    change: "takes effect with the next change",
+  }),
+  leaveCommand: shellCommand({
+    description:
+      "A command that runs in a member before a lower count or the removal of its group removes it, for example to hand over its data",
+    meaning: "none",
+    change: "takes effect with the next change",
+  }),
   after: reworded(programSettings.after, {
     description: "The groups whose apps or workloads must be ready before this workload starts",
   }),
