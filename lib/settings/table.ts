@@ -122,7 +122,6 @@ export const table = {
   }),
   dockerHost: optionalText({
     ...engineSettings.host,
-    description: "The address of the Docker engine",
     meaning: "the docker client's engine",
     allowed: allowedEngineHosts,
     change: movesToAnotherEngine,
