@@ -1,7 +1,7 @@
 /** The files in which Pulumi finds this project and the configuration of its stacks. */
 import { isUtf8 } from "node:buffer";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { parse } from "yaml";
 import { UserError } from "../system/errors.ts";
 import { parseJson } from "../system/json.ts";
@@ -51,9 +51,8 @@ export function projectLocations() {
 
 /** The nearest folder at or above `folder` that has a Pulumi.yaml, which is how Pulumi finds a project. */
 export function projectFolder(folder: string): string | undefined {
-  if (existsSync(join(folder, "Pulumi.yaml"))) return folder;
-  const parent = dirname(folder);
-  return parent === folder ? undefined : projectFolder(parent);
+  const file = findUpwards(["Pulumi.yaml"], folder);
+  return file && dirname(resolve(file));
 }
 
 export function projectName(): string {
