@@ -133,7 +133,7 @@ export function workloadErrors(
         workload.ports.length > 0 &&
         `${setting}.ports is set, but groups.${name}.count is ${count}, and only one container can publish a port of the ` +
           "host; set count to 1, or use `app`, whose ports lead to all instances",
-      ...programErrors(setting, workload, { ...facts, secrets }),
+      ...programErrors(setting, workload, secrets, facts),
       ...filesErrors(workload.files, facts, reservedPathErrors).map(
         (error) => `${setting}.${error}`,
       ),

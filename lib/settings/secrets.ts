@@ -3,8 +3,11 @@ import { isMap, parseJson } from "../system/json.ts";
 import type { SettingsReader } from "./values/reader.ts";
 import { plainText } from "./values/strings.ts";
 
+/** The values of the `secrets` setting, by name. */
+export type Secrets = Readonly<Record<string, string>>;
+
 /** Reads the `secrets` setting. Error messages never contain its values. */
-export function readSecrets(reader: SettingsReader, key: string): Readonly<Record<string, string>> {
+export function readSecrets(reader: SettingsReader, key: string): Secrets {
   const values = parseJson(reader.textOf(key) ?? "{}");
   if (!isMap(values)) {
     reader.report(`${key} is not a map; set each value with ${setSecret("NAME")}`);

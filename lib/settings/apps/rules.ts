@@ -62,7 +62,7 @@ function groupErrors(
       port !== undefined &&
       `groups.${name}.tags.${appTag} is ${JSON.stringify(tags[appTag])}, but the group has an app, whose port is in ` +
         "that tag; rename the tag",
-    ...programErrors(setting, app, { ...facts, secrets: settings.secrets }),
+    ...programErrors(setting, app, settings.secrets, facts),
   ];
 }
 

@@ -2,6 +2,7 @@
 import { maskedVariables } from "../../docker/secrets.ts";
 import { onOneLine } from "../../output/printable.ts";
 import { unknownString } from "../../naming/resourceTypes.ts";
+import type { Secrets } from "../secrets.ts";
 import type { Report } from "../values/reader.ts";
 import { type Assignment, EnvFormatError, parseEnvFile } from "./envFormat.ts";
 import { expand } from "./expansion.ts";
@@ -19,8 +20,6 @@ import { managedVariableErrors } from "./workload.ts";
 
 /** Returns undefined if there is no such file, or if it is not text. */
 type TextReader = (path: string) => string | undefined;
-
-type Secrets = Readonly<Record<string, string>>;
 
 /** In MB. Linux passes no more to a program. */
 const maxFileSize = 2;

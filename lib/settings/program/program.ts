@@ -5,10 +5,9 @@ import { envFileSetting, filesSetting } from "./files.ts";
 import type { LocalFiles } from "./fileRules.ts";
 import { limits } from "../limits.ts";
 import { portsSetting } from "./publishedPorts.ts";
-import { isSecretName, setSecret } from "../secrets.ts";
+import { isSecretName, type Secrets, setSecret } from "../secrets.ts";
 import { newInstances, reloadsBalancer } from "../values/effects.ts";
 import { stringMap, texts } from "../values/strings.ts";
-import type { SecretSettings } from "./usedSecrets.ts";
 import {
   inputMap,
   integer,
@@ -167,11 +166,6 @@ export function programConflicts(
   ].filter((error) => typeof error === "string");
 }
 
-/** What the settings of a program may refer to. */
-export interface ProgramContext extends LocalFiles {
-  readonly secrets: Readonly<Record<string, string>>;
-}
-
 /**
  * Errors for the files and secrets that a program refers to, and for values that it cannot be started with.
  *
@@ -179,8 +173,9 @@ export interface ProgramContext extends LocalFiles {
  */
 export function programErrors(
   setting: string,
-  program: Program & SecretSettings & Commands,
-  { secrets, sizeOf = () => 0 }: ProgramContext,
+  program: Program & Commands,
+  secrets: Secrets,
+  { sizeOf = () => 0 }: LocalFiles,
 ): string[] {
   const { build } = program;
   const dockerfile = build && `${build.context}/${build.dockerfile ?? "Dockerfile"}`;
@@ -224,13 +219,13 @@ const maxTotalBytes = 2 ** 21 - 2 ** 15;
 export const execBytes = (text: string): number => Buffer.byteLength(text) + 9;
 
 /** The bytes that are left for further variables. */
-export function execRoom(program: Program, secrets: ProgramContext["secrets"]): number {
+export function execRoom(program: Program, secrets: Secrets): number {
   const strings = execStrings(program, secrets);
   return strings.reduce((room, [, text]) => room - execBytes(text), maxTotalBytes);
 }
 
 /** The arguments and variables, each with its key. */
-function execStrings(program: Program & Commands, secrets: ProgramContext["secrets"]) {
+function execStrings(program: Program & Commands, secrets: Secrets) {
   return [
     ...commandKeys.flatMap((key) =>
       (program[key] ?? []).map((text, index) => [`${key}[${index}]`, text] as const),
@@ -246,11 +241,7 @@ function execStrings(program: Program & Commands, secrets: ProgramContext["secre
 }
 
 /** Errors for arguments and variables that Linux passes to no program. They omit the values, which may be secret. */
-function execErrors(
-  setting: string,
-  program: Program & Commands,
-  secrets: ProgramContext["secrets"],
-): string[] {
+function execErrors(setting: string, program: Program & Commands, secrets: Secrets): string[] {
   if (execRoom(program, secrets) < 0)
     return [`${setting} has more than 1.8 MB of variables and arguments; use files for large data`];
   return execStrings(program, secrets).flatMap(([key, text]) => {
