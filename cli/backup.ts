@@ -4,23 +4,20 @@ import { dirname } from "node:path";
 import { writeBackup } from "../lib/cluster/data/backup/backup.ts";
 import { rejoinMembers } from "../lib/cluster/data/backup/rejoin.ts";
 import { volumesToBackUp } from "../lib/cluster/data/backup/selection.ts";
-import { betweenChanges } from "../lib/apps/release/lock.ts";
-import { type Engine, requireEngine } from "../lib/docker/engine.ts";
+import { requireEngine } from "../lib/docker/engine.ts";
 import { dataAmong } from "../lib/docker/mounts.ts";
 import { ownCommand } from "../lib/output/advice.ts";
 import { UserError } from "../lib/system/errors.ts";
 import { sizeOf } from "../lib/system/localFiles.ts";
 import { print, printNote } from "../lib/output/printable.ts";
-import { namesOf, project } from "../lib/naming/names.ts";
 import { hostFoldersOf, sharedVolumesOf } from "../lib/settings/apps/mounts.ts";
 import { appCommands } from "./commandLines/deploy.ts";
-import { attributesImage } from "./backup/attributesImage.ts";
 import { stackData } from "./stack/data.ts";
 import { interruptible } from "../lib/system/interruptible.ts";
-import { settleKilledRestore } from "./backup/killedRestore.ts";
+import { restoreSiteOf, withSettledData } from "./backup/killedRestore.ts";
 import { command, resolveUserPath } from "./stack/arguments.ts";
 import { requireOwnCluster } from "./stack/engineOfStack.ts";
-import { ownerOf, type Stack } from "./stack/state.ts";
+import type { Stack } from "./stack/state.ts";
 
 await command(appCommands.backup, async ({ positionals: [group = "", typed = ""], ...target }) => {
   const file = resolveUserPath(typed);
@@ -31,35 +28,29 @@ await command(appCommands.backup, async ({ positionals: [group = "", typed = ""]
   }
   await requireEngine(target.engine);
   await requireOwnCluster(target, "Nothing was written");
-  const { labels } = ownerOf(target);
+  const { engines, owner, prefix, provideImage } = restoreSiteOf(target);
   // First, since they also explain why a group has nothing to back up.
   for (const note of omissionsOf(target, group)) printNote(note);
   // An `up` would start containers that are not paused.
-  return await betweenChanges(
-    { engines: target.engines, labels, purpose: "backup" },
-    async (claim) => {
-      await settleKilledRestore(target, claim);
-      const { taken: volumes, leftOut } = volumesToBackUp(
-        target.stack,
-        group,
-        await stackData(target, group),
-      );
-      for (const { name, engine } of leftOut) {
-        printNote(`The backup lacks the unused volume ${name} on the engine ${engine.name!}.`);
-      }
-      const { prefix } = namesOf(project, target.stack);
-      const provideImage = (engine: Engine) => attributesImage(engine, target);
-      await interruptible((signal) =>
-        writeBackup({ group, prefix, volumes, provideImage, claim }, file, signal).finally(() =>
-          rejoinMembers(target.engines, labels, group),
-        ),
-      );
-      const kB = Number(sizeOf(file)) / 1024;
-      const size = kB < 1024 ? `${Math.ceil(kB)} kB` : `${(kB / 1024).toFixed(1)} MB`;
-      print(`Wrote ${volumes.map(({ name }) => name).join(", ")} to ${typed} (${size}).`);
-      return 0;
-    },
-  );
+  return await withSettledData(target, "backup", async (claim) => {
+    const { taken: volumes, leftOut } = volumesToBackUp(
+      target.stack,
+      group,
+      await stackData(target, group),
+    );
+    for (const { name, engine } of leftOut) {
+      printNote(`The backup lacks the unused volume ${name} on the engine ${engine.name!}.`);
+    }
+    await interruptible((signal) =>
+      writeBackup({ group, prefix, volumes, provideImage, claim }, file, signal).finally(() =>
+        rejoinMembers(engines, owner.labels, group),
+      ),
+    );
+    const kB = Number(sizeOf(file)) / 1024;
+    const size = kB < 1024 ? `${Math.ceil(kB)} kB` : `${(kB / 1024).toFixed(1)} MB`;
+    print(`Wrote ${volumes.map(({ name }) => name).join(", ")} to ${typed} (${size}).`);
+    return 0;
+  });
 });
 
 function canCreateIn(folder: string): boolean {

@@ -4,8 +4,6 @@ import { restoreInPlace } from "../lib/cluster/data/backup/inPlace.ts";
 import { volumesToRestore } from "../lib/cluster/data/backup/selection.ts";
 import type { Claim } from "../lib/cluster/data/claim.ts";
 import { deletedVolumes } from "../lib/cluster/data/usedVolumes.ts";
-import { betweenChanges } from "../lib/apps/release/lock.ts";
-import type { Engine } from "../lib/docker/engine.ts";
 import { listContainers, readInventories } from "../lib/docker/inventory.ts";
 import { ownCommand, upCommand } from "../lib/output/advice.ts";
 import { backendName, currentUser } from "../lib/pulumi/backend.ts";
@@ -13,15 +11,13 @@ import { UserError } from "../lib/system/errors.ts";
 import { sizeOf } from "../lib/system/localFiles.ts";
 import { print, printNote } from "../lib/output/printable.ts";
 import { labelsOf, originLabels } from "../lib/naming/labels.ts";
-import { namesOf, project } from "../lib/naming/names.ts";
+import { project } from "../lib/naming/names.ts";
 import { appCommands } from "./commandLines/deploy.ts";
-import { attributesImage } from "./backup/attributesImage.ts";
 import { interruptible } from "../lib/system/interruptible.ts";
-import { settleKilledRestore } from "./backup/killedRestore.ts";
+import { restoreSiteOf, withSettledData } from "./backup/killedRestore.ts";
 import { confirmReplacement, previousFileFor, replaceData } from "./backup/restoreInPlace.ts";
 import { command, resolveUserPath } from "./stack/arguments.ts";
 import { requireOwnCluster } from "./stack/engineOfStack.ts";
-import { ownerOf } from "./stack/state.ts";
 
 await command(
   appCommands.restore,
@@ -63,7 +59,7 @@ await command(
     const origin = originLabels({ owner, backend: backendName(target.env), ttl: undefined });
     // Without a state's identity, like the volumes that an earlier state has left: the next `up` adopts them.
     const labels = { ...labelsOf(project, stack), ...origin };
-    const { prefix } = namesOf(project, stack);
+    const site = restoreSiteOf(target);
     const selected = await Promise.all(
       placed.map(async ({ engine, manifest }) => {
         const containers = await listContainers(engine, labelsOf(project, stack));
@@ -73,10 +69,10 @@ await command(
     );
     const deleted = deletedVolumes(
       target.resources,
-      await readInventories(target.engines, ownerOf(target)),
+      await readInventories(site.engines, site.owner),
     );
     const isDeleted = (volume: { readonly name: string }) =>
-      deleted.some(({ name }) => name === `${prefix}-${volume.name}`);
+      deleted.some(({ name }) => name === `${site.prefix}-${volume.name}`);
     // Beside a deleted volume, the group's others have newer data than the backup.
     const isPartial = !isInPlace && selected.some(({ part }) => part.volumes.some(isDeleted));
     const parts = selected.flatMap(({ engine, part }) => {
@@ -93,18 +89,8 @@ await command(
     }
     if (parts.length === 0)
       throw new UserError(`${typed} has no volume of ${group}, so nothing was restored.`);
-    const provideImage = (engine: Engine) => attributesImage(engine, invocation);
-    const replacement = {
-      group,
-      file,
-      previousFile: previousFileFor(group, file),
-      parts,
-      engines: target.engines,
-      owner: ownerOf(target),
-      prefix,
-      labels,
-      provideImage,
-    };
+    const previousFile = previousFileFor(group, file);
+    const replacement = { ...site, group, file, previousFile, parts, labels };
     const fillEmptyVolumes = async (claim: Claim) => {
       const { restored } = await interruptible((signal) =>
         restoreInPlace({ ...replacement, previousFile: undefined, claim }, signal),
@@ -112,11 +98,9 @@ await command(
       print(`Restored ${restored.join(", ")}. ${upCommand(stack)} starts ${group} with this data.`);
     };
     if (isInPlace && !(await confirmReplacement(target, replacement, yes))) return 1;
-    const lock = { engines: target.engines, labels: replacement.owner.labels };
-    await betweenChanges({ ...lock, purpose: "restore" }, async (claim) => {
-      await settleKilledRestore(target, claim);
-      await (isInPlace ? replaceData(target, replacement, claim) : fillEmptyVolumes(claim));
-    });
+    await withSettledData(target, "restore", (claim) =>
+      isInPlace ? replaceData(target, replacement, claim) : fillEmptyVolumes(claim),
+    );
     return 0;
   },
 );

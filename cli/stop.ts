@@ -5,7 +5,6 @@ import { namesOf, project } from "../lib/naming/names.ts";
 import { UserError } from "../lib/system/errors.ts";
 import { claimantOf } from "../lib/cluster/neighbourTable/demand.ts";
 import { releaseEntries } from "../lib/cluster/neighbourTable/limits.ts";
-import { betweenChanges } from "../lib/apps/release/lock.ts";
 import { withDataLock } from "../lib/cluster/data/dataLock.ts";
 import { recordLastUse } from "../lib/cluster/data/lastUse.ts";
 import { pinNamedImages } from "../lib/docker/images/pinned.ts";
@@ -17,7 +16,7 @@ import { recover, removeEmptyStack, removeStaleLocks } from "./stack/recovery.ts
 import { hasEmbeddedBackend, archiveState } from "./backend/stateFiles.ts";
 import { destroy } from "./stop/destroy.ts";
 import { settlePinnedImages } from "./stop/keptData.ts";
-import { findKilledRestore, settleKilledRestore } from "./backup/killedRestore.ts";
+import { findKilledRestore, withSettledData } from "./backup/killedRestore.ts";
 import { removeLost } from "./stop/lostState.ts";
 import { refuseOtherEngine, refuseProtected } from "./stop/destroyChecks.ts";
 import { recordCurrentEngine } from "./start/up.ts";
@@ -46,11 +45,9 @@ await command(deployCommands.stop, async ({ options, isNamed, ...selected }) => 
     await pinNamedImages(each, owner.labels, target.settings.groups);
     await recordLastUse(each, owner.labels);
   }
-  const lock = { engines: target.engines, labels: owner.labels, onWait: printNote };
   if (await findKilledRestore(target))
-    await betweenChanges({ ...lock, purpose: "restore" }, (claim) =>
-      settleKilledRestore(target, claim),
-    );
+    await withSettledData(target, "restore", () => Promise.resolve());
+  const lock = { engines: target.engines, labels: owner.labels, onWait: printNote };
   if (isUp) {
     const current = hasMoved ? await recordCurrentEngine(target) : target;
     const code = await withDataLock(lock, "destroy", () => destroy(current, removesData, states));

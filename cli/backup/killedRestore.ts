@@ -1,7 +1,9 @@
 /** What the commands do about a restore that was killed. */
+import { betweenChanges } from "../../lib/apps/release/lock.ts";
 import {
   type Journal,
   readJournal,
+  type RestoreSite,
   settledNote,
   settleRestore,
   unsettledNote,
@@ -21,13 +23,26 @@ export async function noteKilledRestore(target: Stack): Promise<void> {
   if (journal !== undefined) printNote(unsettledNote(journal));
 }
 
-export async function settleKilledRestore(target: Stack, claim: Claim): Promise<void> {
-  const journal = await settleRestore({
-    claim,
+export function restoreSiteOf(target: Stack): Omit<RestoreSite, "claim"> {
+  return {
     engines: target.engines,
     owner: ownerOf(target),
     prefix: namesOf(project, target.stack).prefix,
     provideImage: (engine) => attributesImage(engine, target),
+  };
+}
+
+/** Like {@link betweenChanges}, and settles a killed restore before the work begins. */
+export function withSettledData<T>(
+  target: Stack,
+  purpose: "backup" | "restore",
+  work: (claim: Claim) => Promise<T>,
+): Promise<T> {
+  const site = restoreSiteOf(target);
+  const lock = { engines: site.engines, labels: site.owner.labels, purpose };
+  return betweenChanges(lock, async (claim) => {
+    const journal = await settleRestore({ ...site, claim });
+    if (journal !== undefined) printNote(settledNote(journal));
+    return await work(claim);
   });
-  if (journal !== undefined) printNote(settledNote(journal));
 }
