@@ -4,9 +4,8 @@ import {
   projectLabel,
   roleLabel,
   stackLabel,
-  appRole,
   groupLabel,
-  jobRole,
+  isAppRole,
   labelsOf,
   memberLabel,
   releaseRole,
@@ -80,7 +79,7 @@ export async function stackContainers(
     const { [roleLabel]: role, [groupLabel]: group, [memberLabel]: member = name } = labels;
     if (group === undefined) return [];
     const isRelease = role === releaseRole;
-    const isApp = isRelease || role === appRole || role === jobRole;
+    const isApp = isAppRole(role);
     const shortName = isRelease ? group : shortNameOf(stack, member);
     const isWanted = wanted.some((typed) => [shortName, group].includes(shortNameOf(stack, typed)));
     if (wanted.length > 0 && !isWanted) return [];
