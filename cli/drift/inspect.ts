@@ -54,15 +54,15 @@ export interface DriftObservation {
   readonly members: readonly OwnMember[] | undefined;
   /** The running members, if none of their agents answers. Nothing else has then been compared. Default: one answers, or none runs. */
   readonly unanswered?: readonly string[];
-  /** The names of containers. Default: none. */
+  /** The names of the containers that a backup is pausing. Default: none. */
   readonly pausedByBackup?: readonly string[];
   /** The members with which the stack shares its cluster. Default: it is not advertised. */
   readonly others?: readonly Member[] | undefined;
   /** Default: the stack has none. */
   readonly peers?: readonly PeerStatus[];
-  /** Default: no group has templates. */
+  /** The files of templates that are not up to date, or leave out members. Default: none. */
   readonly templateProblems?: readonly TemplateProblem[];
-  /** Default: the stack declares no events. */
+  /** The members that have not succeeded on the declared events. Default: none. */
   readonly eventProblems?: readonly EventProblem[];
   /** The containers; for Swarm services, the tasks that should be running on any node. */
   readonly containers: readonly FoundContainer[];

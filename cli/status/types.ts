@@ -4,31 +4,26 @@ import type {
   OpenConnections,
 } from "../../lib/apps/balancer/control.ts";
 import type { OpenReleases } from "../../lib/apps/release/marks.ts";
-import type { EventProblem } from "../../lib/cluster/events/problems.ts";
-import type { PeerStatus } from "../../lib/cluster/membership/peers.ts";
-import type { TemplateProblem } from "../../lib/cluster/templates/report.ts";
 import type { Member } from "../../lib/serf/members.ts";
 import type { RestartedInstance, UnboundContainer, UnhealthyInstance } from "../drift/health.ts";
+import type { DriftObservation } from "../drift/inspect.ts";
 import type { DriftRow } from "../drift/rows.ts";
 import type { VolumeStatus } from "../drift/topology.ts";
 import type { GroupStatus } from "./groups.ts";
 import type { JobStatus } from "./jobs.ts";
 import type { MemberStatus } from "./members.ts";
 
+/** The parts of an observation that a status has unchanged. */
+type Observed = "unanswered" | "pausedByBackup" | "peers" | "templateProblems" | "eventProblems";
+
 /** What `npm run status` shows, and prints as JSON. */
-export interface Status extends Partial<OpenReleases> {
+export interface Status extends Pick<DriftObservation, Observed>, Partial<OpenReleases> {
   readonly groups: readonly GroupStatus[];
   readonly members: readonly MemberStatus[];
-  /** The running members, if none of their agents answers. Default: one answers, or none runs. */
-  readonly unanswered?: readonly string[];
-  /** The containers that a backup is pausing. Default: none. */
-  readonly pausedByBackup?: readonly string[];
   /** The members with which the stack shares its cluster. Default: it is not advertised. */
   readonly otherMembers?: readonly Member[] | undefined;
   /** Those of them that have failed, if that counts as unhealthy. Default: it does not. */
   readonly failedOtherMembers?: readonly Member[];
-  /** Default: the stack has none. */
-  readonly peers?: readonly PeerStatus[];
   /** What to do, if the cluster has a newer gossip key than the stack. Default: it does not. */
   readonly staleKey?: string;
   /** The volumes with the groups' data that containers mount. Default: none. */
@@ -45,10 +40,6 @@ export interface Status extends Partial<OpenReleases> {
   readonly unready?: readonly UnhealthyInstance[];
   /** The containers that Docker could not start for lack of an address. Default: none. */
   readonly unbound?: readonly UnboundContainer[];
-  /** The files of templates that are not up to date, or leave out members. Default: none. */
-  readonly templateProblems?: readonly TemplateProblem[];
-  /** The members that have not succeeded on the declared events. Default: none. */
-  readonly eventProblems?: readonly EventProblem[];
   /** Whether the stack has balancers, and none runs or has its port. Default: no. */
   readonly isSiteDown?: boolean;
   /** The balancers that run, but in which HAProxy does not answer. Default: none. */
