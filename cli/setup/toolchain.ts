@@ -26,12 +26,7 @@ export interface ImageNeeds {
 export function toolchain(engine: Engine, needs: ImageNeeds = {}) {
   const haproxy = haproxyImageProvider(engine);
   return provideTools(
-    [
-      engineProvider(engine),
-      clientProvider,
-      baseImageProvider(engine, needs.replaced),
-      needs.haproxy ? haproxy : ifPresent(haproxy),
-    ],
+    [...dockerProviders(engine, needs), needs.haproxy ? haproxy : ifPresent(haproxy)],
     [pulumiProvider],
   );
 }
@@ -61,12 +56,12 @@ export function pulumiWithImages(engine: Engine) {
 }
 
 /** What a build needs: the {@link toolchain} without Pulumi. */
-export function dockerTools(engine: Engine, { replaced }: ImageNeeds) {
-  return provideTools([
-    engineProvider(engine),
-    clientProvider,
-    baseImageProvider(engine, replaced),
-  ]);
+export function dockerTools(engine: Engine, needs: ImageNeeds) {
+  return provideTools(dockerProviders(engine, needs));
+}
+
+function dockerProviders(engine: Engine, { replaced }: ImageNeeds): Provider[] {
+  return [engineProvider(engine), clientProvider, baseImageProvider(engine, replaced)];
 }
 
 /** Makes a provider optional: its part is used if present, but never installed. */
