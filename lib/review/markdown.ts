@@ -4,7 +4,6 @@ import { unknownString } from "../naming/resourceTypes.ts";
 import { codeBlock, inertLine } from "../output/inert.ts";
 import { onOneLine, shortened } from "../output/printable.ts";
 import { formatTable, markdownTable, wrapCells } from "../output/table.ts";
-import { upgradeNote } from "../serf/image.ts";
 import { appReviewNotes, siteWarnings, stepsSinceRelease } from "./apps.ts";
 import { cautionsOf } from "./cautions.ts";
 import { nothingChanges, verdictOf } from "./effects.ts";
@@ -25,7 +24,8 @@ import {
 } from "./preview.ts";
 import { programChanges, removedDataWarnings } from "./programs.ts";
 import { serviceSummary } from "./services.ts";
-import { memberSummary, withHeading } from "./verdict.ts";
+import { dataLossWarnings, memberSummary, withHeading } from "./verdict.ts";
+import { upgradeNotes } from "./workloads.ts";
 
 interface ReviewedStack {
   readonly stack: string;
@@ -76,10 +76,8 @@ export function shortReview(
 ): { readonly text: string; readonly hasCautions: boolean } | undefined {
   const { verdict, warnings, effects } = reviewOf(preview, reviewed);
   if (verdict.endsWith(nothingChanges)) return undefined;
-  // The program prints that note itself, also in an `up`.
-  const notes = effects.filter((note) => note !== upgradeNote);
   return {
-    text: sentencesOf(verdict, warnings, notes).join("\n"),
+    text: sentencesOf(verdict, warnings, effects).join("\n"),
     hasCautions: warnings.length > 0,
   };
 }
@@ -143,10 +141,13 @@ function reviewOf(
       ...refused,
       ...removedDataWarnings(programs),
       ...cautionsOf(preview),
+      ...steps.flatMap(dataLossWarnings),
       ...summary.warnings,
       ...siteWarnings(siteSteps, factsOf(preview, "maintenance").length > 0),
     ],
     notes: [
+      // Not among the effects, since the program prints that note itself, also in an `up`.
+      ...upgradeNotes(steps),
       ...effects,
       ...new Set(factsOf(preview, "note").map(({ note }) => note)),
       ...factsOf(preview, "settings").flatMap(({ changes }) => (changes ? [] : unknownSettings)),

@@ -13,8 +13,7 @@ import {
 } from "./preview.ts";
 import { lifecycleInputs, otherReason, reasonsOf } from "./reasons.ts";
 import type { SettingChange } from "./settings.ts";
-import { receivesNewKeys, dataLossWarnings, type Summary, withHeading } from "./verdict.ts";
-import { upgradeNotes } from "./workloads.ts";
+import { receivesNewKeys, type Summary, withHeading } from "./verdict.ts";
 
 const onEachNode = "one on each node";
 
@@ -117,13 +116,10 @@ export function serviceSummary(
   return {
     verdict: serviceVerdict(changes),
     hasChanges: rows.length > 0,
-    warnings: [...steps.flatMap(dataLossWarnings), ...serviceWarnings(changes)],
-    notes: [
-      ...upgradeNotes(steps),
-      ...(rotates
-        ? ["The gossip key rotates in the running members before their tasks are replaced."]
-        : []),
-    ],
+    warnings: serviceWarnings(changes),
+    notes: rotates
+      ? ["The gossip key rotates in the running members before their tasks are replaced."]
+      : [],
     table: withHeading(["service", "members", "what happens", "why"], rows),
   };
 }

@@ -12,7 +12,7 @@ import {
   type Preview,
   type PreviewStep,
 } from "./preview.ts";
-import { upgradeNotes, workloadSummary } from "./workloads.ts";
+import { workloadSummary } from "./workloads.ts";
 
 export interface Summary {
   readonly verdict: string;
@@ -88,13 +88,11 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
       .map(({ group }) => group),
     hasChanges: rotates || changes.some(({ outcome }) => outcome !== "stays"),
     warnings: [
-      ...steps.flatMap(dataLossWarnings),
       ...downtimeWarnings(steps, changes, downtime, maxUnavailable),
       ...workloads.warnings,
       ...(graph ? rolloutCautions(graph) : []),
     ],
     notes: [
-      ...upgradeNotes(steps),
       ...workloads.notes,
       ...(rotates ? ["The gossip key rotates; no member leaves for that."] : []),
     ],
