@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Edit } from "../cluster/containers/edits.ts";
 import { configurationsIn } from "../cluster/configuration/configurationVariables.ts";
 import { agentDrift, describeEdits } from "../cluster/observe/observedCluster.ts";
-import { generationLabel, groupLabel, labelsIn, roleLabel } from "../naming/labels.ts";
+import { agentRoles, generationLabel, groupLabel, labelsIn, roleLabel } from "../naming/labels.ts";
 import {
   commandType,
   containerType,
@@ -77,10 +77,8 @@ export function memberChanges(
       ? change
       : { ...change, reasons: [otherReason] },
   );
-  const ranks = ["seed", "joiner", "host"];
-  return changes.sort(
-    (a, b) => ranks.indexOf(a.role) - ranks.indexOf(b.role) || compareNames(a.name, b.name),
-  );
+  const rank = ({ role }: MemberChange) => agentRoles.indexOf(role);
+  return changes.sort((a, b) => rank(a) - rank(b) || compareNames(a.name, b.name));
 }
 
 /** A host agent that moves between a process and a container is two resources, but one member. */
@@ -97,8 +95,8 @@ function withHostMoves(changes: readonly MemberChange[]): MemberChange[] {
 function memberChange(step: PreviewStep, reloaded: ReloadedGroups): FoundChange | undefined {
   if (partsOf(step.urn).type !== containerType) return undefined;
   const labels = labelsOf(step);
-  const role = labels.get(roleLabel);
-  if (role !== "seed" && role !== "joiner" && role !== "host") return undefined;
+  const role = agentRoles.find((agentRole) => agentRole === labels.get(roleLabel));
+  if (role === undefined) return undefined;
   const group = labels.get(groupLabel) ?? "";
   const outcome = outcomeOf(step, reloaded.has(group) ? "reloads" : "stays");
   if (outcome === undefined) return undefined;

@@ -1,5 +1,6 @@
 /** What a preview does to each app, job and workload as a whole, and to the balancer. */
 import { recordedData } from "../cluster/containers/volumes.ts";
+import { dataMountsIn } from "../cluster/data/groupVolumes.ts";
 import {
   appLabel,
   appRole,
@@ -11,7 +12,6 @@ import {
 } from "../naming/labels.ts";
 import type { Outputs } from "../naming/resourceTypes.ts";
 import { balancerGroup } from "../settings/apps/groups.ts";
-import { mountsIn } from "./data.ts";
 import { actionOf, changedPaths, groupOf, inputsOf, type PreviewStep } from "./preview.ts";
 import { memberCountOf } from "./services.ts";
 
@@ -64,7 +64,7 @@ function instanceOf(step: PreviewStep, inputs: Outputs = inputsOf(step)): Instan
   const labels = labelsIn(inputs["labels"]);
   const kind = kindOf(labels);
   if (kind === undefined) return [];
-  const mounts = kind === "workload" ? mountsIn({ type: "", inputs }) : recordedData(inputs);
+  const mounts = kind === "workload" ? dataMountsIn(inputs) : recordedData(inputs);
   const data = kind === "balancer" ? [] : mounts.map(({ name }) => name);
   const count = Number(memberCountOf(inputs)) || 1;
   return [{ kind, group: groupOf(step, labels), count, data, step }];
