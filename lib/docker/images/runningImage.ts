@@ -9,7 +9,7 @@ import type { Engine } from "../engine.ts";
 import { findOrigin, isSameImage } from "./currentImage.ts";
 import { digestsOf, findImage, pullImage, repositoryOf } from "./pull.ts";
 import { queryRegistry } from "./registry.ts";
-import { type ResolvedTag, resolveTag, type TagLookup } from "./tags.ts";
+import { type RecordedImage, type ResolvedTag, resolveTag, type TagLookup } from "./tags.ts";
 
 /** The user's image of an app or a workload, as it is recorded for a later `up`. */
 export interface UsedImage {
@@ -19,11 +19,7 @@ export interface UsedImage {
   readonly digest?: string | undefined;
 }
 
-export interface RunningImage {
-  readonly id: string;
-  /** Undefined if no registry is known to have it. */
-  readonly digest: string | undefined;
-}
+export type RunningImage = Pick<RecordedImage, "id" | "digest">;
 
 /**
  * As {@link resolveTag}, for a group with data whose `image` has not changed.
