@@ -76,13 +76,12 @@ export const noteInputs = {
   name: "inputs",
   description: "Notes what the other policies look at, and changes nothing.",
   enforcementLevel: "remediate",
-  remediateResource: ({ type, urn, name, props, opts }) => {
+  remediateResource: ({ type, urn, props, opts }) => {
     const secretInputs: string[] = [];
     const inputs = unwrap(props, "", secretInputs) as Declared["inputs"];
     recordedResources.set(urn, {
       type,
       urn,
-      name,
       inputs,
       secretInputs,
       isProtected: opts.protect,

@@ -20,7 +20,6 @@ import { isMap, parseJson } from "../../lib/system/json.ts";
 export interface Declared {
   readonly type: string;
   readonly urn: string;
-  readonly name: string;
   /** Secrets are plain here. A value that is not known before the change is {@link unknownValue}. */
   readonly inputs: Readonly<Record<string, unknown>>;
   /** The paths of the inputs that Pulumi knows to be secret, for example `envs.1`. */

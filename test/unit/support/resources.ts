@@ -24,7 +24,6 @@ export function resource(
 ): StackResource {
   return {
     type,
-    name,
     inputs,
     urn: urnOf(type, name),
     secretInputs: [],
