@@ -22,14 +22,9 @@ const (
 	maxReadinessWait = 5 * time.Second
 )
 
-// dataPath returns a path in this member's folder on the shared data volume.
-func dataPath(name string) string {
-	return container.DataFolder() + "/" + name
-}
-
 // prepareReadiness removes a marker that a crash left behind, and creates the folder for HAProxy's sockets.
 func prepareReadiness() error {
-	return errors.Join(disk.Remove(dataPath(markerName)), os.MkdirAll(dataPath(socketFolder), 0o711))
+	return errors.Join(disk.Remove(container.DataPath(markerName)), os.MkdirAll(container.DataPath(socketFolder), 0o711))
 }
 
 var isStopping atomic.Bool
@@ -39,7 +34,7 @@ func markReady() error {
 	if isStopping.Load() {
 		return nil
 	}
-	if err := os.Symlink(socketFolder, dataPath(markerName)); !errors.Is(err, fs.ErrExist) {
+	if err := os.Symlink(socketFolder, container.DataPath(markerName)); !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return nil
@@ -48,9 +43,9 @@ func markReady() error {
 // markStopping removes the marker permanently.
 func markStopping() {
 	isStopping.Store(true)
-	if err := disk.Remove(dataPath(markerName)); err != nil {
+	if err := disk.Remove(container.DataPath(markerName)); err != nil {
 		log.Printf("cannot withdraw the readiness marker: %s", err)
 	}
 }
 
-func isReady() bool { return disk.Exists(dataPath(markerName)) }
+func isReady() bool { return disk.Exists(container.DataPath(markerName)) }

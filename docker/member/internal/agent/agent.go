@@ -7,7 +7,6 @@ import (
 	"maps"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -219,7 +218,7 @@ func (a *Agent) snapshotPath() string {
 	if a.isAdvertised() {
 		return advertisedSnapshotPath()
 	}
-	return filepath.Join(container.DataFolder(), "snapshot")
+	return container.DataPath("snapshot")
 }
 
 // reload applies the group's current tags, handlers and log level.

@@ -2,7 +2,6 @@ package agent
 
 import (
 	"maps"
-	"path/filepath"
 	"time"
 
 	"serf-member/internal/container"
@@ -30,7 +29,7 @@ func untilRead[T any](read func(string) (T, error), file string) T {
 func (a *Agent) DeclaredConfig() group.Config { return untilRead(group.ReadConfig, a.File) }
 
 // agentConfigPath returns the file that the agent reads: its group's configuration, with the member's own tags.
-func agentConfigPath() string { return filepath.Join(container.RunFolder(), "agent.json") }
+func agentConfigPath() string { return container.RunPath("agent.json") }
 
 // writeConfig leaves out the addresses to join beside a workload, where the agent must not join as soon as it starts.
 func (a *Agent) writeConfig(config group.Config, tags map[string]string) error {

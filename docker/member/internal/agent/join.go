@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -144,7 +143,7 @@ func joinAny(addresses []string, replays bool) error {
 func lockJoins() (unlock func() error) { return lock("join", "a join may overlap with a leave") }
 
 func lock(name, consequence string) (unlock func() error) {
-	file, err := disk.Lock(filepath.Join(container.RunFolder(), name), os.O_CREATE, syscall.LOCK_EX)
+	file, err := disk.Lock(container.RunPath(name), os.O_CREATE, syscall.LOCK_EX)
 	logs.WarnOf(err, consequence)
 	return file.Close
 }

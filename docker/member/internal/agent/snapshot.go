@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,10 +16,10 @@ import (
 )
 
 func advertisedSnapshotPath() string {
-	return filepath.Join(container.DataFolder(), "advertised-snapshot")
+	return container.DataPath("advertised-snapshot")
 }
 
-func knownPath() string { return filepath.Join(container.DataFolder(), "known") }
+func knownPath() string { return container.DataPath("known") }
 
 // A snapshot is what an agent has recorded before it stopped. Source of the format: serf/snapshot.go in Serf.
 type snapshot struct {

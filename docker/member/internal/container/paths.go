@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"path/filepath"
 )
 
 const (
@@ -31,8 +32,12 @@ const LinkFolder = "/usr/local/bin"
 // DataFolder returns the folder for the member's snapshot and its handlers' files. It outlives the container.
 func DataFolder() string { return cmp.Or(os.Getenv("SERF_DATA"), SharedFolder) }
 
+func DataPath(name string) string { return filepath.Join(DataFolder(), name) }
+
 // RunFolder returns the folder for the files that last as long as the agent runs.
 func RunFolder() string { return cmp.Or(os.Getenv("SERF_RUN"), "/run/serf") }
+
+func RunPath(name string) string { return filepath.Join(RunFolder(), name) }
 
 func RPCAddress() string { return cmp.Or(os.Getenv("SERF_RPC_ADDR"), "127.0.0.1:7373") }
 

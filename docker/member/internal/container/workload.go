@@ -2,7 +2,6 @@ package container
 
 import (
 	"os"
-	"path/filepath"
 	"syscall"
 
 	"serf-member/internal/disk"
@@ -14,7 +13,7 @@ const SettingsVariable = "SERF_WORKLOAD"
 func HasWorkload() bool { return os.Getenv(SettingsVariable) != "" }
 
 // StartedPath returns a file that exists once the workload has started.
-func StartedPath() string { return filepath.Join(RunFolder(), "started") }
+func StartedPath() string { return RunPath("started") }
 
 func HasWorkloadStarted() bool {
 	return disk.Exists(StartedPath())

@@ -55,7 +55,7 @@ type keptEvents struct {
 
 const keptName = ".kept-events"
 
-func keptPath() string { return filepath.Join(container.DataFolder(), keptName) }
+func keptPath() string { return container.DataPath(keptName) }
 
 // containerStamp tells this container from earlier ones with the same data folder. Docker creates the file with the container.
 func containerStamp() int64 {

@@ -25,7 +25,7 @@ import (
 const currentPath = container.HandlerFolder + "/.serf-edition"
 
 // pointerPath returns the file that names the edition which the member should have.
-func pointerPath() string { return filepath.Join(container.RunFolder(), "edition") }
+func pointerPath() string { return container.RunPath("edition") }
 
 // declared returns that edition's folder. It is empty without a handlerFolder, and while a deployment rewrites the file.
 func declared() string {

@@ -2,7 +2,6 @@ package events
 
 import (
 	"os"
-	"path/filepath"
 	"sync"
 	"syscall"
 	"time"
@@ -21,7 +20,7 @@ const (
 	handlerGap = time.Second
 )
 
-func handlersPath() string { return filepath.Join(container.RunFolder(), "handlers") }
+func handlersPath() string { return container.RunPath("handlers") }
 
 // lockHandlers returns nil if it cannot.
 func lockHandlers(how int) *os.File {
@@ -41,7 +40,7 @@ func BeginHandler() (end func()) {
 
 // TakeTurn keeps the handlers of declared events, which lock exclusively, apart from those that Serf runs.
 func TakeTurn(how int) (end func() error) {
-	file, _ := disk.Lock(filepath.Join(container.RunFolder(), "handler-turn"), os.O_CREATE, how)
+	file, _ := disk.Lock(container.RunPath("handler-turn"), os.O_CREATE, how)
 	return file.Close
 }
 

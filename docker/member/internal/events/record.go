@@ -61,7 +61,7 @@ func (r *eventRecord) skips(lamportTime int) bool {
 }
 
 // The record is in memory, so that a full disk cannot make every event look like a leap. Only its Position is saved.
-func eventRecordPath() string { return filepath.Join(container.RunFolder(), "events") }
+func eventRecordPath() string { return container.RunPath("events") }
 
 func CreateRecord(position Position) error {
 	if position.Handled == nil {

@@ -55,7 +55,7 @@ func ReadDeclared() (groups map[string][]string, err error) {
 	return groups, err
 }
 
-func countPath() string { return filepath.Join(container.RunFolder(), "count") }
+func countPath() string { return container.RunPath("count") }
 
 // LinkCount gives the file with the group's count the same path in every member. It takes the name of the group's configuration.
 func LinkCount(file string) { os.Symlink(BesideConfig(file, ".count"), countPath()) }

@@ -5,7 +5,6 @@ import (
 	"io"
 	"net"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,7 +15,7 @@ import (
 	"serf-member/internal/serfrpc"
 )
 
-func hostsPath() string { return filepath.Join(container.DataFolder(), "hosts") }
+func hostsPath() string { return container.DataPath("hosts") }
 
 // WriteHosts is the handler "hosts". It rewrites the whole file from the agent's list of members, so a missed event does
 // no harm. Runs can overlap, and an older one may write last, so each run repeats until the file matches the list.

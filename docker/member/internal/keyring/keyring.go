@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"time"
@@ -21,7 +20,7 @@ import (
 const DeclaredPath = container.ConfigFolder + "/keyring"
 
 // OwnPath returns the agent's own keyring, to which it writes when the key rotates.
-func OwnPath() string { return filepath.Join(container.RunFolder(), "keyring") }
+func OwnPath() string { return container.RunPath("keyring") }
 
 func Read(path string) (keys []string, err error) {
 	err = disk.ReadJSON(path, &keys)
@@ -63,7 +62,7 @@ type rotatedKeys struct {
 	Keys   []string
 }
 
-func RotatedPath() string { return filepath.Join(container.DataFolder(), "rotated-keys") }
+func RotatedPath() string { return container.DataPath("rotated-keys") }
 
 func originOf(declared []string) string {
 	hostname, _ := os.Hostname()

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"syscall"
@@ -40,7 +39,7 @@ var Writer = sync.OnceValue(func() io.Writer {
 })
 
 // logPipePath returns the named pipe through which other processes write to a Shared.
-func logPipePath() string { return filepath.Join(container.RunFolder(), "log") }
+func logPipePath() string { return container.RunPath("log") }
 
 // Printf writes a line in the format of Serf's own to the container's log. Names come from anywhere in the cluster, so
 // control characters are replaced to keep them from forging lines.

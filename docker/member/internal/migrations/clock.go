@@ -2,14 +2,12 @@
 package migrations
 
 import (
-	"path/filepath"
-
 	"serf-member/internal/container"
 	"serf-member/internal/disk"
 )
 
 // ClockPath returns the file in which a member of state format 6 has its event clock, instead of a position.
-func ClockPath() string { return filepath.Join(container.DataFolder(), "event-clock") }
+func ClockPath() string { return container.DataPath("event-clock") }
 
 // Clock returns 0 for a member of any other format.
 func Clock() int { return int(disk.NumberIn(ClockPath(), "")) }

@@ -12,7 +12,6 @@ package proc
 
 import (
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -27,7 +26,7 @@ const blockSize = 250
 
 // SkipIDs makes the next process the first of a block.
 func SkipIDs() {
-	path := filepath.Join(container.DataFolder(), "first-pid")
+	path := container.DataPath("first-pid")
 	first := (lastProcessID()/blockSize + 1) * blockSize
 	if first == int(disk.NumberIn(path, "")) {
 		first += blockSize

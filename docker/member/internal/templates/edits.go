@@ -19,7 +19,7 @@ import (
 
 // A running workload takes edited templates only when a deployment applies them, which it does member by member.
 
-func socketPath() string { return filepath.Join(container.RunFolder(), "templates.sock") }
+func socketPath() string { return container.RunPath("templates.sock") }
 
 // keptPath returns a file with the templates that a restart is to keep, while the rollout has not applied an edit here. A new
 // container starts with the declared ones.

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -25,7 +24,7 @@ type templateReport struct {
 	Problems []templateProblem `json:"problems"`
 }
 
-func templateReportPath() string { return filepath.Join(container.RunFolder(), "templates.json") }
+func templateReportPath() string { return container.RunPath("templates.json") }
 
 // A fileReport is one file's part of the templateReport.
 type fileReport struct {

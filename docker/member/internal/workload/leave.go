@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"syscall"
 	"time"
 
@@ -24,7 +23,7 @@ const leavingVariable = "SERF_LEAVING"
 const leaveGrace = 5 * time.Second
 
 // wasReadyPath returns a file that exists while the member may have something to hand over, also in a later container.
-func wasReadyPath() string { return filepath.Join(container.DataFolder(), ".was-ready") }
+func wasReadyPath() string { return container.DataPath(".was-ready") }
 
 // markAsReady ignores a workload that exits at once, which without checks and minUptime is ready for that moment.
 func (w *Workload) markAsReady() {
@@ -35,7 +34,7 @@ func (w *Workload) markAsReady() {
 
 // lockLeaveCommands returns nil if it cannot.
 func lockLeaveCommands(how int) *os.File {
-	file, _ := disk.Lock(filepath.Join(container.RunFolder(), "leaving"), os.O_CREATE, how)
+	file, _ := disk.Lock(container.RunPath("leaving"), os.O_CREATE, how)
 	return file
 }
 

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"serf-member/internal/container"
@@ -39,7 +38,7 @@ func Because(kind Kind, format string, values ...any) Reason {
 func (r Reason) isNone() bool { return r.Kind == "" }
 
 // readinessPath returns a file that lasts for one run of the container.
-func readinessPath() string { return filepath.Join(container.RunFolder(), "readiness") }
+func readinessPath() string { return container.RunPath("readiness") }
 
 // RecordReadiness sets what `ready` prints.
 func RecordReadiness(reason Reason) {
