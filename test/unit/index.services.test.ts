@@ -1,4 +1,4 @@
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { labelsOf } from "../../lib/naming/labels.ts";
 import { FakeEngine } from "./support/fakeEngine.ts";
 import { labelsIn, ofType, revealSecret, stateOf, told, types } from "./support/mocks.ts";
@@ -51,6 +51,15 @@ test("tasks run the image by its digest, and have the keys as secrets that the a
   for (const { inputs } of Object.values(ofType(declared, types.secret))) {
     expect(typeof revealSecret(inputs["data"])).toBe("string");
   }
+});
+
+test("two apps that use one secret share its Swarm secret", async () => {
+  vi.stubEnv("PULUMI_CONFIG_SECRET_KEYS", '["serf:secrets"]');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const app = { image: "nginx:1", secrets: ["db"] };
+  const groups = JSON.stringify({ web: { count: 1, app }, api: { count: 1, app } });
+  const { declared } = await services({ groups, secrets: '{"db": "password"}' });
+  expect(declared.filter(({ name }) => name === "app-secrets-db")).toHaveLength(1);
 });
 
 test("the joiners wait for the seed and the hosts, and the convergence check for every declared member and its tags", async () => {

@@ -6,10 +6,11 @@ import type { Settings } from "../../settings/types.ts";
 import { readUploads } from "../../cluster/files/uploads.ts";
 import { planAppServices, type PlannedAppService } from "./services.ts";
 
-/** The keys of the setting `secrets` that apps and the balancer use. */
+/** The keys of the setting `secrets` that apps and the balancer use, each once. */
 export function usedSecrets({ groups, balancer }: Settings): string[] {
   const ofApps = groups.flatMap(({ app }) => (app ? secretsOf(app) : []));
-  return [...ofApps, balancer?.tls?.certificate].filter((key) => key !== undefined);
+  const keys = new Set([...ofApps, balancer?.tls?.certificate]);
+  return [...keys].filter((key) => key !== undefined);
 }
 
 /** The services, configs and secrets that the apps have if Swarm runs them. */
