@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { clientEngine, engineAt, pingEngine } from "../../lib/docker/engine.ts";
 import { isInOtherProgram } from "../../lib/pulumi/usage.ts";
-import { labelsOf, stateLabel } from "../../lib/naming/labels.ts";
+import { ofAnyState, stateLabel } from "../../lib/naming/labels.ts";
 import { project, namesOf } from "../../lib/naming/names.ts";
 import { statesOf, describeOwner } from "../../lib/cluster/observe/leftovers.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
@@ -120,7 +120,7 @@ export async function requireOwnCluster(
   // Without the state, the cluster's owner cannot be determined.
   if (stateError !== undefined) return;
   const { labels } = ownerOf(target);
-  const states = statesOf(await listContainers(engine, labelsOf(project, stack)));
+  const states = statesOf(await listContainers(engine, ofAnyState(labels)));
   const foreign = states.find(
     ({ identity }) => identity !== undefined && identity !== labels[stateLabel],
   );
