@@ -197,5 +197,5 @@ export function namedCloud(env = process.env, args = pulumiArguments(process.arg
 
 /** The arguments meant for Pulumi itself. Other commands may use the same words as names, for example of an app. */
 export function pulumiArguments([, program = "", ...args]: readonly string[]): readonly string[] {
-  return basename(program) === "pulumi.ts" ? args : [];
+  return basename(program, ".ts") === "pulumi" ? args : [];
 }

@@ -49,6 +49,8 @@ test("a project's backend and a stack's key are found in their files", () => {
 test("only Pulumi's own arguments count", () => {
   expect(pulumiArguments(["node", "cli/pulumi.ts", "api", "list"])).toEqual(["api", "list"]);
   // An app may have that name.
+  // As the installed package calls the command.
+  expect(pulumiArguments(["node", "pulumi", "api", "list"])).toEqual(["api", "list"]);
   expect(pulumiArguments(["node", "cli/logs.ts", "api"])).toEqual([]);
 });
 
