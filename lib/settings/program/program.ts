@@ -156,7 +156,7 @@ export function programConflicts(
   { environment, secretEnvironment, port, check, checkCommand }: Program,
   needsPort = check && `check is ${check}`,
 ): string[] {
-  const duplicate = Object.keys(secretEnvironment).find((name) => name in environment);
+  const duplicate = Object.keys(secretEnvironment).find((name) => Object.hasOwn(environment, name));
   return [
     duplicate &&
       `.secretEnvironment has ${duplicate}, and so has environment; remove it from one of them`,

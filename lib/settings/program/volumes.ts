@@ -84,7 +84,8 @@ export function scratchFolders(program: Mounts): string[] {
 
 /** The error if several mounts have the same folder, without the key of their app or workload. */
 export function duplicateFolderError(folders: readonly string[]): string | undefined {
-  const duplicate = folders.find((folder, index) => folders.indexOf(folder) !== index);
+  const normalized = folders.map((folder) => resolve(folder));
+  const duplicate = normalized.find((folder, index) => normalized.indexOf(folder) !== index);
   return (
     duplicate &&
     `.volumes has ${duplicate} twice, but a folder has one volume; choose another folder`

@@ -37,6 +37,7 @@ describe("the app of a group", () => {
     [".build is ./web, and container is web, but", { build: "./web", container: "web", port: 80 }],
     [".container is web, but port is not set; set the", { container: "web" }],
     [".volumes has /data twice", { volumes: { a: "/data" }, sharedVolumes: { b: "/data" } }],
+    [".volumes has /data twice", { volumes: { a: "/data", b: "/data/" } }],
     [
       `.files has the name "site.conf", but a name must be an absolute path`,
       { files: { "site.conf": "./site.conf" } },
