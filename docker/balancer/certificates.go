@@ -119,10 +119,10 @@ func (a authority) write() error {
 func (a authority) serve(host string) (isNew bool, err error) {
 	path := servedFile(host)
 	text, err := a.issued(host)
-	if served, _ := os.ReadFile(path); errors.Is(err, fs.ErrNotExist) || bytes.Equal(text, served) {
+	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
-	if err != nil {
+	if served, _ := os.ReadFile(path); err != nil || bytes.Equal(text, served) {
 		return false, err
 	}
 	// Only the commit is checked: the other commands fail harmlessly when a certificate is renewed.
