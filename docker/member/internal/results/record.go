@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"fmt"
-	"path/filepath"
 
 	"serf-member/internal/container"
 	"serf-member/internal/disk"
@@ -37,7 +36,7 @@ func Digest(content []byte) string {
 	return fmt.Sprintf("%.12x", sha256.Sum256(bytes.TrimSuffix(content, []byte("\n"))))
 }
 
-func recordPath() string { return filepath.Join(container.RunFolder(), "results") }
+func recordPath() string { return container.RunPath("results") }
 
 func readRuns() (runs []Run, err error) {
 	err = disk.ReadJSON(recordPath(), &runs)
