@@ -138,7 +138,7 @@ export function hasTemplatesFile({ templates, workloadPorts }: GroupConfig): boo
   return (templates ?? workloadPorts) !== undefined;
 }
 
-/** The name and content of the file that docker/member/internal/group/count.go reads; empty for a group without one. */
+/** The name and content of the file that docker/member/internal/group/files.go reads; empty for a group without one. */
 export function countFiles({ group, count }: GroupConfig): [string, string][] {
   return count === undefined ? [] : [[`${group}.count`, `${count}\n`]];
 }
@@ -148,7 +148,7 @@ export function editionFile(group: string): string {
   return `${group}.edition`;
 }
 
-/** The file with {@link GroupConfig.declared}, which docker/member/internal/group/declared.go reads. */
+/** The file with {@link GroupConfig.declared}, which docker/member/internal/group/files.go reads. */
 export const declaredFile = "declared";
 
 export function rpcConfig(rpcToken: string): string {

@@ -107,7 +107,7 @@ export function outdatedFiles(files: Files, entries: readonly ArchiveEntry[]): F
 
 /** Writes files into the configuration volume, readable by the agents only. */
 export function writeConfigVolume(engine: Engine, container: string, files: Files): Promise<void> {
-  // A new data volume is empty and owned by root. Other users' processes may read its files by name; see docker/member/internal/agent/agent.go.
+  // A new data volume is empty and owned by root. Other users' processes may read its files by name; see docker/member/internal/agent/datafolder.go.
   const data = { path: `${dataFolder}/`, owner: agentUser, mode: 0o711 };
   return putFiles(engine, container, [data, ...forAgents(files, configFolder)]);
 }
