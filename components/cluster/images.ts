@@ -57,18 +57,9 @@ export function declareImages(plan: StackPlan): Images {
   });
   const workloads = new Map(declareWorkloadImages(plan, serfImages));
   const all = [...serfImages.values(), ...derived, ...workloads.values()];
-  const memberImage = imageOnEngines(settings, main.ref);
-  if (settings.registry === undefined) {
-    return {
-      main,
-      memberImage,
-      all,
-      workloads,
-      refs: all.map(({ ref }) => ref),
-      pushed: new Map(),
-      ready: all,
-    };
-  }
+  const images = { main, memberImage: imageOnEngines(settings, main.ref), all, workloads };
+  if (settings.registry === undefined)
+    return { ...images, refs: all.map(({ ref }) => ref), pushed: new Map(), ready: all };
   const registry = registryOf(settings);
   const pushed = new Map(
     all.map((image, index) => {
@@ -80,7 +71,7 @@ export function declareImages(plan: StackPlan): Images {
     }),
   );
   const refs = all.map(({ ref }) => registryImageName(registry, ref));
-  return { main, memberImage, all, workloads, refs, pushed, ready: [...pushed.values()] };
+  return { ...images, refs, pushed, ready: [...pushed.values()] };
 }
 
 export function declareSerfImage(plan: StackPlan, id: string, wanted: ImageChoice): MemberImage {
