@@ -18,7 +18,7 @@ export function declareRenderedTemplates(
   const { agents, engines, labels, nameOf } = plan;
   return agents.joinerGroups.flatMap(({ group, templates }) => {
     if (templates === undefined) return [];
-    const isInGroup = (_: unknown, index: number) => agents.joiners[index]!.group === group;
+    const isInGroup = (member: { readonly group: string }) => member.group === group;
     const input: ScriptInput<TemplatesInput> = {
       setting: `groups.${group}.workload`,
       revision: templates.revision,
