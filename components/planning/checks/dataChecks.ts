@@ -38,8 +38,7 @@ export async function checkData(
   refuseLosses(anonymousDataLosses(plan, containers));
   const members = [...workloadData(plan, plan.agents.joiners).values()];
   const instances = [...members, ...ofLayer];
-  const losses = new Set(instances.flatMap((instance) => dataLosses(instance)));
-  if (losses.size > 0) throw new pulumi.RunError([...losses].join("\n"));
+  refuseLosses(instances.flatMap((instance) => dataLosses(instance)));
   for (const member of pulumi.runtime.isDryRun() ? members : []) {
     const image = plan.workloadImages.get(member.group)!.source.workloadImage!;
     refuseLosses(await previewedLosses(plan.engines[0], image, member));
