@@ -102,11 +102,8 @@ export function withTransformation(
 const claims = new WeakMap<object, Map<string, string>>();
 
 /** Claims something that only one cluster per program run can have. Returns the existing owner, if any. */
-export function claim(
-  key: string,
-  owner: string,
-  run: object | undefined = pulumi.runtime.getStackResource(),
-): string | undefined {
+export function claim(key: string, owner: string): string | undefined {
+  const run = pulumi.runtime.getStackResource();
   if (run === undefined) return undefined;
   const owners = claims.get(run) ?? new Map<string, string>();
   claims.set(run, owners);

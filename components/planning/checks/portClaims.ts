@@ -9,17 +9,15 @@ import { claim, type Cluster } from "../../runtime/cluster.ts";
 /** The ports are on the first of the engines. */
 type Claimant = Pick<Cluster, "engines" | "resourcePrefix">;
 
-/** @param run as for {@link claim}. */
 export function claimPorts(
   { engines: [{ address }], resourcePrefix }: Claimant,
   ports: readonly { readonly setting: string; readonly port: number }[],
-  run?: object,
 ): void {
   // In a preview, all machines that do not exist yet have the same placeholder address.
   if (address.host === offlineEngine) return;
   for (const { setting, port } of ports) {
     const name = resourcePrefix.slice(0, -1);
-    const other = claim(`port ${port} of ${address.host}`, `the cluster ${name}`, run);
+    const other = claim(`port ${port} of ${address.host}`, `the cluster ${name}`);
     if (other === undefined) continue;
     throw new pulumi.RunError(
       `${setting} ${setting === "advertisePorts" ? "has" : "is"} ${port}, but ${other} of this program has that port on the same engine; choose another one.`,
@@ -30,9 +28,8 @@ export function claimPorts(
 export function claimGossipPort(
   cluster: Claimant & Pick<Cluster, "configuration">,
   port: number,
-  run?: object,
 ): void {
   // An automatically chosen port already differs from those of other clusters.
   const isAutomatic = ["", "auto"].includes(cluster.configuration.values["gossipPort"] ?? "");
-  if (!isAutomatic) claimPorts(cluster, [{ setting: "gossipPort", port }], run);
+  if (!isAutomatic) claimPorts(cluster, [{ setting: "gossipPort", port }]);
 }
