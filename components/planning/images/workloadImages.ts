@@ -18,7 +18,6 @@ import {
   containerType,
   imageType,
   labelIn,
-  nameFromUrn,
   workloadImageType,
 } from "../../../lib/naming/resourceTypes.ts";
 import type { Program } from "../../../lib/settings/program/program.ts";
@@ -98,8 +97,8 @@ async function hasData(
 function findRecordedImage({ resources }: RecordedState, group: string): RecordedImage | undefined {
   const outputsOf = (wanted: string, resource: string) =>
     resources.find(
-      ({ type, urn }) =>
-        type === wanted && urn.includes(`${workloadImageType}$`) && nameFromUrn(urn) === resource,
+      ({ type, urn, name }) =>
+        type === wanted && urn.includes(`${workloadImageType}$`) && name === resource,
     )?.outputs;
   const pulled = outputsOf(imageType, baseImageResource(group));
   const recorded = pulled && recordedImage(pulled);
