@@ -4,7 +4,6 @@ import { recordedVariables } from "../../lib/cluster/containers/userContainer.ts
 import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { engineInfo, whyEngineIsRemote } from "../../lib/docker/engineInfo.ts";
-import { UserError } from "../../lib/system/errors.ts";
 import { githubRunner } from "../../lib/system/githubRunner.ts";
 import { buildContext } from "../../lib/serf/image.ts";
 import { advertiseWarnings } from "../../lib/settings/advertiseRules.ts";
@@ -41,7 +40,7 @@ export async function loadSettings(
   recorded: RecordedState,
 ): Promise<SettingsSource> {
   const { values } = cluster.configuration;
-  const { isReachable, facts } = await readFacts(cluster, recorded).catch(throwForUser);
+  const { isReachable, facts } = await readFacts(cluster, recorded);
   const { allocation } = recorded;
   const { autoPorts } = withAutoPorts(readConfigured(values), cluster.stack);
   const hasUnallocated =
@@ -51,7 +50,8 @@ export async function loadSettings(
     try {
       return parseSettings(values, { ...facts, taken });
     } catch (error) {
-      return throwForUser(error);
+      // Pulumi prints a `RunError` without a stack trace.
+      throw error instanceof SettingsError ? new pulumi.RunError(error.message) : error;
     }
   };
   const warningsAbout = (settings: Settings) => [
@@ -62,12 +62,6 @@ export async function loadSettings(
     ...memberListWarnings(settings),
   ];
   return { isReachable, needsAddresses: hasUnallocated && isReachable, parse, warningsAbout };
-}
-
-/** Pulumi prints a `RunError` without a stack trace. */
-function throwForUser(error: unknown): never {
-  const isForUser = error instanceof SettingsError || error instanceof UserError;
-  throw isForUser ? new pulumi.RunError(error.message) : error;
 }
 
 async function readFacts(cluster: Cluster, recorded: RecordedState) {
