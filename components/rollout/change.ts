@@ -22,7 +22,6 @@ import { UserTasks } from "../../lib/cluster/rollout/userTasks.ts";
 import { watchedCluster } from "../../lib/cluster/rollout/watch.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import { isInterruptionRequested, recordUnderWay } from "../../lib/system/interruption.ts";
-import { mayBeTargeted } from "../../lib/pulumi/pulumiCommand.ts";
 import { recordFact } from "../../lib/review/facts.ts";
 import { messageOfRunError, throwInputError } from "../runtime/inputError.ts";
 import {
@@ -126,9 +125,8 @@ export class Change {
 
   #plan(): Graph {
     const command = pulumiCommand();
-    const isSkipped = ({ id }: PlannedMember) => !mayBeTargeted(command, id);
     const input = { ...this.#input, startsWithSeed: this.#startsWithSeed, command };
-    const graph = planGraph(input, [...this.#members.values()], this.#tasks, isSkipped);
+    const graph = planGraph(input, [...this.#members.values()], this.#tasks);
     if (!command.isTargeted || isRefreshOrDestroy()) return graph;
     // Only Pulumi knows which members such a run deletes.
     const leaving = graph.leaving?.flat().find(({ handover }) => handover);

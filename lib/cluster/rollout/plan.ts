@@ -2,7 +2,7 @@
 import { UserError } from "../../system/errors.ts";
 import { specLabel } from "../../naming/labels.ts";
 import { recordedContainer } from "../../naming/resourceTypes.ts";
-import { matchesUrn, type PulumiCommand } from "../../pulumi/pulumiCommand.ts";
+import { matchesUrn, mayBeTargeted, type PulumiCommand } from "../../pulumi/pulumiCommand.ts";
 import { runningHostAgent } from "../../serf/process.ts";
 import { startArguments } from "../../serf/start.ts";
 import { hasEngineList } from "../../settings/engines.ts";
@@ -34,7 +34,7 @@ export interface ChangeInput extends Pick<
   /** Whether the joiners wait for the seed's container even in a rolling change. Default: false. */
   readonly startsWithSeed?: boolean;
   /** Default: it names no resources. */
-  readonly command?: Pick<PulumiCommand, "replaced" | "excluded">;
+  readonly command?: PulumiCommand;
 }
 
 /** The convergence check that apps wait for. The space keeps such names apart from those of groups. */
@@ -90,7 +90,6 @@ export function planGraph(
   input: ChangeInput,
   members: readonly PlannedMember[],
   layerTasks: readonly GraphTask[] = [],
-  isSkipped: (member: PlannedMember) => boolean = () => false,
 ): Graph {
   const { settings, agents, generations } = input;
   const timeouts = readyTimeouts(settings);
@@ -102,7 +101,7 @@ export function planGraph(
       return {
         // In `after`, the name of a group with an app stands for the app.
         name: workload || name === "seed" || name === "host" ? name : `${name} members`,
-        members: own.map((member) => planMember(input, member, isSkipped(member))),
+        members: own.map((member) => planMember(input, member)),
         hasWorkload: workload !== undefined,
         isSerial:
           own.some((member) => hasData(input, member)) ||
@@ -193,8 +192,7 @@ function upstreamOf(
 
 function planMember(
   { agents, generations, names, recorded, command }: ChangeInput,
-  { name, group, container }: PlannedMember,
-  isUntargeted: boolean,
+  { id, name, group, container }: PlannedMember,
 ): GraphMember {
   const found = generations.container(name);
   // The host agent may move between a process and a container.
@@ -221,7 +219,8 @@ function planMember(
     name,
     isNew: isNew && displaces.length === 0,
     isExpected: !isUpToDate || isNamedIn(command?.replaced),
-    isSkipped: isUntargeted || isNamedIn(command?.excluded),
+    isSkipped:
+      command !== undefined && (!mayBeTargeted(command, id) || isNamedIn(command.excluded)),
     wasPaused: found?.state === "paused",
     wasStopped: found !== undefined && !found.isRunning,
     ...(displaces.length > 0 && { displaces }),
