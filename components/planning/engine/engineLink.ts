@@ -100,12 +100,10 @@ export function linkEngine(
       environment?: Variables | pulumi.Output<Variables>;
     };
     if (!isHidden) {
+      const merge = (own: Variables | undefined) => ({ ...environment, ...own });
       const all = pulumi.Output.isInstance(commandEnvironment)
-        ? commandEnvironment.apply((commandEnvironment) => ({
-            ...environment,
-            ...commandEnvironment,
-          }))
-        : { ...environment, ...commandEnvironment };
+        ? commandEnvironment.apply(merge)
+        : merge(commandEnvironment);
       return { props: { ...props, environment: all }, opts };
     }
     // Pulumi cannot restore a single variable where no environment is declared.
