@@ -1,5 +1,6 @@
 import { parseEngineHost } from "../../docker/host.ts";
 import type { Balancer } from "../../settings/apps/balancer.ts";
+import { addressesOf } from "./ports.ts";
 
 /** Where clients reach a balancer. */
 export interface BalancerAddress {
@@ -25,5 +26,5 @@ export function balancerAddress(
 export function reachableAddress(address: string, engine: string): string {
   const host = parseEngineHost(engine);
   const hostname = host !== undefined && "hostname" in host ? host.hostname : "127.0.0.1";
-  return address === "0.0.0.0" ? hostname : address;
+  return addressesOf(address).includes("0.0.0.0") ? hostname : address;
 }

@@ -13,5 +13,6 @@ test("the balancer's URL points to its engine", () => {
   expect(urlOf({ address: all }, "ssh://ops@vm.example")).toBe("http://vm.example:8080");
   expect(urlOf({ address: all }, "tcp://[fd00::1]:2376")).toBe("http://[fd00::1]:8080");
   expect(urlOf({ address: all }, "unix:///run/docker.sock")).toBe("http://127.0.0.1:8080");
+  expect(urlOf({ address: "::" }, "ssh://ops@vm.example")).toBe("http://vm.example:8080");
   expect(urlOf({ tls: { port: 443, certificate: "site" } })).toBe("https://127.0.0.1");
 });
