@@ -9,6 +9,7 @@ import { balancedApps } from "../settings/apps/groups.ts";
 import { wantedPorts } from "../settings/apps/ports.ts";
 import { type PublishedPort, publishedPorts } from "../settings/program/publishedPorts.ts";
 import type { Settings } from "../settings/types.ts";
+import { addressesOf } from "./balancer/ports.ts";
 
 type Holder = Pick<FoundContainer, "name" | "labels" | "published">;
 type WantedPort = Pick<PublishedPort, "address" | "port" | "protocol"> & {
@@ -38,7 +39,7 @@ function errorsFor(wanted: WantedPort, containers: readonly Holder[]): string[] 
   const { setting, address, port, protocol } = wanted;
   const suffix = `:${port}/${protocol}`;
   const overlaps = (binding: string) =>
-    address === "0.0.0.0"
+    addressesOf(address).includes("0.0.0.0")
       ? binding.endsWith(suffix)
       : [address + suffix, `0.0.0.0${suffix}`].includes(binding);
   const holder = containers.find(({ published }) => published.some(overlaps));

@@ -9,12 +9,14 @@ const holder = (name: string, role: string, binding = "127.0.0.1:2222/tcp") => (
   published: [binding],
 });
 
-function errorsOf(app: object, container: ReturnType<typeof holder>): string[] {
+function errorsOf(app: object, container: ReturnType<typeof holder>, address?: string): string[] {
   const groups = { git: { count: 1, app: { image: "git", port: 22, ...app } } };
   const settings = parseSettings(
     {
       groups: JSON.stringify(groups),
-      ...(("tcp" in app || "network" in app) && { balancer: '{"port":8080}' }),
+      ...(("tcp" in app || "network" in app) && {
+        balancer: JSON.stringify({ port: 8080, address }),
+      }),
     },
     place,
   );
@@ -33,6 +35,12 @@ test.each([
   const [error, ...others] = errorsOf(app, container);
   for (const part of [setting, "2222", container.name, "two steps"]) expect(error).toContain(part);
   expect(others).toEqual([]);
+});
+
+test.each(["0.0.0.0", "::"])("a balancer on %s cannot take a port on one address", (address) => {
+  expect(errorsOf({ tcp: 2222 }, holder("git-proxy", "proxy"), address)).toEqual([
+    expect.stringContaining("two steps"),
+  ]);
 });
 
 test.each([
