@@ -4,7 +4,7 @@ import { filesOfArchive, getFiles } from "../../docker/archive.ts";
 import { type Engine, listOnEach } from "../../docker/engine.ts";
 import { inspect, listOwnContainers } from "../../docker/inventory.ts";
 import { containerLog, describeLogTail } from "../../docker/logs.ts";
-import { isAnonymous, isTemporary } from "../../docker/mounts.ts";
+import { isAnonymous, isScratch, isTemporary } from "../../docker/mounts.ts";
 import { stopContainer } from "../../docker/requests.ts";
 import { poll } from "../../system/poll.ts";
 import { onOneLine, quoted, printNote } from "../../output/printable.ts";
@@ -68,9 +68,13 @@ async function findLostWrite(engine: Engine, container: string, instance: string
   const shared = Mounts.filter(({ Name = "" }) => !isAnonymous(Name)).map(
     ({ Destination }) => Destination,
   );
-  const folders = (await inspect(engine, instance)).Mounts.map(
-    ({ Destination }) => Destination,
-  ).filter((folder) => !shared.includes(folder) && !isTemporary(folder));
+  const { Config, Mounts: ofInstance } = await inspect(engine, instance);
+  const folders = ofInstance
+    .filter(
+      ({ Name: name = "", Destination: path }) => !isScratch({ name, path }, Config.Labels ?? {}),
+    )
+    .map(({ Destination }) => Destination)
+    .filter((folder) => !shared.includes(folder) && !isTemporary(folder));
   // Pulumi has written the entries of `files` into the command's container too.
   const declared = await stagedFilesOf(engine, instance);
   for (const folder of folders) {

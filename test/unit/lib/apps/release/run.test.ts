@@ -5,6 +5,7 @@ import { readMarks } from "../../../../../lib/apps/release/marks.ts";
 import { runRelease } from "../../../../../lib/apps/release/run.ts";
 import { DockerSite } from "../../../../../lib/apps/release/dockerSite.ts";
 import { listContainers } from "../../../../../lib/docker/inventory.ts";
+import { scratchLabels } from "../../../../../lib/docker/mounts.ts";
 import { configFolder, dataFolder } from "../../../../../lib/serf/config.ts";
 import { labels } from "../../../support/cluster.ts";
 import { type FakeContainer, FakeEngine } from "../../../support/fakeEngine.ts";
@@ -116,6 +117,32 @@ test.each([
     expect(outcome.includes("groups.web.app.release: the command exited with code 2")).toBe(
       exitCode !== 0,
     );
+    expect(next.state).toBe(state);
+  },
+);
+
+test.each([
+  [["/app/log"], "running"],
+  [[], "created"],
+])(
+  "after a release command that writes to /app/log, a container that need not keep %j is %s",
+  async (scratch, state) => {
+    next.volumes = { "/app/log": "a".repeat(64) };
+    next.labels = { ...next.labels, ...scratchLabels(scratch) };
+    const volume = "b".repeat(64);
+    const command = add("migrate", "release", {
+      state: "created",
+      volumes: { "/app/log": volume },
+    });
+    command.onStart = () => {
+      engine.addVolume(volume).files.set("migration.log", { content: "done" });
+      command.state = "exited";
+    };
+    const outcome = await release({ release: { container: "migrate", engine, timeout: 9 } }).then(
+      () => "",
+      String,
+    );
+    expect(outcome.includes("the command wrote /app/log/migration.log")).toBe(state === "created");
     expect(next.state).toBe(state);
   },
 );
