@@ -132,7 +132,10 @@ function planReleaseCommand(context: AppContext, groupApp: GroupApp): PlannedCon
   const { group, app, instances } = groupApp;
   const recorded = recordedApps.migrations.get(group);
   const id = `${group}-release`;
-  const members = instances.map(({ name }) => name);
+  // The command runs before new instances, even if a change such as one of `after` leaves its own container as it is.
+  const members = instances
+    .filter((instance) => withSameSettings(context, groupApp, instance))
+    .map(({ name }) => name);
   const observed = appState.releaseCommandGeneration(group, members);
   return {
     resource: nameOf(id),

@@ -12,7 +12,7 @@ import {
   told,
   types,
 } from "../../support/mocks.ts";
-import { deploy, downEngine, ownLabels } from "../../support/program.ts";
+import { deploy, downEngine } from "../../support/program.ts";
 
 const appsIn = (declared: Parameters<typeof ofType>[0]) =>
   Object.fromEntries(
@@ -93,33 +93,36 @@ describe("the app of a group", () => {
     expect(commands.indexOf("release")).toBeGreaterThan(commands.indexOf("convergence"));
   });
 
-  test("is recreated when its container does not run, and that of its command only then", async () => {
-    const ofGroup = { "serf.group": "web", "serf.generation": "2" };
-    const ofMember = { ...ofGroup, "serf.role": "app", "serf.member": "serf-test-web-1" };
-    const inState = (id: string, own: object) => {
-      const labels = Object.entries(own).map(([label, value]) => ({ label, value: String(value) }));
-      return { id, name: id, labels };
-    };
-    const state = stateOf([
-      [types.container, "web-1-app", inState("1", ofMember)],
-      [types.container, "web-release", inState("2", { ...ofGroup, "serf.role": "release" })],
-    ]);
-    const generations = async (isRunning: boolean) => {
+  test("is recreated when its container does not run, and a removed one of its command only if that has to run", async () => {
+    const configWith = (after: string[]) => ({
+      groups: JSON.stringify({
+        db: { count: 1, app: { image: "postgres:18", port: 5432 } },
+        web: { count: 1, app: { image: "nginx:1.29", release: ["migrate"], after } },
+      }),
+    });
+    const first = ofType((await deploy({ config: configWith([]) })).declared, types.container);
+    const names = ["web-1-app", "web-release"];
+    const state = stateOf(
+      names.map((id) => [
+        types.container,
+        id,
+        { id, name: id, labels: first[id]!.inputs["labels"] },
+      ]),
+    );
+    const generations = async (isRunning: boolean, after: string[] = []) => {
       const engine = new FakeEngine();
-      engine.addContainer("1", {
-        labels: { ...ownLabels, ...ofMember },
+      engine.addContainer("web-1-app", {
+        labels: labelsIn(first["web-1-app"]!),
         state: isRunning ? "running" : "exited",
       });
-      const config = { groups: groups(1, { release: ["migrate"] }) };
-      const containers = ofType(
-        (await deploy({ config, state, engines: [engine] })).declared,
-        types.container,
-      );
-      const both = ["web-1-app", "web-release"].map((name) => labelsIn(containers[name]!));
-      return both.map((labels) => labels["serf.generation"]);
+      const { declared } = await deploy({ config: configWith(after), state, engines: [engine] });
+      const containers = ofType(declared, types.container);
+      return names.map((name) => labelsIn(containers[name]!)["serf.generation"]);
     };
-    expect(await generations(true)).toEqual(["2", "2"]);
-    expect(await generations(false)).toEqual(["3", "3"]);
+    expect(await generations(true)).toEqual(["1", "1"]);
+    expect(await generations(false)).toEqual(["2", "2"]);
+    // This replaces the instance, but changes no input of the command's container.
+    expect(await generations(true, ["db"])).toEqual(["1", "2"]);
   });
 
   test("has a container for its command `release`, which runs before the new instances", async () => {
