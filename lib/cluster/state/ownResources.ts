@@ -62,11 +62,10 @@ function stackIn(urn: string): string {
 /** The resource name without the cluster's prefix; undefined if the resource is not in a cluster of that name. */
 function nameInCluster(urn: string, cluster: string): string | undefined {
   if (!isInCluster(urn)) return undefined;
+  const name = nameFromUrn(urn);
   // A default provider's name begins with another word; see `defaultProvider`.
-  const [, defaultPrefix = "", rest] = /^(default-)?(.*)$/s.exec(nameFromUrn(urn))!;
-  return rest!.startsWith(`${cluster}-`)
-    ? `${defaultPrefix}${rest!.slice(cluster.length + 1)}`
-    : undefined;
+  const start = ["", "default-"].find((word) => name.startsWith(`${word}${cluster}-`));
+  return start === undefined ? undefined : name.replace(`${start}${cluster}-`, start);
 }
 
 function isInCluster(urn: string): boolean {

@@ -44,3 +44,18 @@ test.each([
   const own = labelledResources(found, label);
   expect(own.map(({ urn }) => urn.split("::").at(-1))).toEqual(expected);
 });
+
+test.each(["default", "default-eu"])("a cluster can have the name %s", (name) => {
+  const resources = state({
+    [`${cluster}::${name}`]: undefined,
+    [`${cluster}$pulumi:providers:docker::default-${name}-engine`]: undefined,
+    [`${cluster}$${type}::${name}-convergence`]: undefined,
+    [`${cluster}$serf:cluster:Joiners$${type}::${name}-web-1`]: `dev-${name}`,
+  });
+  const own = ownResources(resources, name, name);
+  expect(own.map(({ urn }) => urn.split("::").at(-1))).toEqual([
+    "default-engine",
+    "convergence",
+    "web-1",
+  ]);
+});
