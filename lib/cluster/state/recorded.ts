@@ -39,6 +39,7 @@ import {
 import type { FallbackImages, ImageBuilder } from "../../serf/image.ts";
 import type { ExpectedMember } from "../../serf/members.ts";
 import type { HostAgentKind } from "../../settings/types.ts";
+import { isMap, parseJson } from "../../system/json.ts";
 import type { SwarmFormationInput } from "../swarm/convergence.ts";
 import { addressesIn, allocationIn, type Container } from "./addresses.ts";
 import { declaredIn } from "./declared.ts";
@@ -69,9 +70,10 @@ export function readRecordedState(allResources: readonly RecordedResource[]) {
   /** Generations by Docker name. Empty for an object without a generation, which was imported or predates the stack. */
   const generations = (type: string, isOurs: (outputs: Outputs) => boolean = () => true) =>
     byName(ofType(type), (outputs) => (isOurs(outputs) && generationOf(outputs)) || "");
-  const builtImages = (commandInputs(resources, /:Command::.*-build$/) as ImageBuild[]).map(
-    ({ image, labels }) => [image, labels[generationLabel] ?? ""] as const,
-  );
+  // The commands of an engine named `build` match too.
+  const builtImages = (commandInputs(resources, /:Command::.*-build$/) as ImageBuild[])
+    .filter((input) => "context" in input)
+    .map(({ image, labels }) => [image, labels[generationLabel] ?? ""] as const);
   // A data volume may come from an earlier state and keep its labels. The volume with the ownership record never does.
   const currentResources = resources.filter(
     ({ type, outputs }) => type !== volumeType || labelIn(outputs, ownerLabel) !== undefined,
@@ -186,11 +188,13 @@ export function deployedEngine(resources: readonly RecordedResource[]): EngineHo
   return hasResources ? engineHost : undefined;
 }
 
-/** The JSON input of each command whose URN matches. */
+/** The JSON input of each command whose URN matches. A command that the user has added may have any other input. */
 export function commandInputs(resources: readonly RecordedResource[], command: RegExp): unknown[] {
-  return resources.flatMap(({ urn, outputs: { stdin } = {} }) =>
-    command.test(urn) && typeof stdin === "string" ? [JSON.parse(stdin) as unknown] : [],
-  );
+  return resources
+    .flatMap(({ urn, outputs: { stdin } = {} }) =>
+      command.test(urn) && typeof stdin === "string" ? [parseJson(stdin)] : [],
+    )
+    .filter(isMap);
 }
 
 /** The owner of a state's objects, under the name that the stack had when it was deployed. */

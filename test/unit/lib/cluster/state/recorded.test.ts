@@ -169,6 +169,19 @@ test("a state has the generations and addresses of everything in a stack", () =>
   });
 });
 
+test("only the commands that build an image count as builds, although other names end the same", () => {
+  const built = { image: "serf-test:1", context: "docker", labels: { "serf.generation": "2" } };
+  const commands = stateOf([
+    [types.command, "image-build", { stdin: JSON.stringify(built) }],
+    // The stack has an engine named `build`.
+    [types.command, "departure-build", { stdin: '{"retainData":false}' }],
+    [types.command, "proxy-check-build", { stdin: '{"image":"sha256:1","labels":{}}' }],
+    // The user has added this one.
+    [types.command, "docs-build", { stdin: "make html" }],
+  ]);
+  expect(readRecordedState(commands).images).toEqual(new Map([["serf-test:1", "2"]]));
+});
+
 test("a member on one of several engines has its name and address", () => {
   const on = (engine: string) => [...labels("1"), { label: "serf.engine", value: engine }];
   const container = (name: string, engine: string): [string, string, object] => [
