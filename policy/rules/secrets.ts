@@ -228,9 +228,9 @@ function isSecretName(name: string): boolean {
 
 /** Secret-like names of environment variables, and of JSON fields in their values. */
 function secretVariables(environment: unknown): string[] {
-  // A group's tags are exempt, as in `secretFields`.
+  // A group's tags are exempt, as in `secretFields`. So are the hashes of the handlers, whose keys are file names.
   const all = Object.entries(mapIn(environment)).filter(
-    ([name]) => !/^SERF_GROUP_\w+_tags$/.test(name),
+    ([name]) => !/^SERF_GROUP_\w+_(tags|scriptHashes)$/.test(name),
   );
   return [
     ...all.filter(([name, value]) => isSecretName(name) && value !== "").map(([name]) => name),

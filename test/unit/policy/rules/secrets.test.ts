@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { groupVariable } from "../../../../lib/cluster/configuration/configurationVariables.ts";
 import { secretVariable } from "../../../../lib/docker/images/build.ts";
 import { serviceConfigType, serviceType } from "../../../../lib/naming/resourceTypes.ts";
 import { type StackResource, unknownValue } from "../../../../policy/rules/rule.ts";
@@ -74,6 +75,12 @@ describe("a value that is named like a secret", () => {
     ["another word", { envs: ["MONKEY=1"], command: ["-keyring-file=/run/serf/keyring"] }],
   ])("but not %s", (_, inputs) => {
     expect(broken(container(inputs))).toEqual([]);
+  });
+
+  test("nor a handler script's hash, which is listed under the script's name", () => {
+    const hashes = JSON.stringify({ "rotate-key": "0123456789ab", auth: "0123456789ab" });
+    const environment = { [groupVariable("seed", "scriptHashes")]: hashes };
+    expect(broken(command("storage", { environment }))).toEqual([]);
   });
 
   test("nor what a command reads from its standard input", () => {
