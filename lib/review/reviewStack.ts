@@ -1,6 +1,7 @@
 /** Derives the settings of a review stack from those of another stack. */
 import { mayBeIgnored } from "../system/gitIgnore.ts";
 import { isMap, parseJson } from "../system/json.ts";
+import { expandHome } from "../system/localFiles.ts";
 import { unknownString } from "../naming/resourceTypes.ts";
 import { advertiseSettings } from "../settings/advertise.ts";
 import { auto } from "../settings/allocate.ts";
@@ -55,7 +56,8 @@ export function reviewSettings(
     if (localFile.test(setting) && Array.isArray(parsed))
       return parsed.filter((file, index) => inherit(`${path}[${index}]`, file) !== undefined);
     if (mainHosts.has(path)) return [hostname, ...mainHosts.get(path)!];
-    const map = [...notInherited].some((key) => key.startsWith(`${setting}.`)) ? parsed : value;
+    const hasPrivateParts = [...notInherited].some((key) => key.startsWith(`${setting}.`));
+    const map = hasPrivateParts || localFile.test(`${setting}.`) ? parsed : value;
     return isMap(map) ? inheritAll(map, `${path}.`) : value;
   };
   const inheritAll = (map: WrittenConfig, prefix = ""): Record<string, unknown> => {
@@ -73,7 +75,9 @@ const localFile = /^groups\.\*\.(app|workload)\.(envFile|files\.)/;
 
 /** A file that is not part of the branch, such as `.env` or a certificate, has the real deployment's secrets. */
 function isPrivateFile(setting: string, value: unknown): boolean {
-  return localFile.test(setting) && typeof value === "string" && mayBeIgnored(value, ".");
+  return (
+    localFile.test(setting) && typeof value === "string" && mayBeIgnored(expandHome(value), ".")
+  );
 }
 
 /** If every route has a host name, the review's URL would lead nowhere. These `host` settings are those of the first site. */

@@ -103,6 +103,16 @@ test("files that are not part of the branch are left out and named", () => {
   ]);
 });
 
+test("files in the home folder are left out, also if `files` is a string of JSON", () => {
+  enterEmptyFolder();
+  execFileSync("git", ["init", "--quiet"]);
+  const files = JSON.stringify({ "/site.pem": "~/certs/site.pem", "/app.ini": "./app.ini" });
+  const groups = { web: { count: 1, app: { image: "web", envFile: "~/prod.env", files } } };
+  expect(reviewSettings({ groups }, site).settings["groups"]).toEqual({
+    web: { count: 1, app: { image: "web", files: { "/app.ini": "./app.ini" } } },
+  });
+});
+
 test("the URL leads to the first site, unless an app takes any host name", () => {
   const group = (app: object) => ({ count: 1, app: { image: "web", port: 80, ...app } });
   const groups = {
