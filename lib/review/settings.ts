@@ -39,15 +39,22 @@ export function settingsRecord(
   const entries = Object.entries<Setting<unknown>>(table).flatMap(([key, setting]) => {
     const text = values[key] || setting.default;
     if (text === setting.default) return [];
-    const isHidden = (path: string) => isSecret(key) || freeText.test(path);
+    const isHidden = (path: string, value: string) => isSecret(key) || hasFreeText(path, value);
     return leavesOf(key, setting.type === "string" ? text : parseJson(text)).map(
-      ([path, value]) => [path, isHidden(path) ? { hash: hashOf([value]) } : value] as const,
+      ([path, value]) => [path, isHidden(path, value) ? { hash: hashOf([value]) } : value] as const,
     );
   });
   const own = Object.entries(ownValues).map(
     ([key, value]) => [key, { hash: hashOf([value]) }] as const,
   );
   return Object.fromEntries([...entries, ...own]);
+}
+
+/** A map may also be written as a string of JSON, which is then one value. */
+function hasFreeText(path: string, value: string): boolean {
+  const parsed = parseJson(value);
+  const parts = isMap(parsed) ? leavesOf(path, parsed) : [];
+  return freeText.test(path) || parts.some((part) => hasFreeText(...part));
 }
 
 /** A list is one value. */

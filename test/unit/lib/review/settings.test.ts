@@ -33,6 +33,17 @@ test("a setting that is stored as a secret is named, and its value is not even r
   expect(JSON.stringify(settingsRecord(values, () => true))).not.toContain("example");
 });
 
+// `pulumi config set --path` stores a map that way.
+test.each([
+  ["app.environment", { app: { environment: '{"PASSWORD":"hunter2"}' } }],
+  ["app.build", { app: { build: '{"context":".","args":{"TOKEN":"hunter2"}}' } }],
+  ["app", { app: '{"command":"serve --password hunter2"}' }],
+])("free text is also hidden if %s is a string of JSON", (path, web) => {
+  expect(changes({}, { groups: JSON.stringify({ web }) })).toEqual([
+    `groups.web.${path}: (not set) → (hidden)`,
+  ]);
+});
+
 test("a changed key of the user's own is named, without its value", () => {
   const recordOf = (greeting: string) => settingsRecord({}, () => false, { greeting, same: "1" });
   expect(settingChanges(recordOf("hi"), recordOf("ho"))).toEqual([
