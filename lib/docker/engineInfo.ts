@@ -56,7 +56,11 @@ export async function engineInfo(engine: Engine): Promise<EngineInfo> {
 
 /** The time on the engine's host in milliseconds. Its clock may differ from this machine's. */
 export async function engineTime(engine: Engine): Promise<number> {
-  const { clockOffset } = await cachedDetails(engine);
+  const { clockOffset } = await cachedDetails(engine).catch((error: unknown) => {
+    // A rollout retries after a brief outage, which a cached failure would outlast.
+    detailsByClient.delete(engine.client);
+    throw error;
+  });
   return Date.now() + clockOffset;
 }
 

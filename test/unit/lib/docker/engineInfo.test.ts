@@ -1,5 +1,10 @@
 import { expect, test } from "vitest";
-import { type EngineInfo, remoteEngineReason } from "../../../../lib/docker/engineInfo.ts";
+import {
+  type EngineInfo,
+  engineTime,
+  remoteEngineReason,
+} from "../../../../lib/docker/engineInfo.ts";
+import { FakeEngine, refusal } from "../../support/fakeEngine.ts";
 import { facts } from "../../support/inventory.ts";
 
 const engine: EngineInfo = { ...facts, bridges: ["docker0", "br-0123456789ab"] };
@@ -38,4 +43,12 @@ test("an engine in another network namespace has its sockets and bridges there",
 
 test("a bridge that is being created or removed does not change the result", () => {
   expect(why({ bridges: [...engine.bridges, "br-ba9876543210"] }, true)).toBeUndefined();
+});
+
+test("the engine's time is requested again after a failure, so that a retry can succeed", async () => {
+  const busy = new FakeEngine();
+  busy.answers["GET /info"] = refusal(500, "busy");
+  await expect(engineTime(busy)).rejects.toThrow("busy");
+  delete busy.answers["GET /info"];
+  expect(await engineTime(busy)).toBeGreaterThan(0);
 });
