@@ -124,6 +124,17 @@ func TestARevertRunsThePreviousPayloadAgain(t *testing.T) {
 	expect.Equal(t, "the versions", m.versions(), "1 held 1")
 }
 
+func TestAnEventThatIsDeclaredAgainRunsAgain(t *testing.T) {
+	inSandbox(t)
+	m := newDeployed(t, nil, "enable on").start()
+	m.awaitEvents(results.Declared{})
+	for _, event := range []string{"disable off", "enable on"} {
+		m.withEvents(event).request(results.Take)
+		m.awaitEvents(results.Declared{})
+	}
+	expect.Equal(t, "the versions", m.versions(), "on off on")
+}
+
 func TestAWorkloadGetsNoTrafficBeforeItsEvents(t *testing.T) {
 	inSandbox(t)
 	seed := startSeed(t)

@@ -122,8 +122,8 @@ func (r *Runner) begin() (due eventList, withdraws bool) {
 	}
 	due, withdraws = r.done.missing(r.taken), r.withdraws
 	r.hasBegun, r.withdraws = true, false
-	// From here on, what an earlier payload has done may be undone.
-	r.done = slices.DeleteFunc(r.done, func(event group.Event) bool { return len(due.named(event.Name)) > 0 })
+	// From here on, what an earlier payload or a removed event has done may be undone.
+	r.done = slices.DeleteFunc(r.done.within(r.taken), func(event group.Event) bool { return len(due.named(event.Name)) > 0 })
 	if len(due) == 0 {
 		r.failure = ""
 	}
