@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { labelList } from "../../lib/naming/labels.ts";
+import { swarmOwnershipType } from "../../lib/naming/resourceTypes.ts";
 import { FakeEngine } from "./support/fakeEngine.ts";
 import { info } from "./support/fakeEngine/forms.ts";
 import { type Declared, stateOf, types } from "./support/mocks.ts";
@@ -42,6 +43,33 @@ test("a changed subnet is refused in a rolling change, since it would take all m
   );
   expect([declared.map(({ type }) => type), engine.changes]).toEqual([[types.provider], []]);
   await move("all");
+});
+
+test.each([
+  ["engines", JSON.stringify([{ name: "a", host: "tcp://a.example:2375" }])],
+  ["swarm", "services"],
+])("a changed subnet is refused in a rolling change with %s too", async (setting, value) => {
+  const engine = new FakeEngine();
+  const name = "serf-test";
+  engine.addNetwork(name, { labels: ownLabels, subnet: "172.30.0.0/24" });
+  const state = stateOf([
+    [types.provider, "default-engine", {}],
+    [types.network, "network", { id: name, name, labels: labelList(ownLabels) }],
+    setting === "swarm"
+      ? [swarmOwnershipType, "lease", {}]
+      : addMember(engine, "seed", "seed", "172.30.0.2"),
+  ]);
+  const config = {
+    [setting]: value,
+    registry: "registry.example:5000/serf",
+    gossipPort: "auto",
+    rpcPort: "auto",
+    subnet: "172.30.1.0/24",
+    maxUnavailable: "1",
+  };
+  await expect(deploy({ config, state, engines: [engine], preview: true })).rejects.toThrow(
+    "subnet is 172.30.1.0/24, but the cluster runs in 172.30.0.0/24",
+  );
 });
 
 test("Docker from Ubuntu's snap is refused where AppArmor confines it", async () => {

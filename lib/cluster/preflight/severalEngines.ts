@@ -18,7 +18,7 @@ import type { ClusterSettings } from "../../settings/types.ts";
 import { containersOf } from "../plan/agents.ts";
 import type { RecordedState } from "../state/recorded.ts";
 import { placementErrors } from "../swarm/plan.ts";
-import { foreignContainerErrors, subnetErrors } from "./singleEngine.ts";
+import { foreignContainerErrors, rollingErrors, subnetErrors } from "./singleEngine.ts";
 import type { DesiredStack } from "../desiredStack.ts";
 import { foreignNetworks, nameConflicts, otherStateErrors } from "./takenNames.ts";
 
@@ -52,6 +52,7 @@ export async function findSeveralEnginesErrors(
     ...nameConflicts(where, "volume", [...volumes, names.ownership], foreign.volumes),
     ...nameConflicts(where, "network", [names.network], foreignNetworks(owner, networks)),
     ...subnetErrors(wanted, networks, await isEngineOnThisHost(engines[0])),
+    ...rollingErrors(wanted, inventory),
     ...guests,
     ...layerErrors,
   ];
@@ -107,6 +108,7 @@ export async function findSwarmErrors(
     ...nameConflicts("the Swarm", "service", serviceNames, foreign),
     ...nameConflicts("the engine", "network", [names.network], foreignNetworks(owner, networks)),
     ...subnetErrors(wanted, networks, await isEngineOnThisHost(engine)),
+    ...rollingErrors(wanted, inventory),
     ...(await foreignContainerErrors(engine, wanted, inventory)),
   ];
 }

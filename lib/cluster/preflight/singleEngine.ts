@@ -5,7 +5,6 @@ import type { FoundContainer, FoundNetwork, Inventory } from "../../docker/found
 import { overlaps } from "../../docker/subnet.ts";
 import { assignment, byUsage } from "../../output/advice.ts";
 import { owns } from "../../naming/labels.ts";
-import type { Names } from "../../naming/names.ts";
 import { metricsPorts } from "../../settings/metrics.ts";
 import { publishedPorts } from "../../settings/program/publishedPorts.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
@@ -46,7 +45,7 @@ export async function findSingleEngineErrors(
   return [
     ...takenNames(wanted, { ...inventory, wantedImages: images }),
     ...subnetErrors(wanted, inventory.networks, agentEngine.isHere),
-    ...rollingErrors(settings, names, inventory),
+    ...rollingErrors(wanted, inventory),
     ...(await foreignContainerErrors(engine, wanted, inventory)),
     ...(settings.advertise !== undefined && agentEngine.isHere
       ? await advertisedAddressErrors(wanted, containers)
@@ -82,12 +81,12 @@ export function subnetErrors(
   );
 }
 
-function rollingErrors(
-  { maxUnavailable, subnet }: ClusterSettings,
-  names: Names,
+export function rollingErrors(
+  { settings: { maxUnavailable, subnet }, names, recorded }: DesiredStack,
   { networks, containers }: Inventory,
 ): string[] {
-  if (maxUnavailable === undefined || !containers.some(({ isRunning }) => isRunning)) return [];
+  const hasMembers = recorded.hasServices || containers.some(({ isRunning }) => isRunning);
+  if (maxUnavailable === undefined || !hasMembers) return [];
   return networks
     .filter((network) => network.name === names.network && network.subnets.join() !== subnet.cidr)
     .map(
