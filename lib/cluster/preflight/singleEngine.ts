@@ -58,7 +58,7 @@ export async function findSingleEngineErrors(
 
 /** @param isHere whether the Docker engine runs on this machine. */
 export function subnetErrors(
-  { settings, owner }: Pick<DesiredStack, "settings" | "owner">,
+  { settings, names, owner }: Pick<DesiredStack, "settings" | "names" | "owner">,
   networks: readonly FoundNetwork[],
   isHere: boolean,
 ): string[] {
@@ -70,7 +70,10 @@ export function subnetErrors(
         .filter((other) => overlaps(cidr, other))
         .map((other) => `the Docker network ${name} (${other})`),
     );
+  // The cluster's present bridge is removed before the new one is created.
+  const present = networks.find(({ name }) => name === names.network)?.subnets ?? [];
   const interfaces = hostAddresses()
+    .filter(({ address }) => !present.some((subnet) => overlaps(subnet, `${address}/32`)))
     .filter(({ address }) => address !== gateway && overlaps(cidr, `${address}/32`))
     .map(({ name, address }) => `the host's interface ${name} (${address})`);
   // The bridge of an overlapping network is an interface too, but has been reported as the network.

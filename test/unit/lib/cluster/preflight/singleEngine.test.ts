@@ -86,7 +86,7 @@ test("a restarting container excuses a gossip port in use only if it publishes t
 });
 
 describe("a subnet", () => {
-  const owner = { labels, recorded: new Set<string>() };
+  const owner = { labels, recorded: new Set(["2"]) };
   const [loopback] = Object.entries(networkInterfaces()).find(([, addresses]) =>
     addresses?.some(({ address }) => address === "127.0.0.1"),
   )!;
@@ -96,7 +96,7 @@ describe("a subnet", () => {
   const errors = (gateway: string, isHere = true, networks = [] as typeof others) => {
     const subnet = { ...planSubnet("10.9.0.0/24")!, cidr: "127.0.0.0/24", gateway };
     const settings = { ...parseSettings({}, place), subnet };
-    return subnetErrors({ settings, owner }, networks, isHere);
+    return subnetErrors({ settings, names, owner }, networks, isHere);
   };
   const sentence = (taken: string) =>
     `subnet is 127.0.0.0/24, which overlaps ${taken}; choose a free one, for example \`pulumi config set subnet 172.31.0.0/24\``;
@@ -104,6 +104,12 @@ describe("a subnet", () => {
   test("must not have the address of one of the host's interfaces, except its own bridge", () => {
     expect(errors("127.0.0.9")).toEqual([sentence(`the host's interface ${loopback} (127.0.0.1)`)]);
     expect(errors("127.0.0.1")).toEqual([]);
+  });
+
+  test("may have that of the bridge which it replaces, but not that of an app's network", () => {
+    const own = { id: "2", labels, subnets: ["127.0.0.0/28"], engine: onlyEngine };
+    expect(errors("127.0.0.9", true, [{ ...own, name: names.network }])).toEqual([]);
+    expect(errors("127.0.0.9", true, [{ ...own, name: `${names.network}-db` }])).toHaveLength(1);
   });
 
   test("may have it if the engine is on another host", () => {
