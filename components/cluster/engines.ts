@@ -7,7 +7,7 @@ import type { DissolveInput } from "../../lib/cluster/teardown/teardown.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { registryOf } from "../../lib/docker/images/registry.ts";
 import { perEngineName } from "../../lib/naming/names.ts";
-import { neighbourTableType } from "../../lib/naming/resourceTypes.ts";
+import { imageType, neighbourTableType } from "../../lib/naming/resourceTypes.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { agentsOnHost } from "../../lib/settings/groups.ts";
 import { type EngineLink, linkEngine } from "../planning/engine/engineLink.ts";
@@ -98,17 +98,36 @@ function dissolveInput(
 }
 
 function pullImages(
-  { nameOf, cluster }: StackPlan,
+  { nameOf, cluster, recorded }: StackPlan,
   engine: Engine,
   images: Images,
   link: EngineLink,
 ): docker.RemoteImage[] {
-  const id = perEngineName(engine, nameOf("image"));
+  const ids = pulledImageIds(perEngineName(engine, "image"), images.refs, recorded);
   const provider = link.providers.docker;
   const options = { ...cluster.options, provider, dependsOn: [...images.ready] };
   return images.refs.map(
-    (name, index) => new docker.RemoteImage(index === 0 ? id : `${id}-${index}`, { name }, options),
+    (name, index) => new docker.RemoteImage(nameOf(ids[index]!), { name }, options),
   );
+}
+
+/**
+ * An image keeps its resource when others are added or removed. The provider removes an image by its name, which fails
+ * while members use it, even if another resource has that image now.
+ */
+function pulledImageIds(
+  firstId: string,
+  refs: readonly string[],
+  { resources }: StackPlan["recorded"],
+): string[] {
+  const pulled = resources.filter(
+    ({ type, name }) => type === imageType && name.replace(/-\d+$/, "") === firstId,
+  );
+  const kept = refs.map((ref) => pulled.find(({ outputs }) => outputs["name"] === ref)?.name);
+  const free = refs
+    .map((_, index) => (index === 0 ? firstId : `${firstId}-${index}`))
+    .filter((id) => !kept.includes(id));
+  return kept.map((id) => id ?? free.shift()!);
 }
 
 /** Keeps the kernel's neighbour table large enough for all stacks on this host, from before the first agent until the last is gone. */

@@ -110,6 +110,34 @@ test("an engine that becomes the first keeps what it has pulled", async () => {
   expect(images["image-a"]!.provider).toBe("engine-a");
 });
 
+describe("a pulled image keeps its resource, whose deletion would remove it from the engine", () => {
+  const group = (image: string) => ({ count: 1, workload: { image } });
+  const [cache, web] = [group("cache:1"), group("web:1")];
+  /** The names of the pulled images, by resource. */
+  const pulled = async (settings: Record<string, string>, before: object = {}) => {
+    const state = stateOf(
+      Object.entries(before).map(([resource, name]) => [types.image, resource, { name }] as const),
+    );
+    const { declared } = await deploy({ config: { ...config, ...settings }, state });
+    const images = Object.values(ofType(declared, types.image));
+    const onOthers = images.filter(({ provider }) => provider?.startsWith("engine-"));
+    return Object.fromEntries(onOthers.map(({ name, inputs }) => [name, inputs["name"]]));
+  };
+
+  test("if another group is removed", async () => {
+    const before = await pulled({ groups: JSON.stringify({ cache, web }) });
+    const { "image-b-1": removed, ...others } = before;
+    expect(removed).toContain("cache");
+    expect(await pulled({ groups: JSON.stringify({ web }) }, before)).toEqual(others);
+  });
+
+  test("if another group is added", async () => {
+    const before = await pulled({ groups: JSON.stringify({ web }) });
+    const after = await pulled({ groups: JSON.stringify({ cache, web }) }, before);
+    expect(after).toEqual({ ...before, "image-b-2": expect.stringContaining("cache") as unknown });
+  });
+});
+
 test("a renamed engine is refused before any Docker object is declared", async () => {
   const state = stateOf([[types.provider, "engine-z", { host: engines[1]!.host }]]);
   const declared: Declared[] = [];
