@@ -120,6 +120,7 @@ function namedSecrets({ secrets = {}, groups = {}, balancer }: SecretArgs) {
   if (!Object.hasOwn(secrets, unknownString)) return secrets;
   const names = Object.values(groups).flatMap(({ app, workload }) => [
     ...((app ?? workload)?.secrets ?? []),
+    ...((app ?? workload)?.build?.secrets ?? []),
     ...Object.values((app ?? workload)?.secretEnvironment ?? {}),
   ]);
   const all = [...names, balancer?.tls?.certificate ?? []].flat();

@@ -253,7 +253,10 @@ test("the message about an engine that does not answer names the provider's SSH 
 });
 
 test.each([
-  ["in one output, as programs in other languages have them", { token: "a", key: "b", own: "c" }],
+  [
+    "in one output, as programs in other languages have them",
+    { token: "a", key: "b", own: "c", npm: "d" },
+  ],
   [
     "not known to a preview, which takes those that apps and workloads ask for",
     { [unknownString]: unknownString },
@@ -261,7 +264,8 @@ test.each([
 ])("all secrets may be %s", async (_, texts) => {
   const app = { image: "web:1", secrets: ["token"], secretEnvironment: { KEY: "key" } };
   const secrets = pulumi.secret(texts) as unknown as Record<string, string>;
-  const work = { count: 1, workload: { image: "web:1", secrets: ["own"] } };
+  const build = { context: "./examples/web", secrets: ["npm"] };
+  const work = { count: 1, workload: { build, secrets: ["own"] } };
   const { declared } = await one({ groups: { web: { count: 1, app }, work }, secrets });
   expect(declared.map(({ name }) => name)).toContain("app-web-1-app");
 });
