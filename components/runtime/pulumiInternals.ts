@@ -258,7 +258,8 @@ let command: PulumiCommand | undefined;
  * which has the most checks.
  */
 export function pulumiCommand(): PulumiCommand {
-  if (command !== undefined) return command;
+  // The process of an inline program may have several runs, each with other variables.
+  if (command !== undefined && isStartedByPulumi()) return command;
   const ancestor = isStartedByPulumi() && findAncestor("pulumi", maxAncestors);
   if (ancestor === undefined) {
     void pulumi.log.warn(
