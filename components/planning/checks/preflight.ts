@@ -20,6 +20,7 @@ import { printable } from "../../../lib/output/printable.ts";
 import { matchesUrn } from "../../../lib/pulumi/pulumiCommand.ts";
 import { dockerProviderType } from "../../../lib/naming/resourceTypes.ts";
 import { newKey } from "../../../lib/serf/keyring.ts";
+import { shellQuote } from "../../../lib/system/shellQuote.ts";
 import type { Cluster } from "../../runtime/cluster.ts";
 import { readResources } from "../../runtime/identity.ts";
 import type { Layer } from "../model/layer.ts";
@@ -132,10 +133,12 @@ async function engineRemovalErrors(engine: Engine, { resourcePrefix }: Cluster):
     const { name, host } = storedEngine(engine)!;
     const resource = `${dockerProviderType}::${resourcePrefix}${engineProvider}${name}`;
     const { urn: provider } = (await readResources()).find(({ urn }) => urn.endsWith(resource))!;
+    // The URN of a resource with a parent has a dollar sign.
+    const argument = provider.includes("$") ? shellQuote(provider) : provider;
     return [
       `engines has no ${name} any more, but ${host} does not answer, so what the stack has there cannot be removed ` +
         `(${(error as Error).message}); start that engine, or, if it is lost permanently, drop it from the state with ` +
-        `\`${byUsage(scriptLine("pulumi", "state"), "pulumi state")} delete --stack ${withoutProject(qualifiedStackName())} --yes --target-dependents ${provider}\`, and its node from ` +
+        `\`${byUsage(scriptLine("pulumi", "state"), "pulumi state")} delete --stack ${withoutProject(qualifiedStackName())} --yes --target-dependents ${argument}\`, and its node from ` +
         "the Swarm with `docker node rm --force`",
     ];
   }

@@ -1,10 +1,12 @@
 import { expect, test } from "vitest";
-import { addMember, deploy } from "../../../support/program.ts";
+import { addMember, deploy, downEngine } from "../../../support/program.ts";
+import { clusterType } from "../../../../../lib/cluster/state/ownResources.ts";
 import { memberNameLabel } from "../../../../../lib/naming/labels.ts";
 import { keyringPath } from "../../../../../lib/serf/config.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 import { memberIn, runAgent } from "../../../support/fakeMembers.ts";
 import { type Declared, ofType, stateOf, types } from "../../../support/mocks.ts";
+import { answerWith } from "../../package/support/clusters.ts";
 
 test("a generated key is not replaced in the state while its rotation would lock a member out", async () => {
   const engine = new FakeEngine();
@@ -27,4 +29,18 @@ test("a generated key is not replaced in the state while its rotation would lock
   await expect(preview("1")).rejects.toThrow("cannot reach laptop");
   expect(ofType(declared, types.command)).toEqual({});
   await preview("0");
+});
+
+test("the command that drops a lost engine quotes a URN that a shell would expand", async () => {
+  const urn = `urn:pulumi:test::serf::${clusterType}$${types.provider}::engine-b`;
+  const state = [{ urn, type: types.provider, outputs: { host: "tcp://b.example:2375" } }];
+  const config = {
+    engines: JSON.stringify([{ name: "a", host: "tcp://a.example:2375" }]),
+    registry: "registry.example:5000/serf",
+    gossipPort: "auto",
+    rpcPort: "auto",
+  };
+  // For the removed engine. The listed one has a fake of its own.
+  answerWith(downEngine());
+  await expect(deploy({ config, state })).rejects.toThrow(`--target-dependents '${urn}'`);
 });
