@@ -44,6 +44,8 @@ export function isSameBackend(first: string, second: string): boolean {
  * exist in each Pulumi Cloud organization, and in each Azure account.
  */
 export function isStateLost(currentBackend: string, backend: string): boolean {
+  // The name of `file://~` or `file://.` has no path, and is the same for all users and clones on a host.
+  if (partsOf(currentBackend).path === "") return false;
   return /^(file|s3|gs):/.test(currentBackend) && isSameBackend(backend, currentBackend);
 }
 

@@ -54,6 +54,13 @@ test("a missing state may belong to another organization or account if the backe
   expect(isStateLost("s3://states/serf", "s3://states/other")).toBe(false);
 });
 
+test.each(["file://~", "file://.", "file://state"])(
+  "a state that is missing from %s may belong to another user or clone",
+  (address) => {
+    expect(isStateLost(nameOf(address), nameOf(address))).toBe(false);
+  },
+);
+
 test("the advice for a state on this host names its paths, as long as they exist", () => {
   const root = temporaryFolder();
   const wayTo = (folder: string) => wayToShare(`file://${hostname()}${root}/${folder}#7`);
