@@ -3,7 +3,7 @@ import { isAbsolute, posix } from "node:path";
 import { isTemporary } from "../../docker/mounts.ts";
 import { isWithin, sizeOf } from "../../system/localFiles.ts";
 import { joinerName, namesOf, project as pulumiProject } from "../../naming/names.ts";
-import { imageVolumeName } from "../../naming/volumes.ts";
+import { newImageMount } from "../../naming/volumes.ts";
 import { contentOf, hasOwner, overlap } from "./binds.ts";
 import { type Conversion, projectPath, type Service } from "./conversion.ts";
 import { databasePort, pullAdvice } from "./images.ts";
@@ -30,17 +30,25 @@ export interface DataMove {
 export function planMoves(conversion: Conversion, volumes: readonly Volume[]): DataMove[] {
   const declared = volumes.flatMap((volume) => {
     const { service, mount } = volume.owner;
-    const to = `${instanceName(conversion, service, volume.isShared ? 0 : 1)}-${volume.name}`;
+    const targetOf = (instance: string) => `${instance}-${volume.name}`;
+    const to = targetOf(instanceName(conversion, service, volume.isShared ? 0 : 1));
     if (mount.source === undefined)
-      return anonymousMoves(conversion, service, mount.target, volume.name);
+      return anonymousMoves(conversion, service, mount.target, targetOf);
     if (isInUse(conversion, to)) return [];
     if (mount.type === "volume") return volumeMove(conversion, volume.owner, to);
     if (!mayMove(conversion, service, mount.source)) return [];
     return folderMove(conversion, volume, to);
   });
-  const ofImages = conversion.services.flatMap((service) =>
-    imageFolders(service).flatMap((folder) => anonymousMoves(conversion, service, folder)),
-  );
+  const ofImages = conversion.services.flatMap((service) => {
+    const own = volumes.filter(({ owner, isShared }) => owner.service === service && !isShared);
+    const targetOf = (instance: string, path: string) => {
+      const taken = own.map(({ name }) => `${instance}-${name}`);
+      return newImageMount(instance, path, taken).name;
+    };
+    return imageFolders(service).flatMap((folder) =>
+      anonymousMoves(conversion, service, folder, targetOf),
+    );
+  });
   return [...declared, ...ofImages];
 }
 
@@ -163,16 +171,20 @@ function imageFolders(service: Service): string[] {
   );
 }
 
-/** Compose keeps an anonymous volume for as long as the service has a container. That of an image's folder has no key. */
-function anonymousMoves(conversion: Conversion, service: Service, folder: string, key?: string) {
+/** Compose keeps an anonymous volume for as long as the service has a container. */
+function anonymousMoves(
+  conversion: Conversion,
+  service: Service,
+  folder: string,
+  targetOf: (instance: string, path: string) => string,
+) {
   const { project, engine } = conversion;
   const { name, compose, containers } = service;
   const moves = Array.from({ length: countOf(compose) }, (_, index): DataMove => {
-    const instance = instanceName(conversion, service, index + 1);
-    const to = key === undefined ? imageVolumeName(instance, folder) : `${instance}-${key}`;
+    const path = posix.resolve(folder);
+    const to = targetOf(instanceName(conversion, service, index + 1), path);
     const usualName = compose.container_name ?? `${project.name}-${name}-${index + 1}`;
     const { name: container = usualName, volumes = {} } = containers[index] ?? {};
-    const path = posix.resolve(folder);
     const from = volumes[path];
     return from ? { from, to } : { container, from: path, to, isMissing: engine && true };
   });

@@ -5,7 +5,7 @@ import { isAnonymous, isHostFolder, isSameFolder } from "../../docker/mounts.ts"
 import { ownCommand, unsetAdvice } from "../../output/advice.ts";
 import type { AppContext } from "../plan/context.ts";
 import { appInstanceData } from "../plan/instanceData.ts";
-import { imageVolumeName } from "../../naming/volumes.ts";
+import { newImageMount } from "../../naming/volumes.ts";
 import type { ComposeContainer } from "./containers.ts";
 import { isScratch } from "./mounts.ts";
 import { groupNames } from "./names.ts";
@@ -28,11 +28,12 @@ export async function findUncopied(
     const instance = app.instances[0]!;
     const { declared, previous } = appInstanceData(context, app, instance);
     const prefix = `${context.names.prefix}-${instance.id}`;
+    const taken = declared.map(({ name }) => name);
     for (const { data = [], inspected } of imported.get(app.group) ?? []) {
       for (const { path, name } of data) {
         const mount = declared.find((mount) => isSameFolder(mount.path, path));
         if (mount ? isHostFolder(mount) : !isAnonymous(name) || isScratch(path)) continue;
-        const target = mount?.name ?? imageVolumeName(prefix, path);
+        const target = (mount ?? newImageMount(prefix, path, taken)).name;
         if (previous === undefined && !context.data.exists(target)) missing.add(target);
         // The engine reports a volume's time in whole seconds.
         const { created = Infinity } =

@@ -62,6 +62,22 @@ test.for([true, false])(
   },
 );
 
+test("a volume that is named like a folder of the image does not count as the copy of that folder", async () => {
+  const engine = new FakeEngine();
+  engine.addContainer("shop-db-1", {
+    labels: composeLabels("db"),
+    volumes: { "/other": "shop_data", "/data": "a".repeat(64) },
+  });
+  engine.addVolume("serf-test-db-1-data");
+  const app = { image: "db:1", volumes: { data: "/other" } };
+  const groups = JSON.stringify({ db: { count: 1, app } });
+  const preview = () =>
+    deploy({ config: { importedFrom: "shop", groups }, engines: [engine], preview: true });
+  await expect(preview()).rejects.toThrow("copied: serf-test-db-1-data-image. ");
+  engine.addVolume("serf-test-db-1-data-image");
+  await preview();
+});
+
 test("a preview refuses a copy that is older than Compose's last start, and warns of a new tag with the imported digest", async () => {
   const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
   const engine = new FakeEngine();

@@ -136,6 +136,17 @@ test("anonymous volumes persist and are copied, also those that only the image d
   expect(convert({ db: { image: "mysql:8" } }).decisions).toContain("db, volumes: ");
 });
 
+test.each(["/data", "/data/"])("the image's %s is copied to the volume for that folder", (path) => {
+  const movesWith = (name: string) =>
+    convert(
+      { db: { image: "redis", volumes: [volume(name, "/var/lib/redis")] } },
+      {},
+      engineWith({ redis: { volumes: [path] } }),
+    ).moves.map(({ to }) => to);
+  expect(movesWith("other")).toEqual(["serf-dev-db-1-other", "serf-dev-db-1-data"]);
+  expect(movesWith("data")).toEqual(["serf-dev-db-1-data", "serf-dev-db-1-data-image"]);
+});
+
 test("a command passes any folder's name to Docker as one argument", () => {
   const from = "/srv/it's $(a) folder";
   const line = moveCommand({ from, to: "volume" }).replace("docker", "printf '%s\\n'");
