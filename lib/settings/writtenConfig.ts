@@ -64,6 +64,8 @@ export function imageConfig(config: WrittenConfig): WrittenConfig {
   }
   return {
     ...Object.fromEntries(kept),
+    // With a guest, a template may list any group, as it may with `balancer` or `advertise`.
+    guests: ["any"],
     ...(groups.errors.length === 0 && { groups: groups.values }),
   };
 }
