@@ -1,7 +1,6 @@
 import { auto, unchosenPort } from "../allocate.ts";
 import type { JoinerGroup } from "../groups.ts";
 import { programConflicts } from "../program/program.ts";
-import { isAtOrBelow } from "../values/paths.ts";
 import { readAll } from "../values/kinds.ts";
 import { SettingsReader } from "../values/reader.ts";
 import { duplicateFolderError } from "../program/volumes.ts";
@@ -102,14 +101,10 @@ function combinationErrors(app: App, keys: readonly string[]): string[] {
   const [externalRoute] = describeSet("host", "path", "tcp");
   const [needsPort] = describeSet("container", "check", "host", "path", "tcp", "haproxy");
   const [needsHttp] = describeSet("check", "host", "path");
-  const hostFolders = Object.keys(app.hostFolders);
   const folders = [
     ...[app.volumes, app.sharedVolumes].flatMap(Object.values<string>),
-    ...hostFolders,
+    ...Object.keys(app.hostFolders),
   ];
-  const fileOnHost = Object.keys(app.files).find((file) =>
-    hostFolders.some((folder) => isAtOrBelow(file, folder)),
-  );
   const uploadKey = ["files", "secrets", "secretEnvironment", "assets"].find((key) =>
     keys.includes(key),
   );
@@ -126,8 +121,6 @@ function combinationErrors(app: App, keys: readonly string[]): string[] {
     secondSource &&
       `.${source!}, and ${secondSource}, but an app has one of them; remove the other`,
     duplicateFolderError(folders),
-    fileOnHost &&
-      `.files has ${fileOnHost}, which lies in one of hostFolders, and would be written to the host; remove one of them`,
     app.containerOptions.readOnly === true &&
       uploadKey &&
       `.containerOptions.readOnly is true, but Docker cannot copy ${uploadKey} into a read-only container; remove one of them`,

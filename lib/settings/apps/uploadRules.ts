@@ -1,4 +1,4 @@
-/** Where an app's files and secrets cannot be: below a tmpfs, or, with some sizes, in a Swarm service. */
+/** Where an app's files and secrets cannot be: below a tmpfs, in a host folder, or, with some sizes, in a Swarm service. */
 import { join, normalize } from "node:path/posix";
 import { secretsFolder } from "../../docker/secrets.ts";
 import { filesErrors, type LocalFiles, type SourceFile } from "../program/fileRules.ts";
@@ -14,7 +14,9 @@ const swarmConfigLimit = 1000;
 /** Without the app's key prefix. */
 export function uploadErrors(app: App, settings: Settings, facts: LocalFiles): string[] {
   return filesErrors(app.files, facts, (files) =>
-    settings.swarm === "services" ? swarmErrors(app, files, settings) : tmpfsErrors(app, files),
+    settings.swarm === "services"
+      ? swarmErrors(app, files, settings)
+      : [...hostFolderErrors(app, files), ...tmpfsErrors(app, files)],
   );
 }
 
@@ -46,6 +48,16 @@ function swarmErrors(app: App, files: readonly SourceFile[], { secrets }: Settin
         "set one, or remove it",
     );
   return [...ofFiles, ...ofSecrets];
+}
+
+function hostFolderErrors({ hostFolders }: App, files: readonly SourceFile[]): string[] {
+  const onHost = files.find(({ path }) =>
+    Object.keys(hostFolders).some((folder) => isAtOrBelow(path, folder)),
+  );
+  if (onHost === undefined) return [];
+  return [
+    `files has ${onHost.path}, which lies in one of hostFolders, and would be written to the host; remove one of them`,
+  ];
 }
 
 /** Docker copies into a container before it starts, and mounts an empty tmpfs over that when it starts. */

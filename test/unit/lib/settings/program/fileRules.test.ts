@@ -73,6 +73,15 @@ describe("a Swarm service", () => {
   });
 });
 
+test("no file of a copied folder may lie in one of hostFolders", () => {
+  const errorsWith = (path: string) =>
+    errorsOf({ files: { "/etc": "conf" }, hostFolders: { [path]: "/srv" } });
+  expect(errorsWith("/etc/sub")).toEqual([
+    expect.stringMatching(/^groups.web.app.files has \/etc\/sub\/file, .* written to the host/),
+  ]);
+  expect(errorsWith("/etc/other")).toEqual([]);
+});
+
 describe("a tmpfs", () => {
   const withTmpfs = (path: string, app: object) => ({
     ...app,
