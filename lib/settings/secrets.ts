@@ -33,10 +33,15 @@ export function isSecretName(text: string): boolean {
   return /^[\w.-]+$/.test(text);
 }
 
+/** A secret's key for `--path`, in which an unquoted dot begins a nested map. */
+export function secretPath(name: string): string {
+  return name.includes(".") ? `'secrets["${name}"]'` : `secrets.${name}`;
+}
+
 /** The command that sets a secret. It reads standard input, because other users can see a process's arguments. */
 export function setSecret(name: string): string {
   return byUsage(
-    `\`${configCommand("set", `--secret --path secrets.${name}`)}\``,
+    `\`${configCommand("set", `--secret --path ${secretPath(name)}`)}\``,
     `\`secrets.${name}\``,
   );
 }

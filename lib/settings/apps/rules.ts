@@ -6,7 +6,7 @@ import { joinerId } from "../../naming/names.ts";
 import { unknownString } from "../../naming/resourceTypes.ts";
 import { guestPattern } from "../../serf/guests.ts";
 import { programErrors } from "../program/program.ts";
-import { setSecret } from "../secrets.ts";
+import { secretPath, setSecret } from "../secrets.ts";
 import { appTopologyErrors, balancerTopologyErrors, isMultiHost } from "../topologyRules.ts";
 import type { DeploymentFacts, Settings } from "../types.ts";
 import { hasInstances, healthAgentPort } from "./app.ts";
@@ -118,7 +118,7 @@ function certificateError({ balancer, secrets }: Settings): string | undefined {
   const pem = name && secrets[name];
   if (name === undefined || pem === unknownString) return undefined;
   const advice = byUsage(
-    `set it with \`${configCommand("set", `--secret --path secrets.${name} < FILE`)}\``,
+    `set it with \`${configCommand("set", `--secret --path ${secretPath(name)} < FILE`)}\``,
     "add it to secrets",
   );
   if (pem === undefined) {

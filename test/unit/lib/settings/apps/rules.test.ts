@@ -114,6 +114,19 @@ test("the settings refuse what HAProxy could not read", () => {
   ]);
 });
 
+test("the advice quotes a secret's name with a dot, which Pulumi would read as a nested map", () => {
+  const errors = settingsErrorsOf({
+    groups: JSON.stringify({
+      web: { count: 1, app: { image: "nginx", port: 80, secrets: ["db.key"] } },
+    }),
+    balancer: JSON.stringify({ tls: { certificate: "site.pem" } }),
+  });
+  expect(errors).toEqual([
+    expect.stringContaining(`--path 'secrets["site.pem"]' < FILE\``),
+    expect.stringContaining(`--path 'secrets["db.key"]'\``),
+  ]);
+});
+
 test.each([0, 1])("advice %i for a web app and a database makes the web app the site", (index) => {
   const apps: Record<string, object> = {
     db: { image: "postgres", port: 5432, checkCommand: "pg_isready" },
