@@ -6,7 +6,7 @@ import { joinerId } from "../../naming/names.ts";
 import { unknownString } from "../../naming/resourceTypes.ts";
 import { guestPattern } from "../../serf/guests.ts";
 import { programErrors } from "../program/program.ts";
-import { secretPath, setSecret } from "../secrets.ts";
+import { isSecretName, secretPath, setSecret } from "../secrets.ts";
 import { appTopologyErrors, balancerTopologyErrors, isMultiHost } from "../topologyRules.ts";
 import type { DeploymentFacts, Settings } from "../types.ts";
 import { hasInstances, healthAgentPort } from "./app.ts";
@@ -117,6 +117,9 @@ function certificateError({ balancer, secrets }: Settings): string | undefined {
   const name = balancer?.tls?.certificate;
   const pem = name && secrets[name];
   if (name === undefined || pem === unknownString) return undefined;
+  // The message omits the value, which may be the private key itself.
+  if (!isSecretName(name))
+    return `balancer.tls.certificate is not the name of an entry of secrets; store the value with ${setSecret("NAME")}, and put NAME here`;
   const advice = byUsage(
     `set it with \`${configCommand("set", `--secret --path ${secretPath(name)} < FILE`)}\``,
     "add it to secrets",

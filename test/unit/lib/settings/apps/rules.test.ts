@@ -114,6 +114,14 @@ test("the settings refuse what HAProxy could not read", () => {
   ]);
 });
 
+test("a key in place of the secret's name is not printed", () => {
+  const errors = settingsErrorsOf(configured({ tls: { certificate: pem } }), { isSecret });
+  expect(errors).toEqual([
+    expect.stringMatching(/^balancer\.tls\.certificate is not the name of an entry of secrets; /),
+  ]);
+  expect(errors.join()).not.toContain("PRIVATE KEY");
+});
+
 test("the advice quotes a secret's name with a dot, which Pulumi would read as a nested map", () => {
   const errors = settingsErrorsOf({
     groups: JSON.stringify({
