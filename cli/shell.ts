@@ -27,11 +27,11 @@ await command(
     const { agent = false, new: isNew = false } = options;
     if (agent && isNew) throw new UserError("--agent and --new exclude each other; choose one.");
     const found = await stackContainers(target, [member]);
-    const running = found.filter(({ isRunning }) => isRunning);
+    const running = found.filter(({ isRunning, isApp }) => isRunning && !(agent && isApp));
     const chosen = isNew
       ? // A stopped app qualifies too: the command may be what fixes it.
         [...running, ...found].find(({ isApp }) => isApp)
-      : (running.find(({ isApp }) => isApp !== agent) ?? running[0]);
+      : (running.find(({ isApp }) => isApp) ?? running[0]);
     if (chosen === undefined && !isNew && found.length > 0) {
       throw new UserError(`${member} is not running; ${ownCommand("logs", member)} shows why.`);
     }
@@ -49,8 +49,7 @@ await command(
       );
     }
     await warnIfForeignCluster(target);
-    // Allocate a TTY only when run from a terminal, so that the output can be piped.
-    const flags = process.stdin.isTTY ? ["--interactive", "--tty"] : ["--interactive"];
+    const flags = needsTty() ? ["--interactive", "--tty"] : ["--interactive"];
     const { engine, id } = chosen;
     const run = commandOf(program);
     const args = isNew
@@ -59,6 +58,11 @@ await command(
     return await foreground("docker", args, { env: environmentFor(engine) });
   },
 );
+
+/** Not for redirected output: a TTY changes its line ends, and mixes standard error into it. */
+function needsTty(): boolean {
+  return process.stdin.isTTY && process.stdout.isTTY;
+}
 
 /** The command that gives a program the variables that only the container's first process has, such as secrets. */
 async function environmentCommand(engine: Engine, container: FoundContainer): Promise<string[]> {
@@ -92,7 +96,7 @@ async function createSimilarContainer(
     Cmd: entry.length > 0 ? await programBehind(engine, Image, command, Config.Env ?? []) : command,
     Env: Config.Env,
     User: Config.User,
-    Tty: process.stdin.isTTY,
+    Tty: needsTty(),
     OpenStdin: true,
     StdinOnce: true,
     HostConfig: {
