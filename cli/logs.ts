@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { hasWorkload } from "../lib/cluster/containers/readiness.ts";
 import { environmentFor } from "../lib/docker/engine.ts";
+import { inspect } from "../lib/docker/inventory.ts";
 import { ownCommand } from "../lib/output/advice.ts";
 import { UserError } from "../lib/system/errors.ts";
 import type { Mask } from "../lib/output/masking.ts";
@@ -90,10 +91,13 @@ async function followLogs(
   target: Stack,
   list: () => Promise<readonly StackContainer[]>,
   flagsOf: (container: StackContainer) => readonly string[],
-): Promise<never> {
+): Promise<number> {
+  const stop = new AbortController();
+  // The reader closed the pipe, for example `head`.
+  process.stdout.once("error", () => stop.abort());
   const followedIds = new Set<string>();
   let width = 0;
-  for (;;) {
+  while (!stop.signal.aborted) {
     const newContainers = (await list())
       .filter(hasStarted)
       .filter(({ id }) => !followedIds.has(id));
@@ -103,9 +107,30 @@ async function followLogs(
       followedIds.add(container.id);
       const prefix = container.title.padEnd(width);
       const printLine = ({ text }: LogLine) => print(`${prefix}  ${text}`);
-      void readLog(container, masks[index]!, ["--follow", ...flagsOf(container)], printLine);
+      const follow = (flags: readonly string[]) =>
+        readLog(container, masks[index]!, ["--follow", ...flags], printLine, stop.signal);
+      // It fails when the container is removed, and when the command ends.
+      followRuns(container, flagsOf(container), follow, stop.signal).catch(() => undefined);
     }
     await pause(pollInterval);
+  }
+  return 0;
+}
+
+/** `docker logs` ends when the container exits, but that starts again after a crash, and for each run of a job. */
+async function followRuns(
+  { engine, id }: StackContainer,
+  flags: readonly string[],
+  follow: (flags: readonly string[]) => Promise<number>,
+  signal: AbortSignal,
+): Promise<void> {
+  const readState = async () => (await inspect(engine, id)).State;
+  for (;;) {
+    const { StartedAt } = await readState();
+    if ((await follow(flags)) !== 0) return;
+    flags = ["--since", (await readState()).FinishedAt];
+    while ((await readState()).StartedAt === StartedAt)
+      await pause(pollInterval, undefined, { signal });
   }
 }
 
@@ -115,10 +140,12 @@ async function readLog(
   mask: Mask,
   flags: readonly string[],
   onLine: (line: LogLine) => void,
+  signal?: AbortSignal,
 ): Promise<number> {
   const client = spawn("docker", ["logs", "--timestamps", ...flags, id], {
     stdio: ["ignore", "pipe", "pipe"],
     env: environmentFor(engine),
+    signal,
   });
   const readers = [client.stdout, client.stderr].map(async (stream) => {
     for await (const line of logLines(stream.setEncoding("utf8"), mask)) onLine(line);

@@ -27,6 +27,8 @@ export async function printHostLog(
   const flags = ["-n", lines === "all" ? "+1" : lines, ...(follow ? ["-F"] : [])];
   const tail = spawn("tail", [...flags, files.log], { stdio: ["ignore", "pipe", "inherit"] });
   createInterface(tail.stdout).on("line", (line) => print(`host  ${mask(line)}`));
+  // The reader closed the pipe, for example `head`.
+  process.stdout.once("error", () => tail.kill());
   await once(tail, "close");
-  return tail.exitCode ?? 1;
+  return tail.killed ? 0 : (tail.exitCode ?? 1);
 }

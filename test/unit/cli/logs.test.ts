@@ -41,13 +41,15 @@ function printLogs(): Promise<number> {
   });
   engine.addVolume("secrets").files.set("password", { content: password });
   engine.addVolume("config").files.set("keyring", { content: JSON.stringify([key]) });
-  const folder = temporaryFolder();
-  const script = `#!/bin/sh
-echo 2026-01-01T00:00:01Z password ${password}
-echo 2026-01-01T00:00:02Z key ${key} >&2`;
-  writeFileSync(join(folder, "docker"), script, { mode: 0o755 });
-  vi.stubEnv("PATH", [folder, process.env["PATH"]].join(delimiter));
+  fakeDocker(`echo 2026-01-01T00:00:01Z password ${password}
+echo 2026-01-01T00:00:02Z key ${key} >&2`);
   return invoke("logs", [], { engines: [engine] });
+}
+
+function fakeDocker(script: string): void {
+  const folder = temporaryFolder();
+  writeFileSync(join(folder, "docker"), `#!/bin/sh\n${script}`, { mode: 0o755 });
+  vi.stubEnv("PATH", [folder, process.env["PATH"]].join(delimiter));
 }
 
 test("a member's secrets and gossip key are masked in both streams", async () => {
@@ -80,4 +82,47 @@ test.each(["host", "serf-test-host"])("`%s` prints the masked log of the process
   writeFileSync(".serf/host/test/agent.log", `old\nkey ${key}\n`);
   expect(await invoke("logs", [name, "--tail=1"], { engines: [engine] })).toBe(0);
   expect(printed).toEqual(["host  key [secret]"]);
+});
+
+const webLabels = { ...labels, "serf.role": "joiner", "serf.group": "web" };
+
+/** As when `head` has read enough. `main` has the listener that ignores the error. */
+function closeOutput(): void {
+  process.stdout.once("error", () => undefined);
+  process.stdout.emit("error", Object.assign(new Error("closed"), { code: "EPIPE" }));
+}
+
+test("--follow ends when its reader has closed the pipe", async () => {
+  engine.addContainer("serf-test-web-1", { labels: webLabels });
+  fakeDocker("echo 2026-01-01T00:00:01Z ready; exec sleep 20");
+  const following = invoke("logs", ["--follow"], { engines: [engine] });
+  await expect.poll(() => printed).toEqual(["web-1  ready"]);
+  closeOutput();
+  expect(await following).toBe(0);
+});
+
+test("--follow of the host's process ends when its reader has closed the pipe", async () => {
+  const before = process.cwd();
+  process.chdir(temporaryFolder());
+  onTestFinished(() => process.chdir(before));
+  mkdirSync(".serf/host/test", { recursive: true });
+  writeFileSync(".serf/host/test/agent.log", "ready\n");
+  const following = invoke("logs", ["host", "--follow"], { engines: [engine] });
+  await expect.poll(() => printed).toEqual(["host  ready"]);
+  closeOutput();
+  expect(await following).toBe(0);
+});
+
+test("--follow continues when a container starts again, as a job's does for each run", async () => {
+  const finishedAt = "2026-01-01T00:00:02Z";
+  const fields = { labels: webLabels, state: "exited", finishedAt } as const;
+  const container = engine.addContainer("serf-test-web-1", fields);
+  fakeDocker('echo 2026-01-01T00:00:01Z "$@"');
+  const following = invoke("logs", ["--follow"], { engines: [engine] });
+  await expect.poll(() => printed).toEqual([expect.stringContaining("--tail 10")]);
+  container.startedAt = "2026-01-02T00:00:00Z";
+  await expect.poll(() => printed[1], { timeout: 5000 }).toContain(`--since ${finishedAt}`);
+  closeOutput();
+  await following;
+  expect(printed).toHaveLength(2);
 });
