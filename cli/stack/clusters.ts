@@ -32,11 +32,10 @@ export async function findCluster(engine: Engine, named: string | undefined): Pr
 
 export function selectCluster(running: readonly string[], named: string | undefined): string {
   const all = [...new Set(running)].sort();
-  const matches = all.filter(
-    (cluster) => named === undefined || cluster === named || cluster.endsWith(`-${named}`),
-  );
+  if (named !== undefined && all.includes(named)) return named;
+  const matches = all.filter((cluster) => named === undefined || cluster.endsWith(`-${named}`));
   const [first] = matches;
-  if (first !== undefined && (matches.length === 1 || first === named)) return first;
+  if (first !== undefined && matches.length === 1) return first;
   if (all.length === 0) {
     throw new UserError(
       "No cluster of this program runs on the docker client's engine. Bring it up with `pulumi up`, or name its engine " +

@@ -8,6 +8,7 @@ test.each([
   [running, "jobs", "dev-jobs"],
   [running, "prod-app", "prod-app"],
   [["dev-app", "dev-my-dev-app"], "dev-app", "dev-app"],
+  [["pre-prod-app", "prod-app"], "prod-app", "prod-app"],
 ])("of %s, %s means %s", (all, named, expected) => {
   expect(selectCluster(all, named)).toBe(expected);
 });
