@@ -1,7 +1,7 @@
 /** The status of each group, and the tables of the groups and of other stacks' members. */
 import type { BalancedServer } from "../../lib/apps/balancer/control.ts";
 import { hasWorkload } from "../../lib/cluster/containers/readiness.ts";
-import { appLabel, appRole, groupLabel, roleLabel } from "../../lib/naming/labels.ts";
+import { appLabel, appRole, groupLabel, memberLabel, roleLabel } from "../../lib/naming/labels.ts";
 import { type Member, summarizeNames } from "../../lib/serf/members.ts";
 import { appTag } from "../../lib/settings/apps/groups.ts";
 import { isServerOf, type ObservedMembers, workloadOf } from "./members.ts";
@@ -40,8 +40,13 @@ export function groupsOf(observed: ObservedMembers): GroupStatus[] {
     backends = servers,
     unhealthy = [],
   } = observed;
+  const groupOf = (member: string) =>
+    containers.find(({ labels }) => labels[memberLabel] === member)?.labels[groupLabel];
   const isServing = (server: BalancedServer) =>
-    server.status === "up" && !unhealthy.some(({ member }) => isServerOf(server, member));
+    server.status === "up" &&
+    !unhealthy.some(
+      ({ member }) => groupOf(member) === server.backend && isServerOf(server, member),
+    );
   const alive = new Set(members.filter(({ status }) => status === "alive").map(({ name }) => name));
   const serving = containers.filter(
     ({ isRunning, labels }) => isRunning && labels[roleLabel] === appRole,

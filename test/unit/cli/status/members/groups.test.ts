@@ -109,6 +109,18 @@ test("an instance that fails its health command is not serving, even if the bala
   expect(formatStatus("dev", { ...noStatus, unhealthy })).toContain("set `check`");
 });
 
+test("an unhealthy instance does not count for a group whose name is the end of its own", () => {
+  const other = instance("admin-web-1", "nginx:1");
+  const containers = [
+    instance("web-1", "nginx:1"),
+    { ...other, labels: { ...other.labels, "serf.group": "admin-web" } },
+  ];
+  const servers = [server("web-1", "up")];
+  const unhealthy = [{ member: "admin-web-1", failure: "fails" }];
+  const [, web] = groupsOf({ expected, members: expected, containers, servers, unhealthy });
+  expect(web!.app).toMatchObject({ up: 1 });
+});
+
 test("a stopped app is reported once, and other failures still are", () => {
   const servers = [server("web-1", "down"), server("web-2", "down")];
   const containers = ["web-1", "web-2"].map((name) => instance(name, "nginx:1", false));
