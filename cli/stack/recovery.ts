@@ -14,10 +14,9 @@ import { ownFolder } from "../../lib/pulumi/ownFolder.ts";
 import { pause } from "../../lib/system/run.ts";
 import { startTimeOf } from "../../lib/system/startTime.mjs";
 import { concurrencyGroup, type PulumiProcess, readJobTag } from "../backend/jobTag.ts";
-import { selectedStack } from "./selection.ts";
 import { readHistory, runPulumi } from "../backend/runPulumi.ts";
-import { editDeployment, readState, type Stack } from "./state.ts";
-import { hasEmbeddedBackend, removeCopies } from "../backend/stateFiles.ts";
+import { editDeployment, listStacks, readState, type Stack } from "./state.ts";
+import { hasEmbeddedBackend, mayHaveOtherStacks, removeCopies } from "../backend/stateFiles.ts";
 
 /**
  * Releases the lock of a run that died, and clears its pending operations: the program detects leftovers itself, and
@@ -109,7 +108,8 @@ export async function removeEmptyStack({ stack, env }: Stack): Promise<boolean> 
   if (!hasEmbeddedBackend(env)) return false;
   // --force is needed because a rejected `up` leaves Pulumi's own resources, such as the provider.
   const flags = ["--yes", "--preserve-config", "--force"];
-  const selected = await selectedStack(env).catch(() => undefined);
+  const stacks = mayHaveOtherStacks(stack, env) ? await listStacks(env).catch(() => []) : [];
+  const selected = stacks.find(({ current }) => current)?.name;
   await runPulumi(["stack", "rm", ...flags, "--stack", stack], env);
   // Pulumi drops the selection, whichever stack it removes.
   if (selected !== undefined && selected !== stack)

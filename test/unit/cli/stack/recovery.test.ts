@@ -6,6 +6,7 @@ import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { removeEmptyStack, recover } from "../../../../cli/stack/recovery.ts";
 import { readHistory, runPulumi } from "../../../../cli/backend/runPulumi.ts";
+import { mayHaveOtherStacks } from "../../../../cli/backend/stateFiles.ts";
 import { stackWith } from "../../../support/invoke.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
@@ -14,6 +15,7 @@ const own = vi.hoisted(() => ({ ownFolder: "/nonexistent" }));
 
 vi.mock("../../../../lib/pulumi/ownFolder.ts", () => own);
 vi.mock(import("../../../../cli/backend/runPulumi.ts"));
+vi.mock(import("../../../../cli/backend/stateFiles.ts"), { spy: true });
 
 beforeEach(() => {
   own.ownFolder = temporaryFolder();
@@ -114,4 +116,11 @@ test.each([
 test("a stack that is removed from the embedded backend keeps its configuration file", async () => {
   expect(await removeEmptyStack(stackIn())).toBe(true);
   expect(vi.mocked(runPulumi).mock.calls[0]![0]).toContain("--preserve-config");
+});
+
+test.each(["dev", "prod"])("%s stays selected when another stack is removed", async (name) => {
+  vi.mocked(mayHaveOtherStacks).mockReturnValueOnce(true);
+  vi.mocked(runPulumi).mockResolvedValue(JSON.stringify([{ name, current: true }]));
+  await removeEmptyStack(stackIn());
+  expect(vi.mocked(runPulumi).mock.lastCall![0]).toEqual(["stack", "select", name]);
 });
