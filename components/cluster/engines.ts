@@ -15,6 +15,7 @@ import { runScript, ScriptComponent, toJson } from "../runtime/runScript.ts";
 import type { StackPlan } from "../planning/model/stackPlan.ts";
 import type { ClusterNetwork } from "./clusterNetwork.ts";
 import type { ClusterSecrets } from "./clusterSecrets.ts";
+import { declareImageRemoval } from "./imageBuild.ts";
 import type { Images } from "./images.ts";
 import { Storage } from "./storage.ts";
 
@@ -98,23 +99,29 @@ function dissolveInput(
 }
 
 function pullImages(
-  { nameOf, cluster, recorded }: StackPlan,
+  { nameOf, labels, recorded }: StackPlan,
   engine: Engine,
   images: Images,
   link: EngineLink,
 ): docker.RemoteImage[] {
   const ids = pulledImageIds(perEngineName(engine, "image"), images.refs, recorded);
-  const provider = link.providers.docker;
-  const options = { ...cluster.options, provider, dependsOn: [...images.ready] };
-  return images.refs.map(
-    (name, index) => new docker.RemoteImage(nameOf(ids[index]!), { name }, options),
-  );
+  const { providers, ...options } = link;
+  const provider = providers.docker;
+  return images.refs.map((name, index) => {
+    const id = nameOf(ids[index]!);
+    // The provider would fail on an image that members still use after a revert. Through its dependency, the command is
+    // dropped from the state with a lost engine.
+    const removal = declareImageRemoval(id, name, labels, { ...options, dependsOn: provider });
+    const dependsOn = [...images.ready, removal];
+    return new docker.RemoteImage(
+      id,
+      { name, keepLocally: true },
+      { ...options, provider, dependsOn },
+    );
+  });
 }
 
-/**
- * An image keeps its resource when others are added or removed. The provider removes an image by its name, which fails
- * while members use it, even if another resource has that image now.
- */
+/** An image keeps its resource when others are added or removed, since a replaced resource takes its image with it. */
 function pulledImageIds(
   firstId: string,
   refs: readonly string[],

@@ -53,6 +53,30 @@ describeUnless(whyHostsUnavailable(), "a workload on two engines", () => {
     await onBed.expectNoChange();
   });
 
+  test("returns to its version after a new one has failed", async () => {
+    const working = project.read("examples/web/serve");
+    project.write("examples/web/serve", "#!/bin/sh\nexit 3\n");
+    await project.exit(1, "start", "--stack", stack);
+    project.write("examples/web/serve", working);
+    await onBed.up(whole);
+    expect(await answers()).toEqual([fromBoth("Hi"), fromBoth("Hi")]);
+    await onBed.expectNoChange();
+  });
+
+  test("keeps running while a group with another image is added before it, and removed", async () => {
+    const web = { count: 2, workload: { build: "examples/web", port: 8000 } };
+    const api = {
+      count: 2,
+      workload: { ...web.workload, build: { context: "examples/web", args: { A: "1" } } },
+    };
+    configure({ groups: { api, web } });
+    await onBed.up({ ...whole, api: 2 });
+    configure();
+    await onBed.up(whole);
+    expect(await answers()).toEqual([fromBoth("Hi"), fromBoth("Hi")]);
+    await onBed.expectNoChange();
+  });
+
   test("leaves nothing after a stop", async () => {
     await project.succeed("stop", "--yes", "--stack", stack);
     for (const engine of bed.engines) expect(await onBed.remainsOn(engine)).toBe("");
