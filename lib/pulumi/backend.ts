@@ -44,9 +44,10 @@ export function isSameBackend(first: string, second: string): boolean {
  * exist in each Pulumi Cloud organization, and in each Azure account.
  */
 export function isStateLost(currentBackend: string, backend: string): boolean {
-  // The name of `file://~` or `file://.` has no path, and is the same for all users and clones on a host.
-  if (partsOf(currentBackend).path === "") return false;
-  return /^(file|s3|gs):/.test(currentBackend) && isSameBackend(backend, currentBackend);
+  const { path, folder } = partsOf(currentBackend);
+  // The name of `file://~` or `file://./state` identifies no folder, and is the same for all users and clones on a host.
+  const isIdentified = (path !== "" && folder !== undefined) || /^(s3|gs):/.test(currentBackend);
+  return isIdentified && isSameBackend(backend, currentBackend);
 }
 
 /** Whether the backend is Pulumi Cloud, also a self-hosted one. */

@@ -24,6 +24,9 @@ export interface GivenStack extends Partial<Pick<Stack, "stack" | "resources" | 
   readonly config?: object;
 }
 
+/** A backend is identified by its folder, which must therefore exist. Nothing is written there. */
+export const backendEnv = { PULUMI_BACKEND_URL: new URL(".", import.meta.url).href };
+
 /** By default the stack is `test`, and has no resources. */
 export function stackWith({
   stack = "test",
@@ -40,8 +43,7 @@ export function stackWith({
       ] as const,
   );
   const settings = stackSettings(Object.fromEntries(values));
-  const env = { PULUMI_BACKEND_URL: "file:///state" };
-  return { stack, env, settings, resources, exists, engines, engine: engines[0] };
+  return { stack, env: backendEnv, settings, resources, exists, engines, engine: engines[0] };
 }
 
 /** Runs a command that the test file has imported, and returns its exit code. */

@@ -1,11 +1,12 @@
 // What `npm stop` refuses, spares and claims. `support/destroy/appData.test.ts` has the data of apps.
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { type GivenStack, invoke } from "../../support/invoke.ts";
+import { backendEnv, type GivenStack, invoke } from "../../support/invoke.ts";
 import "../../../cli/stop.ts";
 import { removeEmptyStack } from "../../../cli/stack/recovery.ts";
 import { deploy } from "../../../cli/pulumi/deploy.ts";
 import { runPulumi } from "../../../cli/backend/runPulumi.ts";
 import type { RecordedResource } from "../../../lib/naming/resourceTypes.ts";
+import { backendName } from "../../../lib/pulumi/backend.ts";
 import { labels as stackLabels } from "../support/cluster.ts";
 import { FakeEngine } from "../support/fakeEngine.ts";
 import { stateOf, types } from "../support/mocks.ts";
@@ -30,7 +31,7 @@ vi.mock(import("../../../lib/serf/stackAgent.ts"), async (original) => ({
   findAgents: () => Promise.resolve([]),
 }));
 
-const labels = { ...stackLabels, "serf.state": "own", "serf.backend": "file:///state" };
+const labels = { ...stackLabels, "serf.state": "own", "serf.backend": backendName(backendEnv) };
 const [network, config, data] = ["serf-test", "serf-test-config", "serf-test-data"];
 const everything = ["seed", network, config, data];
 

@@ -54,7 +54,7 @@ test("a missing state may belong to another organization or account if the backe
   expect(isStateLost("s3://states/serf", "s3://states/other")).toBe(false);
 });
 
-test.each(["file://~", "file://.", "file://state"])(
+test.each(["file://~", "file://.", "file://state", "file://~/no-state", "file://./no-state"])(
   "a state that is missing from %s may belong to another user or clone",
   (address) => {
     expect(isStateLost(nameOf(address), nameOf(address))).toBe(false);

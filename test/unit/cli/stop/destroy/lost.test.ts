@@ -35,7 +35,11 @@ test.each(["there", "lost"])(
   async (state) => {
     vi.spyOn(console, "log").mockReturnValue();
     const copiedByStop = async (removesData: boolean, retainData = false) => {
-      const clone = new Clone(new EngineModel(() => undefined), "file:///a", new Map());
+      const clone = new Clone(
+        new EngineModel(() => undefined),
+        new URL(".", import.meta.url).href,
+        new Map(),
+      );
       running.clone = clone;
       copies.length = 0;
       clone.retainData = retainData;

@@ -1,6 +1,7 @@
 import { expect, test, vi } from "vitest";
 import { destroyVariable } from "../../../../../../lib/cluster/preflight/offline.ts";
 import { randomNumbers } from "../../../../../support/random.ts";
+import { temporaryFolder } from "../../../../support/temporaryFolder.ts";
 import { Clone, type Fate, stack, type State } from "../../../../support/walk/clone.ts";
 import { EngineModel, type Thing } from "../../../../support/walk/engineModel.ts";
 
@@ -47,7 +48,7 @@ class World {
     this.#random = randomNumbers(seed);
     const shared = new Map<string, State>();
     this.#clones = ["a", "b"].map((name) => {
-      const clone = new Clone(this.#engines[0]!, `file:///${name}`, shared);
+      const clone = new Clone(this.#engines[0]!, `file://${temporaryFolder(name)}`, shared);
       clone.isFormer = this.#random() < 0.2;
       return clone;
     });
