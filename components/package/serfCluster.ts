@@ -62,7 +62,7 @@ export class SerfCluster extends pulumi.ComponentResource<Outputs> {
   /** Where clients reach the balancer; undefined if there is none. */
   readonly balancer: pulumi.Output<SerfBalancerAddress | undefined>;
   readonly #name: string;
-  readonly #hasEngines: boolean;
+  readonly #namesEngine: boolean;
   #provider: docker.Provider | undefined;
   /**
    * Resolves when the cluster is declared. The other outputs wait for its apps, which may need a container on the
@@ -109,15 +109,15 @@ export class SerfCluster extends pulumi.ComponentResource<Outputs> {
     this.apps = pulumi.output(outputs.then(({ apps }) => apps));
     this.balancer = pulumi.output(outputs.then(({ balancer }) => balancer));
     this.#name = name;
-    this.#hasEngines = (args.engines ?? []).length > 0;
+    this.#namesEngine = (args.engines ?? []).length > 0 || Boolean(args.dockerHost);
   }
 
   /**
    * The Docker provider for your own containers on the cluster's engine (the first, if there are several). This is the
-   * provider passed to the cluster, or else one that is declared on first access.
+   * provider passed to the cluster, unless an argument names the engine. Otherwise one is declared on first access.
    */
   get provider(): docker.Provider {
-    if (!this.#hasEngines) {
+    if (!this.#namesEngine) {
       this.#provider ??= this.getProvider(containerType) as docker.Provider | undefined;
     }
     return (this.#provider ??= this.#declareProvider());

@@ -177,15 +177,16 @@ describe("the engine", () => {
         new Cluster("app", { dockerHost: host }),
         new Cluster("given", {}, { provider }),
         new Cluster("client"),
+        new Cluster("both", { dockerHost: host }, { provider }),
       ];
       providers.push(provider, ...clusters.map((cluster) => cluster.provider));
       return clusters;
     });
     expect(providers[2]).toBe(providers[0]);
-    const hosts = ["app", "client"].map(
+    const hosts = ["app", "client", "both"].map(
       (name) => ofType(declared, types.provider)[`${name}-provider`]!.inputs["host"],
     );
-    expect(hosts).toEqual([host, undefined]);
+    expect(hosts).toEqual([host, undefined, host]);
   });
 
   test.each([
