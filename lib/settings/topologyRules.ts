@@ -114,6 +114,9 @@ export function topologyErrors(
       !settings.hostAgent &&
       "hostAgent is false, but swarm is services, and commands ask the agents of the hosts; " +
         setAdvice("hostAgent", true),
+    isServices &&
+      groups.some(({ name }) => name === "rpc") &&
+      'groups has the name "rpc", but swarm is services, whose tasks have a file rpc.json of their own; choose another name',
     ...groups
       .filter(({ on }) => !isServices && Object.keys(on).length > 0)
       .filter((group) => enginesFor(group, engines).length === 0)

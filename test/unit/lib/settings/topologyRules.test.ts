@@ -21,6 +21,10 @@ describe("settings that do not apply to services are rejected with the reason, n
     [{ retainData: "true" }, /^retainData is "true", .* a task's data ends with it;/],
     [{ tuneKernel: "true" }, /^tuneKernel is "true", .* cannot be reached from here;/],
     [{ startAfterPowerLoss: "true" }, /^startAfterPowerLoss is "true", .* starts tasks again/],
+    [
+      { groups: '{"rpc": 1}' },
+      /^groups has the name "rpc", but swarm is services, .*; choose another name$/,
+    ],
     [{ hostAgent: "false" }, /^hostAgent is false, but swarm is services, and commands ask/],
     [
       { join: "gateway" },
