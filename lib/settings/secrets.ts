@@ -33,6 +33,14 @@ export function isSecretName(text: string): boolean {
   return /^[\w.-]+$/.test(text);
 }
 
+/** The error for entries that are not encrypted. */
+export function plainSecretsError(names: readonly string[]): string {
+  return (
+    `secrets has ${names.join(", ")} in plain text, where anybody who can read the stack's configuration can see it; ` +
+    `choose another value, and set it with ${setSecret(names[0]!)}`
+  );
+}
+
 /** A secret's key for `--path`, in which an unquoted dot begins a nested map. */
 export function secretPath(name: string): string {
   return name.includes(".") ? `'secrets["${name}"]'` : `secrets.${name}`;

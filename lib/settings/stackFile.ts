@@ -5,6 +5,7 @@ import { type Document, isPair, parse, parseDocument, visit } from "yaml";
 import { readYaml } from "../pulumi/projectFiles.ts";
 import { tryOrUndefined } from "../system/errors.ts";
 import { isMap } from "../system/json.ts";
+import { plainSecretsError } from "./secrets.ts";
 import { table } from "./table.ts";
 import { readAll } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";
@@ -32,6 +33,19 @@ export function errorsIn(file: string, text: string, overwritten?: string): stri
   return [...misplaced, ...changed.map(({ message }) => `in ${file}, ${message}`)];
 }
 
+/**
+ * Pulumi reports all of `secrets` as encrypted if one entry is. Only the program refuses the others, so that they can be set
+ * again, one after the other.
+ */
+export function plainSecretErrors(file: string): string[] {
+  const { config } = contentOf(existsSync(file) ? readYaml(file) : "");
+  const secrets = isMap(config) ? (config["serf:secrets"] ?? config["secrets"]) : undefined;
+  const entries = Object.entries(isMap(secrets) ? secrets : {});
+  // An encrypted value is a map with the key `secure`.
+  const plain = entries.filter(([, value]) => !isMap(value)).map(([name]) => name);
+  return plain.length > 0 && plain.length < entries.length ? [plainSecretsError(plain)] : [];
+}
+
 /** Leaves out the errors about a value that YAML has respelled, whose cause is among the errors too. */
 export function withoutFollowUps(errors: readonly string[]): string[] {
   const respelled = errors.map((error) => /, (\S+) has \S+, which YAML turns/.exec(error)?.[1]);
@@ -39,9 +53,13 @@ export function withoutFollowUps(errors: readonly string[]): string[] {
 }
 
 function topLevelKeys(text: string): string[] {
+  return Object.keys(contentOf(text));
+}
+
+function contentOf(text: string): Readonly<Record<string, unknown>> {
   // Pulumi reports invalid YAML.
   const content = tryOrUndefined(() => parse(text, { merge: true }) as unknown);
-  return isMap(content) ? Object.keys(content) : [];
+  return isMap(content) ? content : {};
 }
 
 /**

@@ -6,7 +6,7 @@ import { joinerId } from "../../naming/names.ts";
 import { unknownString } from "../../naming/resourceTypes.ts";
 import { guestPattern } from "../../serf/guests.ts";
 import { programErrors } from "../program/program.ts";
-import { isSecretName, secretPath, setSecret } from "../secrets.ts";
+import { isSecretName, plainSecretsError, secretPath, setSecret } from "../secrets.ts";
 import { appTopologyErrors, balancerTopologyErrors, isMultiHost } from "../topologyRules.ts";
 import type { DeploymentFacts, Settings } from "../types.ts";
 import { hasInstances, healthAgentPort } from "./app.ts";
@@ -25,10 +25,7 @@ export function appErrors(settings: Settings, facts: DeploymentFacts): string[] 
     ...balancerErrors(settings),
     ...sharedVolumeErrors(groups),
     ...aliasErrors(groups),
-    names.length > 0 &&
-      !facts.isSecret?.("secrets") &&
-      `secrets has ${names.join(", ")} in plain text, where anybody who can read the stack's configuration can see it; ` +
-        `choose another value, and set it with ${setSecret(names[0]!)}`,
+    names.length > 0 && !facts.isSecret?.("secrets") && plainSecretsError(names),
     ...groups.flatMap((group) => groupErrors(group, settings, facts)),
     peakInstances > dynamicCapacity(subnet) &&
       `groups have ${peakInstances / 2} instances of apps, and while one changes there are twice as many, but subnet ` +

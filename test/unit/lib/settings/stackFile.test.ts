@@ -2,7 +2,11 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
-import { errorsIn, stackFileErrors } from "../../../../lib/settings/stackFile.ts";
+import {
+  errorsIn,
+  plainSecretErrors,
+  stackFileErrors,
+} from "../../../../lib/settings/stackFile.ts";
 import { place } from "../../support/settings.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
@@ -108,4 +112,17 @@ test("the program reports the file's errors together with all others", () => {
   expect(parse).toThrow(
     /has 2 errors:\n {2}- Pulumi\.dev\.yaml has protect .*\n {2}- join must be .*, but is "x"/,
   );
+});
+
+test.each([
+  ["one of several", "{ a: { secure: v1 }, b: password, c: 1234 }", ["b, c"]],
+  ["none", "{ a: { secure: v1 } }", []],
+  ["none, in a map that is encrypted as a whole", "{ secure: v1 }", []],
+  ["all, which Pulumi reports", "{ a: password }", []],
+])("plain text in secrets: %s", (_, secrets, names) => {
+  const path = join(temporaryFolder(), file);
+  writeFileSync(path, `config:\n  serf:secrets: ${secrets}\n`);
+  const errors = plainSecretErrors(path);
+  expect(errors.map((error) => /^secrets has (.*) in plain text/.exec(error)?.[1])).toEqual(names);
+  expect(errors.join()).not.toMatch(/password|1234/);
 });
