@@ -118,6 +118,23 @@ test("`logs -- --follow` shows all lines of a container that starts later", asyn
   await ended;
 });
 
+test("`logs -- --follow` continues after a restart, and repeats no line", async () => {
+  const { child, ended } = project.start("logs", "web-2", "--follow", "--agents", "--stack", stack);
+  let shown = "";
+  child.stdout!.on("data", (text: string) => (shown += text));
+  const starts = () => shown.match(/Starting Serf agent\.\.\./g)?.length;
+  await expect.poll(starts, { timeout: 20_000 }).toBe(1);
+  await docker(["restart", named("web-2")], 60_000);
+  await expect.poll(starts, { timeout: 20_000 }).toBe(2);
+  await start();
+  expect(starts()).toBe(2);
+  // As `head` does. The next line then finds the pipe closed.
+  child.stdout!.destroy();
+  await project.succeed("event", "cook", "--stack", stack);
+  await ended;
+  expect(child.exitCode).toBe(0);
+});
+
 test("drift reports a missing instance and proxy, and the next `up` recreates only these, the proxy at its address", async () => {
   const proxy = named("web-proxy");
   const [kept, address] = [await instance("web-1"), await addressesOf(proxy)];
