@@ -261,7 +261,7 @@ export async function prune(
       `${failed.length} of ${expired.length} stacks could not be taken down: ${failed.join(", ")}. The reasons are above.`,
     );
   }
-  return errors.length === 0 ? 0 : 1;
+  return errors.length + left.length === 0 ? 0 : 1;
 }
 
 /** Destroys stacks sequentially. After a termination signal, the stacks not yet started are skipped. */
