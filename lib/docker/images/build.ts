@@ -6,13 +6,15 @@ import { cpSync, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { maskOf } from "../../output/masking.ts";
 import { quoted } from "../../output/printable.ts";
+import { isMap, parseJson } from "../../system/json.ts";
 import { proxyVariables } from "../../system/proxies.mjs";
 import { clientEnvironment, CommandError, run } from "../../system/run.ts";
 import { withTemporaryFolder } from "../../system/writtenFiles.ts";
-import { type Labels, roleLabel } from "../../naming/labels.ts";
+import { baseImageLabel, type Labels, roleLabel } from "../../naming/labels.ts";
 import { isAppImage, namesFromLabels } from "../../naming/names.ts";
 import { query } from "../api.ts";
 import { buildEnvironmentFor, type Engine } from "../engine.ts";
+import type { FoundContainer } from "../found.ts";
 import { labelFilter, listContainers, listImages } from "../inventory.ts";
 import { requestIfExists } from "../requests.ts";
 import { engineArchitecture, execFormatError } from "./architecture.ts";
@@ -157,12 +159,12 @@ export async function removeImage(
   const path = `/containers/json?${query({ all: "1", filters: { ancestor: [image], label } })}`;
   const dependents = (await requestIfExists(engine, { method: "GET", path }, [400, 404])) as
     unknown[] | undefined;
+  const containers = await listContainers(engine, labels);
   // Members still use the image: the change to another one stopped halfway and was reverted.
-  if (dependents !== undefined && dependents.length > 0) return;
+  if (dependents?.length || containers.some((found) => isBuiltOn(image, found))) return;
   // Only the stack's images: the name may since have moved to somebody else's image.
   const removable = (await listImages(engine, labels)).filter((found) => !isPinned(found, labels));
   const names = removable.flatMap(({ names }) => names);
-  const containers = await listContainers(engine, labels);
   const isStackEmpty = containers.every((container) => container.labels[roleLabel] === undefined);
   // The release keeps the images of recent versions for rollbacks; see `lib/apps/versions.ts`.
   const { prefix } = namesFromLabels(labels);
@@ -173,6 +175,12 @@ export async function removeImage(
   // An image that was pushed still has its digest when its last name is gone.
   const untagged = (await listImages(engine, labels)).filter(({ names }) => names.length === 0);
   for (const { id } of untagged) await removeTag(engine, id);
+}
+
+/** Whether this is the user's image of a member's workload. Not every builder records that as an ancestor. */
+function isBuiltOn(image: string, { labels }: FoundContainer): boolean {
+  const base = parseJson(labels[baseImageLabel] ?? "");
+  return isMap(base) && base["name"] === image;
 }
 
 /** The names of the stack's images to remove. `isStackEmpty`: the stack has no containers left. */

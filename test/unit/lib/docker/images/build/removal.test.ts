@@ -35,6 +35,16 @@ describe("an image", () => {
     expect(engine.images).toEqual([]);
   });
 
+  test("stays as long as a member's image is built on it, although the engine records no parent", async () => {
+    const base = JSON.stringify({ name: removal.image, id: "sha256:1" });
+    engine.addContainer("web-1", {
+      image: "serf-test:web",
+      labels: { ...labels, "serf.role": "joiner", "serf.base-image": base },
+    });
+    await removeImage(engine, removal);
+    expect(engine.changes).toEqual([]);
+  });
+
   test("whose name has moved to somebody else's image leaves that one alone", async () => {
     engine.images[0]!.names = [];
     engine.addImage("sha256:2", { names: [removal.image] });
