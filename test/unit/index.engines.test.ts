@@ -114,7 +114,7 @@ describe("a pulled image keeps its resource, whose deletion would remove it from
   const group = (image: string) => ({ count: 1, workload: { image } });
   const [cache, web] = [group("cache:1"), group("web:1")];
   /** The names of the pulled images, by resource. */
-  const pulled = async (settings: Record<string, string>, before: object = {}) => {
+  const pulled = async (settings: Record<string, string>, before: Record<string, unknown> = {}) => {
     const state = stateOf(
       Object.entries(before).map(([resource, name]) => [types.image, resource, { name }] as const),
     );
