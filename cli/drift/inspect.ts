@@ -1,7 +1,7 @@
 /** Inspects a cluster for `status` and `drift`. topology.ts chooses between containers and Swarm services. */
 import { findPaused } from "../../lib/cluster/data/backup/pause.ts";
 import { deletedVolumes, usedVolumes } from "../../lib/cluster/data/usedVolumes.ts";
-import { foundMember, hubOf } from "../../lib/cluster/events/members.ts";
+import { foundMember, hubOf } from "../../lib/cluster/results/addressees.ts";
 import { type EventProblem, findEventProblems } from "../../lib/cluster/events/problems.ts";
 import type { OwnMember } from "../../lib/cluster/membership/own.ts";
 import type { PeerStatus } from "../../lib/cluster/membership/peers.ts";

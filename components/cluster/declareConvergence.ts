@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { readyTimeouts } from "../../lib/cluster/containers/readiness.ts";
-import { hubOf, plannedMembers } from "../../lib/cluster/events/members.ts";
+import { plannedMembers } from "../../lib/cluster/events/members.ts";
+import { hubOf } from "../../lib/cluster/results/addressees.ts";
 import type { StoredConvergenceInput } from "../../lib/cluster/membership/convergence.ts";
 import { guestPatternsOf } from "../../lib/cluster/membership/own.ts";
 import type { Presence } from "../../lib/cluster/membership/presence.ts";

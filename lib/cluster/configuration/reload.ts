@@ -1,7 +1,7 @@
 /** Makes running agents reload their configuration. */
 import type { FoundContainer } from "../../docker/found.ts";
 import { reloadAgent } from "../containers/lifecycle.ts";
-import { foundMember, hubOf } from "../events/members.ts";
+import { foundMember, hubOf } from "../results/addressees.ts";
 import { Relay } from "../results/relay.ts";
 
 /** The engine starts a process for each signal. Beyond this many, one process that asks all members is faster. */

@@ -3,7 +3,7 @@ import type { FoundContainer } from "../../docker/found.ts";
 import { UserError } from "../../system/errors.ts";
 import { poll } from "../../system/poll.ts";
 import type { ScheduledMember } from "./member.ts";
-import { type ContainerMember, foundMember } from "../events/members.ts";
+import { type ContainerMember, foundMember } from "../results/addressees.ts";
 import { describeState, type EventStates, hasFailed, hasSucceeded } from "../events/states.ts";
 
 export interface HandlingMember extends ContainerMember {
