@@ -120,8 +120,11 @@ function chooseImages(
   const imagesOf = (groups: readonly string[]) =>
     aim === undefined ? previousImages(versions, groups) : changedImages(current, aim, groups);
   const needsName = (group: string) => takingOver.has(group);
-  const restored = imagesOf(named.length > 0 ? named : all.filter((group) => !needsName(group)));
-  const spared = named.length > 0 ? [] : Object.keys(imagesOf(all)).filter(needsName);
+  const changed = Object.keys(imagesOf(all));
+  const restored = imagesOf(
+    named.length > 0 ? named : changed.filter((group) => !needsName(group)),
+  );
+  const spared = named.length > 0 ? [] : changed.filter(needsName);
   if (Object.keys(restored).length > 0) return { restored, spared };
   if (spared.length > 0) throw new UserError(`Nothing was changed. ${sparedNote(spared)}`);
   const apps = named.length > 0 ? named.join(", ") : "its apps";

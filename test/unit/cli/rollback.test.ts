@@ -54,11 +54,11 @@ afterEach(() => vi.restoreAllMocks());
 
 function rollBack(
   args: string[],
-  previous: Version = { web: image("web:1"), db: image("db:1") },
+  previous: Version | Version[] = { web: image("web:1"), db: image("db:1") },
   recorded: Parameters<typeof stateOf>[0] = [],
   configured: object = groups,
 ) {
-  const stdout = JSON.stringify({ checks: {}, versions: [current, previous] });
+  const stdout = JSON.stringify({ checks: {}, versions: [current, previous].flat() });
   const resources = stateOf([[types.command, "release", { stdout }], ...recorded]);
   return invoke("rollback", args, { engines: [engine], config: { groups: configured }, resources });
 }
@@ -107,6 +107,18 @@ test.each(sharedData)(
     expect(printed.join()).toContain("Warning: the data of db is not rolled back.");
   },
 );
+
+test("an app that the last release has not changed goes back only if it is named", async () => {
+  const earlier = [
+    { ...current, db: image("db:1") },
+    { web: image("web:1"), db: image("db:1") },
+  ];
+  await expect(rollBack([], earlier)).rejects.toThrow(
+    "Nothing was changed. An app keeps its image",
+  );
+  await rollBack(["web"], earlier);
+  expect(deployed()).toMatchObject({ web: image("web:1"), db: current.db });
+});
 
 test("as in 0.3.0, a job with data goes along", async () => {
   add("report", "report", { hostFolders: { "/out": "/srv/reports" } }, "job");
