@@ -16,7 +16,6 @@ import { namesOf, project } from "../../lib/naming/names.ts";
 import {
   describeObjects,
   isDataVolume,
-  readObjects,
   type DockerObjects,
   withoutVolumes,
 } from "../../lib/cluster/observe/leftovers.ts";
@@ -43,6 +42,7 @@ import {
   type StackState,
   stacksThatAreUp,
 } from "../stack/state.ts";
+import { foreignAmong, ownObjects } from "../stop/destroy.ts";
 
 /** A stack as the command lists it. */
 export type ListedStack = EngineStack & {
@@ -285,10 +285,9 @@ async function describeRemovals(
   removesData: boolean,
 ) {
   const target = await readStack(stack, env);
-  const objects = await readObjects(
-    ownerOf(target).labels,
-    enginesFrom(target.settings.engines, engine),
-  );
-  const removed = withoutVolumes(objects, keptVolumes(target, removesData));
+  const objects = await ownObjects(ownerOf(target), enginesFrom(target.settings.engines, engine));
+  const isKept = keptVolumes(target, removesData);
+  const foreign = foreignAmong(objects, target).map(({ name }) => name);
+  const removed = withoutVolumes(objects, (name) => isKept(name) || foreign.includes(name));
   return describeObjects(removed).map((line) => `  - ${line}`);
 }

@@ -14,6 +14,7 @@ import {
 } from "../../lib/cluster/observe/leftovers.ts";
 import { destroyVariable } from "../../lib/cluster/preflight/offline.ts";
 import type { Engines } from "../../lib/docker/engine.ts";
+import type { FoundVolume } from "../../lib/docker/found.ts";
 import { readInventories } from "../../lib/docker/inventory.ts";
 import { ownCommand } from "../../lib/output/advice.ts";
 import { UserError } from "../../lib/system/errors.ts";
@@ -27,6 +28,7 @@ import { mayRemove, unidentified } from "./lostState.ts";
 import { refuseLargeConfig } from "../stack/settings.ts";
 import { deploy } from "../pulumi/deploy.ts";
 import {
+  type ConfiguredStack,
   editDeployment,
   keptVolumes,
   ownerOf,
@@ -51,14 +53,7 @@ export async function destroy(
   await awaitRunningRelease(owner.labels);
   await checkVolumes(target, owner);
   const found = await ownObjects(owner, engines);
-  const inUse = mountedVolumeNames(found.containers);
-  const foreignVolumes = found.volumes.filter(
-    ({ name, labels }) =>
-      !owns(owner, { id: name, labels }) &&
-      !owner.recorded.has(name) &&
-      !inUse.has(name) &&
-      !mayRemove(statesOf([{ labels }])[0]!, env, states),
-  );
+  const foreignVolumes = foreignAmong(found, target, states);
   const isKeptByChoice = keptVolumes(target, removesData);
   const isKept = (name: string) =>
     isKeptByChoice(name) || foreignVolumes.some((volume) => volume.name === name);
@@ -136,8 +131,25 @@ async function checkVolumes(target: Stack, owner: Owner): Promise<void> {
   }));
 }
 
+/** The inherited volumes that another backend's state has created, and that this state has never used. */
+export function foreignAmong(
+  found: DockerObjects,
+  target: ConfiguredStack,
+  states: readonly string[] = [],
+): FoundVolume[] {
+  const owner = ownerOf(target);
+  const inUse = mountedVolumeNames(found.containers);
+  return found.volumes.filter(
+    ({ name, labels }) =>
+      !owns(owner, { id: name, labels }) &&
+      !owner.recorded.has(name) &&
+      !inUse.has(name) &&
+      !mayRemove(statesOf([{ labels }])[0]!, target.env, states),
+  );
+}
+
 /** A state's Docker objects, including the data volumes inherited from earlier states. */
-async function ownObjects(owner: Owner, engines: Engines): Promise<DockerObjects> {
+export async function ownObjects(owner: Owner, engines: Engines): Promise<DockerObjects> {
   const all = await readObjects(ofAnyState(owner.labels), engines);
   const owned = selectObjects(all, (found) => owns(owner, found));
   return { ...owned, volumes: [...owned.volumes, ...inheritedVolumes(all, owner.labels)] };

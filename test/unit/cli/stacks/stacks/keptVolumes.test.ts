@@ -1,13 +1,16 @@
 // `npm run stacks` says how to delete the volumes that it lists.
 import { expect, test, vi } from "vitest";
-import { readState, stacksThatAreUp } from "../../../../../cli/stack/state.ts";
-import { readStacks } from "../../../../../cli/stacks/stacks.ts";
+import { backendEnv, stackWith } from "../../../../support/invoke.ts";
+import { readStack, readState, stacksThatAreUp } from "../../../../../cli/stack/state.ts";
+import { type ListedStack, prune, readStacks } from "../../../../../cli/stacks/stacks.ts";
+import { backendName } from "../../../../../lib/pulumi/backend.ts";
 import { labels } from "../../../support/cluster.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 import { stateOf, types } from "../../../support/mocks.ts";
 
 vi.mock(import("../../../../../cli/stack/state.ts"), async (original) => ({
   ...(await original()),
+  readStack: vi.fn(),
   readState: vi.fn(),
   stacksThatAreUp: vi.fn(),
 }));
@@ -23,4 +26,24 @@ test("the volume of a member whose container is gone is not listed as unused", a
   vi.mocked(stacksThatAreUp).mockResolvedValue(["test"]);
   vi.mocked(readState).mockResolvedValue({ exists: true, resources });
   expect((await readStacks(engine, {})).kept).toMatchObject([{ name: surplus }]);
+});
+
+test("a prune names the data that it deletes, also that of an earlier state or a backup", async () => {
+  const engine = new FakeEngine();
+  const ofBackend = { ...labels, "serf.backend": backendName(backendEnv) };
+  engine.addVolume("serf-test-db-1-data", { ...ofBackend, "serf.state": "own" });
+  engine.addVolume("serf-test-db-2-data", { ...ofBackend, "serf.state": "earlier" });
+  engine.addVolume("serf-test-db-3-data", ofBackend);
+  engine.addVolume("serf-test-db-4-data", { ...labels, "serf.backend": "s3://theirs" });
+  const resources = stateOf([[types.provider, "default-engine", {}]]).map((provider) => ({
+    ...provider,
+    id: "own",
+  }));
+  vi.mocked(readStack).mockResolvedValue(stackWith({ engines: [engine], resources }));
+  const log = vi.spyOn(console, "log").mockReturnValue();
+  const expired = { name: "test", age: 90, owner: null, ttl: "1m", hasEnded: true, state: "here" };
+  await expect(prune(engine, [expired as ListedStack], backendEnv, false, true)).rejects.toThrow(
+    "Nothing was removed",
+  );
+  expect(log.mock.calls.join().match(/db-\d/g)).toEqual(["db-1", "db-2", "db-3"]);
 });
