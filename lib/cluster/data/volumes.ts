@@ -11,12 +11,14 @@ import {
   pathLabel,
   workloadLabel,
 } from "../../naming/labels.ts";
+import { joinerName } from "../../naming/names.ts";
 import { type DeclaredMount, ownMounts } from "../containers/volumes.ts";
 import type { Generations } from "../observe/generations.ts";
 import type { PlacedMember } from "../plan/members.ts";
 import { nameConflicts } from "../preflight/takenNames.ts";
 import type { StackGroups } from "./groupVolumes.ts";
 import type { StackData } from "./stackData.ts";
+import { storedVolumes } from "./usedVolumes.ts";
 
 interface VolumeContext {
   readonly labels: Labels;
@@ -68,8 +70,9 @@ export function volumeConflicts(
   groups: StackGroups["groups"],
   joiners: readonly Pick<PlacedMember, "id" | "group">[],
   prefix: string,
-  { containers, foreign }: Inventory,
+  inventory: Inventory,
 ): string[] {
+  const { containers, foreign } = inventory;
   const wanted = joiners.flatMap(({ id, group }) => {
     const { app, workload } = groups.find(({ name }) => name === group) ?? {};
     const mounts = ownMounts(prefix, id, app ?? workload ?? { volumes: {} });
@@ -83,9 +86,19 @@ export function volumeConflicts(
     );
   const users = Map.groupBy([...wanted, ...mounted], ({ name }) => name);
   const names = [...new Set(wanted.map(({ name }) => name))];
+  const stored = storedVolumes(inventory).map(({ name }) => name);
+  const shared = groups.flatMap(({ name: group, app }) => {
+    if (!joiners.some((joiner) => joiner.group === group)) return [];
+    return Object.keys(app?.sharedVolumes ?? {}).flatMap((key) => {
+      const nameAt = (index: number) => `${joinerName(prefix, group, index)}-${key}`;
+      // Without a volume of its own, an entry takes that of the first instance.
+      return stored.includes(nameAt(0)) ? [] : [nameAt(0), nameAt(1)];
+    });
+  });
+  const needed = [...new Set([...names, ...shared])];
   const advice = "it has the data of another stack, so give the group another name";
   return [
-    ...nameConflicts("the engine", "volume", names, foreign.stackVolumes, () => advice),
+    ...nameConflicts("the engine", "volume", needed, foreign.stackVolumes, () => advice),
     ...names.flatMap((name) => {
       const sharing = [...new Set(users.get(name)!.map(({ group }) => group))];
       return sharing.length > 1

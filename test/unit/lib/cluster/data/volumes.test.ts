@@ -43,3 +43,16 @@ test("two groups whose volumes have the same name are refused, also while one of
   expect(errors(joiners.slice(0, 1), running("db-1-a"))).toEqual([error]);
   expect(errors(joiners.slice(0, 1), running("db"))).toEqual([]);
 });
+
+test("another stack's data is refused as a shared volume too, under either name that it can have", () => {
+  const groups = [{ name: "a-db", app: { volumes: {}, sharedVolumes: volumes } }];
+  const errors = (foreignVolume: string, ...own: string[]) =>
+    volumeConflicts(groups, [{ id: "a-db-1", group: "a-db" }], "serf-test", {
+      ...emptyInventory,
+      foreign: { ...emptyInventory.foreign, volumes: own, stackVolumes: [foreignVolume] },
+    });
+  const [shared, ofFirst] = ["serf-test-a-db-0-data", "serf-test-a-db-1-data"];
+  expect(errors(shared)).toEqual([expect.stringContaining(shared)]);
+  expect(errors(ofFirst)).toEqual([expect.stringContaining(ofFirst)]);
+  expect(errors(ofFirst, shared)).toEqual([]);
+});
