@@ -143,3 +143,10 @@ test("members with a workload are paused, and have rejoined when the command end
   expect(engine.printed.join()).toContain("Pausing kv-1");
   expect(seen.status).toBe("alive");
 });
+
+test("a backup has the folder of a volume that only an image has declared", async () => {
+  engine.fill("serf-test-db-1-srv", { rows: "1" }, { ...labels, "serf.image-folder": "/srv" });
+  await backUp();
+  const [{ volumes }] = await verifyArchive(join(folder, "db.tar.gz"));
+  expect(volumes[1]).toEqual({ name: "db-1-srv", group: "db", imageFolder: "/srv" });
+});

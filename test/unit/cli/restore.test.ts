@@ -106,3 +106,10 @@ test("an earlier version's backup that has the volumes of two groups restores on
   await restore("db-2", { config });
   expect(engine.data[other]).toEqual({ rows: "second" });
 });
+
+test("a volume keeps the folder of its image, which a later image may not declare", async () => {
+  const volumes = [{ name: "db-1-data", group: "db", imageFolder: "/data" }];
+  file = await backupFile({ ...manifest, volumes }, { "db-1-data/rows": "saved" });
+  await restore();
+  expect(engine.volumes[0]!.labels).toMatchObject({ "serf.image-folder": "/data" });
+});

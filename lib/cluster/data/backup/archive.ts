@@ -40,6 +40,8 @@ interface ArchivedVolume {
   readonly name: string;
   /** The folder for which the settings declared it. Default: only the image declares it. */
   readonly path?: string | undefined;
+  /** The folder of an image for which it was created. Default: none, or unknown. */
+  readonly imageFolder?: string | undefined;
   /** The group whose data it has. Default: it was chosen by its name, so it may be another group's. */
   readonly group?: string;
 }
@@ -119,8 +121,8 @@ function parseManifest(json: string): Manifest {
   const isListOf = (value: unknown, isItem: (item: unknown) => boolean) =>
     Array.isArray(value) && value.every(isItem);
   const isVolume = (volume: unknown) => {
-    const { name, path = "", group: owner } = isMap(volume) ? volume : {};
-    if (!isText(group) || !isText(name) || !isText(path)) return false;
+    const { name, path = "", imageFolder = "", group: owner } = isMap(volume) ? volume : {};
+    if (!isText(group) || !isText(name) || !isText(path) || !isText(imageFolder)) return false;
     // A group can keep mounting a volume that is named after a removed one.
     return owner === undefined
       ? isNamedAfter(group, name)

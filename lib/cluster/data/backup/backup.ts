@@ -10,7 +10,7 @@ import { engineInfo } from "../../../docker/engineInfo.ts";
 import type { FoundVolume } from "../../../docker/found.ts";
 import { UserError } from "../../../system/errors.ts";
 import { printNote } from "../../../output/printable.ts";
-import { pathLabel } from "../../../naming/labels.ts";
+import { imageFolderLabel, pathLabel } from "../../../naming/labels.ts";
 import type { Claim } from "../claim.ts";
 import { type Manifest, manifestFile, rootFolder, verifyArchive } from "./archive.ts";
 import { omissionsOf, runAttributes, withoutAcl } from "./attributes.ts";
@@ -149,6 +149,7 @@ async function copyPart(
     volumes: volumes.map(({ name, labels }) => ({
       name: shortName(source, name),
       path: labels[pathLabel],
+      imageFolder: labels[imageFolderLabel],
       group,
     })),
     ...details,

@@ -14,6 +14,7 @@ import { onOneLine, printNote } from "../../../output/printable.ts";
 import {
   groupLabel,
   hasLabels,
+  imageFolderLabel,
   type Labels,
   ofAnyState,
   pathLabel,
@@ -48,11 +49,12 @@ export async function restoreBackup(
   for (const { engine, manifest } of parts) {
     const volumes = new Map(manifest.volumes.map(({ name }) => [name, `${prefix}-${name}`]));
     const image = manifest.hasAttributes ? await provideImage(engine) : undefined;
-    for (const { name, path } of manifest.volumes) {
+    for (const { name, path, imageFolder } of manifest.volumes) {
       await createVolume(engine, volumes.get(name)!, {
         ...labels,
         [groupLabel]: manifest.group,
         ...(path !== undefined && { [pathLabel]: path }),
+        ...(imageFolder !== undefined && { [imageFolderLabel]: imageFolder }),
       });
     }
     const fill = async (container: string) => {
