@@ -22,7 +22,7 @@ export function backendUrl(env: NodeJS.ProcessEnv): string {
  */
 export function backendName(env: NodeJS.ProcessEnv): string {
   const address = backendUrl(env);
-  if (!URL.canParse(address)) return address;
+  if (!URL.canParse(address)) return withoutCredentials(address);
   const { protocol, host, pathname } = new URL(address);
   const path = pathname.replace(/\/$/, "");
   if (protocol !== "file:") return `${protocol}//${host}${path}`;
@@ -32,9 +32,14 @@ export function backendName(env: NodeJS.ProcessEnv): string {
   return `file://${hostname()}${path}${stats === undefined ? "" : `#${stats.ino}`}`;
 }
 
+/** For what only Pulumi takes for a URL, such as PostgreSQL's with a socket. Earlier versions have recorded all of it. */
+function withoutCredentials(name: string): string {
+  return URL.canParse(name) ? name : name.replace(/\?.*/, "").replace(/\/\/.*@/, "//");
+}
+
 /** Whether two names identify the same backend, including a folder that was moved, or that two hosts share. */
 export function isSameBackend(first: string, second: string): boolean {
-  const [a, b] = [partsOf(first), partsOf(second)];
+  const [a, b] = [partsOf(withoutCredentials(first)), partsOf(withoutCredentials(second))];
   if (a.folder !== b.folder) return false;
   return a.path === b.path || (a.host === b.host && a.folder !== undefined);
 }

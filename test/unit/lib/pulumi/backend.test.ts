@@ -19,6 +19,15 @@ test("the name of a backend has neither credentials nor options", () => {
   expect(nameOf("s3://key:secret@states/serf/?region=x")).toBe("s3://states/serf");
 });
 
+test.each([
+  ["postgres://ci:hunter2@/state?host=/run/postgresql", "postgres:///state"],
+  ["postgres://db1:5432,db2:5432/state?password=hunter@2", "postgres://db1:5432,db2:5432/state"],
+])("nor has that of %s, which Node.js takes for no URL", (address, name) => {
+  expect(nameOf(address)).toBe(name);
+  // A stack that has recorded the whole address keeps its labels.
+  expect(isSameBackend(address, name)).toBe(true);
+});
+
 test("a clone's own backend is known after the clone was moved, and that of a new clone in its place is another", () => {
   const folder = temporaryFolder();
   const nameFromUrn = (clone: string) =>
