@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
-import { globSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { globSync, mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { findErrors } from "../../../../cli/import/importedStack.ts";
 import { reviewSettings } from "../../../../lib/review/reviewStack.ts";
@@ -102,6 +102,22 @@ test("files that are not part of the branch are left out and named", () => {
     "groups.db.workload.envFile",
   ]);
 });
+
+test.each(["*.pem", "certs/*\n!certs/.gitkeep"])(
+  "a folder is left out if Git ignores its content by %j",
+  (patterns) => {
+    enterEmptyFolder();
+    execFileSync("git", ["init", "--quiet"]);
+    writeFileSync(".gitignore", `.DS_Store\n${patterns}\n`);
+    for (const file of ["certs/.gitkeep", "certs/key.pem", "site/.DS_Store", "site/index.html"]) {
+      mkdirSync(dirname(file), { recursive: true });
+      writeFileSync(file, "");
+    }
+    const app = { image: "web", files: { "/certs": "./certs", "/site": "./site" } };
+    const { leftOut } = reviewSettings({ groups: { web: { count: 1, app } } }, site);
+    expect(leftOut).toEqual(["groups.web.app.files./certs"]);
+  },
+);
 
 test("files in the home folder are left out, also if `files` is a string of JSON", () => {
   enterEmptyFolder();
