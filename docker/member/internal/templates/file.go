@@ -67,6 +67,8 @@ type replacement struct {
 	previous []byte
 	// See sumSuffix.
 	previousSum string
+	// Whether a later update has failed, so that the reload does not bring the file up to date.
+	isOutdated bool
 }
 
 const maxRetryPause = 10 * time.Second
@@ -112,6 +114,9 @@ func (f *renderedFile) update(request render.Request, hasJoined bool) {
 			return
 		}
 		f.fail(*problem)
+		if f.unloaded != nil {
+			f.unloaded.isOutdated = true
+		}
 	}
 	if f.isOutdated && f.fallback() != nil && hasJoined {
 		f.write(f.fallback())
@@ -154,11 +159,11 @@ func (f *renderedFile) write(template *group.Template) *templateProblem {
 	}
 	switch {
 	case f.unloaded != nil:
-		f.unloaded.template = template
+		f.unloaded.template, f.unloaded.isOutdated = template, false
 	case isSame:
 		f.accept(template)
 	default:
-		f.unloaded = &replacement{template, previous, previousSum}
+		f.unloaded = &replacement{template: template, previous: previous, previousSum: previousSum}
 	}
 	return nil
 }
@@ -184,7 +189,9 @@ func (f *renderedFile) finishReload(err error) {
 	template, previous := unloaded.template, unloaded.previous
 	f.unloaded = nil
 	if err == nil {
-		f.accept(template)
+		if !unloaded.isOutdated {
+			f.accept(template)
+		}
 		return
 	}
 	restore := func() error { return replace(template.Target, previous) }

@@ -9,6 +9,7 @@ import (
 
 	"serf-member/internal/expect"
 	"serf-member/internal/group"
+	"serf-member/internal/render"
 )
 
 func TestAFileIsWrittenThroughItsLinks(t *testing.T) {
@@ -52,6 +53,16 @@ func TestThePauseBeforeARetryGrowsUntilTheFileIsAccepted(t *testing.T) {
 		}
 		file.accept(file.wanted)
 	}
+}
+
+func TestTheReloadOfAnEarlierFileDoesNotHideALaterFailure(t *testing.T) {
+	template := &group.Template{Target: filepath.Join(t.TempDir(), "file"), Text: "{{ members | atLeast 2 }}"}
+	// The file was written within a second after the last reload, so its own reload is still due.
+	file := &renderedFile{wanted: template, proven: template, unloaded: &replacement{template: template}}
+	file.update(render.Request{}, true)
+	expect.Equal(t, "the problems before the reload", len(file.problems()), 1)
+	file.finishReload(nil)
+	expect.Equal(t, "the problems after the reload", len(file.problems()), 1)
 }
 
 func TestAReportNamesFiveLeftOutMembers(t *testing.T) {
