@@ -105,3 +105,16 @@ func TestAMemberKnowsItsIndexAndFollowsItsGroupsCount(t *testing.T) {
 	lb.awaitText("/notes", "reload test-2 of 5")
 	expect.Equal(t, "a script's values", lb.succeed("exec", "sh", "-c", "echo $SERF_INDEX $(cat /run/serf/count)"), "2 5\n")
 }
+
+// A file in a volume outlives its container. A workload that cannot start with the old values would never join.
+func TestAFileWithoutMembersIsUpToDateAtAStartBeforeTheJoin(t *testing.T) {
+	inSandbox(t)
+	m := newMember(t, "db", nil).withWorkload(noteFile+idle).withTemplates("first", signalled("expect {{ count }}"))
+	m.write(container.ConfigFolder+"/seed.count", "3\n", 0o444)
+	m.start().awaitText("/notes", "start expect 3")
+	m.crash()
+	m.remove("/notes")
+	m.write(container.ConfigFolder+"/seed.count", "5\n", 0o444)
+	m.boot().awaitText("/notes", "\n")
+	expect.Equal(t, "the first note", strings.SplitAfter(m.read("/notes"), "\n")[0], "start expect 5\n")
+}

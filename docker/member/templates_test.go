@@ -185,7 +185,7 @@ func TestASignalThatAStartingProgramDropsIsRepeated(t *testing.T) {
 	lb.awaitText("/notes", "reload web-1 1;")
 }
 
-func TestWithoutJoinFirstARestartKeepsTheFileUntilTheJoin(t *testing.T) {
+func TestWithoutJoinFirstOnlyTheEarlierTemplateWaitsForTheJoin(t *testing.T) {
 	inSandbox(t)
 	web := startWeb(t)
 	lb := newMember(t, "lb", web).withWorkload(noteFile + idle).start()
@@ -193,8 +193,6 @@ func TestWithoutJoinFirstARestartKeepsTheFileUntilTheJoin(t *testing.T) {
 	template := group.Template{Target: serversPath, Text: `[{{ (members "web").Names | join "," }}]`, Reload: []string{"SIGHUP"}}
 	lb.changeTemplates("first", template)
 	lb.awaitText("/notes", "reload [web-1]")
-	lb.crash()
-	lb.boot().awaitText("/notes", "start [web-1]")
 
 	// A workload that its file keeps from starting never joins.
 	lb.crash()
@@ -202,7 +200,7 @@ func TestWithoutJoinFirstARestartKeepsTheFileUntilTheJoin(t *testing.T) {
 	lb.withTemplates("second", template).deploy()
 	lb.boot().awaitText("/notes", "start fixed []\nreload fixed [web-1]")
 
-	// The earlier template of a failing one waits for the join too, and then keeps the file up to date.
+	// The earlier template of a failing one waits for the join, and then keeps the file up to date.
 	lb.awaitText("/etc/lb/.servers.template", "fixed")
 	lb.crash()
 	lb.remove("/notes")

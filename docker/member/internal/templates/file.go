@@ -93,17 +93,14 @@ func (f *renderedFile) fallback() *group.Template {
 	return cmp.Or(f.proven, f.earlier)
 }
 
-// update renders the file if something has changed, or if a failure is to be tried again. Until the join the agent knows
-// only itself, which is a poorer list than that of before the restart.
+// update renders the file if something has changed, or if a failure is to be tried again. A template that lists members implies
+// joinFirst. The fallback may list them although the wanted one does not, so it waits for the join.
 func (f *renderedFile) update(request render.Request, hasJoined bool) {
 	// A deployment does not replace the file with the count in one step.
 	request.Count = cmp.Or(request.Count, f.request.Count)
 	isMissing := f.problem == nil && !disk.Exists(f.wanted.Target)
 	if isMissing || !reflect.DeepEqual(request, f.request) || hasJoined != f.hasJoined {
 		f.request, f.hasJoined, f.isOutdated = request, hasJoined, true
-	}
-	if !hasJoined && f.isFromWanted() {
-		return
 	}
 	isRetry := f.problem != nil && time.Now().After(f.retryAt)
 	hasFailed := f.problem != nil && f.problem.Kind == kindFailed
@@ -242,9 +239,4 @@ func checksum(content []byte) string { return fmt.Sprintf("%x", sha256.Sum256(co
 func (f *renderedFile) earlierTemplate() (string, bool) {
 	text, err := readBeside(f.wanted.Target, markSuffix)
 	return text, err == nil && disk.Exists(f.wanted.Target)
-}
-
-func (f *renderedFile) isFromWanted() bool {
-	text, wasRendered := f.earlierTemplate()
-	return wasRendered && text == f.wanted.Text
 }
