@@ -61,6 +61,9 @@ export async function deliverConfig(engine: Engine, input: BalancerConfigInput):
       wanted.set(certificateFile, certificate ?? "");
     }
     const previous = [...previousFiles].filter(([name]) => wanted.has(name));
+    // A certificate that stayed behind would keep the balancer from serving the issued ones for its hosts.
+    if (previous.length > 0 && certificate !== undefined && !previousFiles.has(certificateFile))
+      previous.push([certificateFile, ""]);
     try {
       await write(engine, writer, wanted);
       await apply(engine, containers, input.checked);

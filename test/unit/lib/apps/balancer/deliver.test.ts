@@ -82,6 +82,34 @@ test("the private key is in no volume of the other members, and is erased when i
   expect(files.get(certificateFile)!.content).toBe("");
 });
 
+// The balancer serves no issued certificate for a host that this file covers, even if its configuration does not name the file.
+test("a rollback and an undo erase a certificate that the previous configuration did not have", async () => {
+  refused = "new";
+  await expect(deliver("the key")).rejects.toThrow("no new worker");
+  expect(contentsOf("config.private")).toEqual({
+    [balancerConfigFile]: "old",
+    [certificateFile]: "",
+  });
+  files.delete(certificateFile);
+  refused = undefined;
+  const undo = await deliver("the key");
+  await undo();
+  expect(contentsOf("config.private")).toEqual({
+    [balancerConfigFile]: "old",
+    [certificateFile]: "",
+  });
+});
+
+test("a first configuration that fails keeps its certificate, since the balancer retries it", async () => {
+  files.clear();
+  refused = "new";
+  await expect(deliver("the key")).rejects.toThrow("no new worker");
+  expect(contentsOf("config.private")).toEqual({
+    [balancerConfigFile]: "new",
+    [certificateFile]: "the key",
+  });
+});
+
 const configIn = (folder: string) =>
   JSON.stringify({ config: `crt /etc/serf/${folder}/balancer.pem` });
 
