@@ -1,7 +1,13 @@
 /** Finds the resources of one cluster in the state of a stack that also has other resources. */
 import { stackLabel } from "../../naming/labels.ts";
 import { namePart } from "../../naming/names.ts";
-import { labelIn, nameFromUrn, type RecordedResource } from "../../naming/resourceTypes.ts";
+import {
+  appServiceType,
+  labelIn,
+  nameFromUrn,
+  type RecordedResource,
+  serviceType,
+} from "../../naming/resourceTypes.ts";
 
 /** The type token of a cluster that is a component of another Pulumi program. */
 export const clusterType = "serf:index:SerfCluster";
@@ -28,7 +34,8 @@ export function ownResources<T extends Labelled>(
     const { urn, outputs = {} } = resource;
     const label = labelIn(outputs, stackLabel);
     const isLabelled = isInCluster(urn) && label === clusterLabel(stackIn(urn), cluster);
-    const name = nameInCluster(urn, cluster) ?? (isLabelled ? nameFromUrn(urn) : undefined);
+    const keepsName = isLabelled && urn.includes(`${appServiceType}$${serviceType}::`);
+    const name = keepsName ? nameFromUrn(urn) : nameInCluster(urn, cluster);
     const isInOtherCluster =
       label === undefined
         ? otherClusters.some((other) => nameInCluster(urn, other) !== undefined)

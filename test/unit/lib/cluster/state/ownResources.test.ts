@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { stackLabel } from "../../../../../lib/naming/labels.ts";
+import { appServiceType, serviceType } from "../../../../../lib/naming/resourceTypes.ts";
 import { labelledResources, ownResources } from "../../../../../lib/cluster/state/ownResources.ts";
 
 const cluster = "urn:pulumi:dev::shop::serf:index:SerfCluster";
@@ -23,7 +24,7 @@ const found = state({
   // The cluster `app` has a group `two`.
   [`${cluster}$serf:cluster:Joiners$${type}::app-two-1`]: "dev-app",
   [`${cluster}$serf:cluster:Joiners$${type}::app-two-joiner-1`]: "dev-app-two",
-  [`${cluster}$serf:swarm:AppService$${type}::shop-dev-app-web-app`]: "dev-app",
+  [`${cluster}$${appServiceType}$${serviceType}::shop-dev-app-web-app`]: "dev-app",
   // The program's own.
   [`urn:pulumi:dev::shop::${type}::app-web`]: undefined,
 });
@@ -58,4 +59,15 @@ test.each(["default", "default-eu"])("a cluster can have the name %s", (name) =>
     "convergence",
     "web-1",
   ]);
+});
+
+const namesIn = (resources: ReturnType<typeof state>, name: string) =>
+  ownResources(resources, name, name).map(({ urn }) => urn.split("::").at(-1));
+
+test("an app's service keeps its name if the project is named like the cluster", () => {
+  const resources = state({
+    [`${cluster}::shop`]: undefined,
+    [`${cluster}$${appServiceType}$${serviceType}::shop-dev-shop-web-app`]: "dev-shop",
+  });
+  expect(namesIn(resources, "shop")).toEqual(["shop-dev-shop-web-app"]);
 });
