@@ -125,8 +125,10 @@ export function statesOf(
 ): FoundState[] {
   const states = Map.groupBy(objects, ({ labels }) => labels[stateLabel]);
   return [...states].map(([identity, stateObjects]) => {
+    // A data volume has the backend of its creation, which the state may have left. The ownership record is current.
+    const records = stateObjects.filter(({ labels }) => ownerLabel in labels);
     const findLabel = (label: string) =>
-      stateObjects.map(({ labels }) => labels[label]).find(Boolean);
+      [...records, ...stateObjects].map(({ labels }) => labels[label]).find(Boolean);
     const times = stateObjects.flatMap(({ created }) => created ?? []);
     return {
       identity,

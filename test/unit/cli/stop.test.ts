@@ -218,3 +218,17 @@ test.each(["serf-test:web-0123456789ab", "sha256:good"])(
     expect(engine.images).toEqual([]);
   },
 );
+
+test("a state that has moved to another backend is not lost, although its data names this one", async () => {
+  engine = new FakeEngine();
+  const ofState = { ...stackLabels, "serf.state": "moved" };
+  engine.addContainer("seed", { labels: { ...ofState, "serf.role": "seed" } });
+  engine.addVolume("serf-test-db-1-data", { ...ofState, "serf.backend": labels["serf.backend"] });
+  engine.addVolume("serf-test-lease", {
+    ...ofState,
+    "serf.owner": "anna",
+    "serf.backend": "s3://team",
+  });
+  await expect(stop({ resources: [] }, "--yes", "--volumes")).rejects.toThrow("--state moved");
+  expect(remaining()).toHaveLength(3);
+});
