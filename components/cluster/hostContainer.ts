@@ -12,7 +12,7 @@ export class HostContainer extends pulumi.ComponentResource implements Members {
 
   constructor(name: string, args: HostAgentArgs, opts?: pulumi.ComponentResourceOptions) {
     const { joinAddress, base } = args;
-    const { agents, change, cluster, names } = base.plan;
+    const { agents, change, cluster, generations, names, recorded } = base.plan;
     const host = agents.hosts[0]!;
     const { container } = host;
     super(hostContainerType, name, { container }, opts);
@@ -23,7 +23,11 @@ export class HostContainer extends pulumi.ComponentResource implements Members {
     if (cluster.mayHaveProcess) {
       const stop = change.slotOf(host.name).ready.then(() => "hostAgent stop");
       const run = { create: stop, input: { dir: names.hostAgentDir } };
-      dependsOn.push(runScript(`${name}-former`, run, { parent: this }));
+      // After a failed change to a process, the state still has this command, which has to run again.
+      const hasProcess = recorded.hostAgentIn === "process";
+      const rerun = hasProcess && { triggers: [generations.ofContainer(host.name)] };
+      const options = { parent: this, ...(!hasProcess && { ignoreChanges: ["triggers"] }) };
+      dependsOn.push(runScript(`${name}-former`, { ...run, ...rerun }, options));
     }
     const agent = declareMember(base, host, { parent: this, dependsOn });
     this.revision = agent.resource.id;

@@ -1,10 +1,12 @@
+import type * as pulumi from "@pulumi/pulumi";
 import { describe, expect, test, vi } from "vitest";
+import { labelList } from "../../../../lib/naming/labels.ts";
 import { hostAgentType } from "../../../../lib/naming/resourceTypes.ts";
 import { begun, labels } from "../../support/cluster.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 import { info } from "../../support/fakeEngine/forms.ts";
 import { ofType, revealSecret, stateOf, told, types } from "../../support/mocks.ts";
-import { deploy } from "../../support/program.ts";
+import { deploy, deployWatched } from "../../support/program.ts";
 
 describe.each([false, true])("in a preview: %s", (preview) => {
   test("a process is started with its generation, and reads its secrets", async () => {
@@ -55,4 +57,30 @@ test.each([
   const config = { advertise: "192.0.2.10" };
   const { declared } = await deploy({ config, state: [...begun, ...state], engines: [engine] });
   expect(ofType(declared, type)).toHaveProperty("host");
+});
+
+test("a container stops the process again when a failed change to a process is reverted", async () => {
+  const stopAfter = async (state: ReturnType<typeof stateOf>) => {
+    let ignored: unknown;
+    const spy: pulumi.ResourceTransformation = ({ name, opts }) => {
+      if (name === "host-former") ignored = opts.ignoreChanges;
+      return undefined;
+    };
+    const config = { hostAgentIn: "container" };
+    const declared = await deployWatched(spy, { config, state: [...begun, ...state] });
+    return {
+      triggers: ofType(declared, types.command)["host-former"]!.inputs["triggers"],
+      ignored,
+    };
+  };
+  // The process has removed the container, and Pulumi has deleted nothing.
+  const container = { name: "serf-test-host", labels: labelList({ "serf.generation": "1" }) };
+  const halfway = stateOf([
+    [types.command, "host-former", {}],
+    [types.container, "host", container],
+    [hostAgentType, "host", {}],
+  ]);
+  expect(await stopAfter(halfway)).toEqual({ triggers: ["2"], ignored: undefined });
+  // Afterwards the command shows no change.
+  expect(await stopAfter(halfway.slice(0, 2))).toEqual({ ignored: ["triggers"] });
 });
