@@ -207,7 +207,7 @@ export class App extends pulumi.ComponentResource {
 
   /** Removes the containers of a job when the job is removed: Pulumi leaves the previous one to the scheduler. */
   #declareJobRemoval(
-    { plan: { labels, group }, network, engine }: ContainerContext,
+    { plan: { labels, group }, network, engine, image: checked }: ContainerContext,
     instance: PlannedInstance,
     image: DeclaredImage,
   ): pulumi.Resource {
@@ -219,9 +219,14 @@ export class App extends pulumi.ComponentResource {
       triggers: [instance.engine ?? ""],
       environment: storedVariables(engine),
     };
+    // Through the provider, the command is dropped from the state with a lost engine.
+    const dependency = engine.name === undefined ? image.built : engine.link.providers.docker;
+    const whenImageWorks = promised(knownValue(checked).then(() => []));
     return runScript(`${instance.hostname}-removal`, run, {
       parent: this,
-      dependsOn: image.built ?? [],
+      dependsOn: [dependency ?? [], whenImageWorks].flat(),
+      // At the end of an `up` it would take the new container too, if the job has returned to that engine.
+      deleteBeforeReplace: true,
     });
   }
 }
