@@ -21,5 +21,5 @@ export async function reconcileForDestroy(
   const unlisted = unlistedEngines(recorded.engineHosts, engines);
   const found = await chooseTopology(settings).readObjects([...engines, ...unlisted], owner);
   const mayChange = !pulumi.runtime.isDryRun();
-  await removeUnrecordedObjects(owner, found, { mayChange, isDestroy: true });
+  await removeUnrecordedObjects({ owner, recorded }, found, { mayChange, isDestroy: true });
 }

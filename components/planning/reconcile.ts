@@ -39,7 +39,7 @@ export async function reconcile(
   topology: Topology,
 ): Promise<Inventory> {
   const mayChange = !isReadOnlyRun();
-  const cleaned = await removeUnrecordedObjects(wanted.owner, found, {
+  const cleaned = await removeUnrecordedObjects(wanted, found, {
     mayChange,
     isDestroy: false,
   });
@@ -84,12 +84,12 @@ export async function reserveAddresses(
 }
 
 export async function removeUnrecordedObjects(
-  owner: Owner,
+  { owner, recorded }: Pick<DesiredStack, "owner" | "recorded">,
   found: StackObjects,
   { mayChange, isDestroy }: { readonly mayChange: boolean; readonly isDestroy: boolean },
 ): Promise<Inventory> {
   const { inventory } = found;
-  const unrecorded = findUnrecorded(owner, found, isDestroy);
+  const unrecorded = findUnrecorded(owner, found, isDestroy, recorded.resources);
   const lines = describeObjects(unrecorded);
   if (lines.length === 0) return inventory;
   void pulumi.log.info(

@@ -11,6 +11,13 @@ import {
   owns,
   roleLabel,
 } from "../../naming/labels.ts";
+import {
+  appServiceType,
+  labelIn,
+  type RecordedResource,
+  serviceType,
+} from "../../naming/resourceTypes.ts";
+import { commandInputs } from "../state/recorded.ts";
 import { type DockerObjects, selectObjects } from "./leftovers.ts";
 
 export interface StackObjects {
@@ -28,19 +35,23 @@ type Found = Labelled & Partial<Pick<SwarmObject, "kind" | "created"> & { readon
  *
  * @param isDestroy if false, workloads that have been started are spared, including those that the state no longer
  *   lists because they are pending deletion: their successors must take over first.
+ * @param resources those of the state.
  */
 export function findUnrecorded(
   owner: Owner,
   { engines, inventory, services }: StackObjects,
   isDestroy: boolean,
+  resources: readonly RecordedResource[],
 ): DockerObjects {
   const { containers, networks, volumes } = inventory;
   const recordedServices = services.filter(({ id }) => owner.recorded.has(id));
+  const groups = groupsWithService(resources);
   const isNewerThanRecorded = ({ kind, labels, created = 0 }: Found) =>
     kind === "service" &&
-    recordedServices.some(
-      (service) => service.labels[groupLabel] === labels[groupLabel] && service.created < created,
-    );
+    (!groups.includes(labels[groupLabel]) ||
+      recordedServices.some(
+        (service) => service.labels[groupLabel] === labels[groupLabel] && service.created < created,
+      ));
   // An app is started only after the state has recorded it.
   const isSpared = (found: Found) =>
     !isDestroy &&
@@ -58,4 +69,14 @@ export function findUnrecorded(
     },
     (found) => owns(owner, found) && !owner.recorded.has(found.id) && !isSpared(found),
   );
+}
+
+/** A refresh may drop an app's service from the state, but not the commands that have waited for it. */
+function groupsWithService(resources: readonly RecordedResource[]): (string | undefined)[] {
+  const services = resources.filter(({ type }) => type === serviceType);
+  const waits = commandInputs(resources, new RegExp(appServiceType)) as { group?: string }[];
+  return [
+    ...services.map(({ outputs = {} }) => labelIn(outputs, groupLabel)),
+    ...waits.map(({ group }) => group),
+  ];
 }

@@ -44,7 +44,7 @@ test.each([
       settings: { hostAgent: false, engines: [listed], groups: [] },
       engines,
       names: namesOf("serf", "test"),
-      recorded: {},
+      recorded: { resources: [] },
     };
     const found = {
       engines,

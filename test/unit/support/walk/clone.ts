@@ -39,7 +39,8 @@ const names = namesOf("serf", stack);
 async function removeUnrecorded(engine: Engine, owner: Owner) {
   const engines = [engine] as const;
   const found = { engines, inventory: await readInventories(engines, owner), services: [] };
-  return await removeUnrecordedObjects(owner, found, { mayChange: true, isDestroy: false });
+  const wanted = { owner, recorded: readRecordedState([]) };
+  return await removeUnrecordedObjects(wanted, found, { mayChange: true, isDestroy: false });
 }
 
 /** The volume of an app. */
