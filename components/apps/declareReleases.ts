@@ -69,21 +69,28 @@ export function declareReleases(
 
 /**
  * A new container makes the command's whole input unknown, which a diff shows as the removal of all its parts. So the
- * component shows the routing instead. With a certificate the input is a secret, and has one line anyway.
+ * component shows the routing instead. With a certificate or an encrypted setting the input is a secret, and has one line anyway.
  */
-function diffOf({ balancer }: AppsPlan): { foldsInput?: boolean; inputs?: pulumi.Inputs } {
+function diffOf(plan: AppsPlan): { foldsInput?: boolean; inputs?: pulumi.Inputs } {
+  const { balancer } = plan;
   if (balancer === undefined) return { foldsInput: true };
-  if (balancer.settings.tls?.certificate !== undefined) return {};
+  if (balancer.settings.tls?.certificate !== undefined || isEncrypted(plan)) return {};
   return { foldsInput: true, inputs: { balancer: balancer.settings, routes: balancer.apps } };
 }
 
+/** The lines in `balancer.haproxy` may have a password. */
+function isEncrypted({ cluster }: AppsPlan): boolean {
+  return cluster.configuration.isSecret("balancer");
+}
+
 /** The balancers and their configuration; undefined if the stack has no balancer. */
-function balancingOf({ agents, balancer, generations, settings }: AppsPlan, engines: StackEngines) {
+function balancingOf(plan: AppsPlan, engines: StackEngines) {
+  const { agents, balancer, generations, settings } = plan;
   if (balancer === undefined) return undefined;
   const { guests, secrets, subnet } = settings;
   const certificate = balancer.settings.tls?.certificate;
   return {
-    settings: balancer.settings,
+    settings: isEncrypted(plan) ? pulumi.secret(balancer.settings) : balancer.settings,
     revision: balancer.revision,
     subnet,
     apps: balancer.apps.map((app) => ({ ...app, guests })),

@@ -49,6 +49,18 @@ test.each([
   expect(JSON.stringify(outputs)).not.toMatch(secret);
 });
 
+test("the encrypted lines of the balancer stay encrypted", async () => {
+  vi.stubEnv("PULUMI_CONFIG_SECRET_KEYS", '["serf:balancer"]');
+  const haproxy = { frontend: `http-request deny unless { hdr(token) ${password} }` };
+  const balancer = JSON.stringify({ port: 8080, haproxy });
+  const groups = JSON.stringify({ web: { count: 1, app: { image: "web:1", port: 80 } } });
+  const { declared, outputs } = await deploy({ config: { balancer, groups } });
+  expect(JSON.stringify(declared)).toContain(password);
+  const leaking = declared.filter((resource) => inPlainText(resource).includes(password));
+  expect(leaking.map(({ name }) => name)).toEqual([]);
+  expect(JSON.stringify(outputs)).not.toContain(password);
+});
+
 test("a generated key or token is neither printed nor stored in plain text, and is generated only once", async () => {
   const seen: Record<string, object> = {};
   const spy: pulumi.ResourceTransformation = ({ name, props, opts }) =>
