@@ -1,7 +1,8 @@
 /** Derives the settings of a review stack from those of another stack. */
-import { mayBeIgnored } from "../system/gitIgnore.ts";
+import { litter } from "../docker/images/handlerFiles.ts";
+import { ignoredBelow, mayBeIgnored } from "../system/gitIgnore.ts";
 import { isMap, parseJson } from "../system/json.ts";
-import { expandHome, filesBelow, sizeOf } from "../system/localFiles.ts";
+import { expandHome } from "../system/localFiles.ts";
 import { unknownString } from "../naming/resourceTypes.ts";
 import { advertiseSettings } from "../settings/advertise.ts";
 import { auto } from "../settings/allocate.ts";
@@ -76,12 +77,9 @@ const localFile = /^groups\.\*\.(app|workload)\.(envFile|files\.)/;
 /** A file that is not part of the branch, such as `.env` or a certificate, has the real deployment's secrets. */
 function isPrivateFile(setting: string, value: unknown): boolean {
   if (!localFile.test(setting) || typeof value !== "string") return false;
-  const isIgnored = (path: string) => mayBeIgnored(expandHome(path), ".");
-  if (isIgnored(value)) return true;
-  // A pattern such as `*.pem` ignores the content of a folder, but not the folder, which a `.gitkeep` may keep in Git.
-  const below = sizeOf(value) === "folder" ? filesBelow(value) : [];
-  const content = below.filter((file) => !file.startsWith(".git"));
-  return content.length > 0 && content.every((file) => isIgnored(`${value}/${file}`));
+  const path = expandHome(value);
+  // A pattern such as `*.pem` ignores files in a folder, but not the folder.
+  return mayBeIgnored(path, ".") || ignoredBelow(path).some((file) => !litter.test(file));
 }
 
 /** If every route has a host name, the review's URL would lead nowhere. These `host` settings are those of the first site. */

@@ -19,7 +19,7 @@ import type { ArchiveEntry } from "../archive.ts";
 import { ignoreRules } from "./buildContext.ts";
 
 /** What editors, file managers and tools leave beside a script. It differs between checkouts, and changes during an `up`. */
-const litter =
+export const litter =
   /(^|\/)([^/]*(~|\.kate-swp|___jb_(tmp|old)___|:Zone\.Identifier)|\.[^/]+\.sw[a-p]|#[^/]*#|\.(#|_|~lock\.)[^/]*|\.DS_Store|Thumbs\.db|desktop\.ini|__pycache__|\.git)(\/|$)/;
 
 /** The paths are relative to the folder. */

@@ -103,13 +103,13 @@ test("files that are not part of the branch are left out and named", () => {
   ]);
 });
 
-test.each(["*.pem", "certs/*\n!certs/.gitkeep"])(
-  "a folder is left out if Git ignores its content by %j",
+test.each(["*.pem", "certs/*\n!certs/README"])(
+  "a folder is left out if Git ignores a file in it by %j, unless that is only litter",
   (patterns) => {
     enterEmptyFolder();
     execFileSync("git", ["init", "--quiet"]);
     writeFileSync(".gitignore", `.DS_Store\n${patterns}\n`);
-    for (const file of ["certs/.gitkeep", "certs/key.pem", "site/.DS_Store", "site/index.html"]) {
+    for (const file of ["certs/README", "certs/key.pem", "site/.DS_Store", "site/index.html"]) {
       mkdirSync(dirname(file), { recursive: true });
       writeFileSync(file, "");
     }
