@@ -1,7 +1,12 @@
 /** Prints the review's verdict in a plain preview, and so before `pulumi up` asks. */
 import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
-import { type Outputs, unknownString } from "../../lib/naming/resourceTypes.ts";
+import {
+  nameFromUrn,
+  type Outputs,
+  unknownString,
+  withName,
+} from "../../lib/naming/resourceTypes.ts";
 import { matchesUrn, type PulumiCommand } from "../../lib/pulumi/pulumiCommand.ts";
 import { changedSettings, isReviewed, recordedFacts } from "../../lib/review/facts.ts";
 import { shortReview } from "../../lib/review/markdown.ts";
@@ -37,7 +42,7 @@ export class PlainReview {
     });
     const command = pulumiCommand();
     const review = shortReview(
-      { steps: steps.flatMap((step) => asTargeted(step, command)), facts },
+      { steps: steps.flatMap((step) => asTargeted(step, command, cluster)), facts },
       { maxUnavailable: settings.maxUnavailable },
     );
     if (review === undefined) return;
@@ -53,8 +58,13 @@ export class PlainReview {
 }
 
 /** Pulumi's answers show the replacements that it leaves out, but not the creations and deletions. */
-function asTargeted(step: PreviewStep, { targets, excluded = [] }: PulumiCommand): PreviewStep[] {
-  const matches = (pattern: string) => matchesUrn(pattern, step.urn);
+function asTargeted(
+  step: PreviewStep,
+  { targets, excluded = [] }: PulumiCommand,
+  { resourcePrefix }: Cluster,
+): PreviewStep[] {
+  const urn = withName(step.urn, resourcePrefix + nameFromUrn(step.urn));
+  const matches = (pattern: string) => matchesUrn(pattern, urn);
   if ((targets?.some(matches) ?? true) && !excluded.some(matches)) return [step];
   return step.op === "create" ? [] : [{ ...step, op: "same" }];
 }

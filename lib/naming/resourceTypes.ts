@@ -65,6 +65,11 @@ export function nameFromUrn(urn: string): string {
   return urn.split("::").at(-1)!;
 }
 
+/** The URN with another name. A cluster in another program reads its own URNs without its prefix, but Pulumi's options have it. */
+export function withName(urn: string, name: string): string {
+  return `${urn.slice(0, -nameFromUrn(urn).length)}${name}`;
+}
+
 /** The outputs of the container with this Docker name; empty if the state has none. */
 export function recordedContainer(resources: readonly RecordedResource[], name: string): Outputs {
   const containers = resources.filter(({ type }) => type === containerType);

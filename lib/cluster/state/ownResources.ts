@@ -7,6 +7,7 @@ import {
   nameFromUrn,
   type RecordedResource,
   serviceType,
+  withName,
 } from "../../naming/resourceTypes.ts";
 
 /** The type token of a cluster that is a component of another Pulumi program. */
@@ -41,7 +42,7 @@ export function ownResources<T extends Labelled>(
         ? otherClusters.some((other) => nameInCluster(urn, other) !== undefined)
         : !label.endsWith(`-${namePart}`);
     if (name === undefined || isInOtherCluster) return [];
-    return [{ ...resource, urn: `${urn.slice(0, -nameFromUrn(urn).length)}${name}` }];
+    return [{ ...resource, urn: withName(urn, name) }];
   });
 }
 

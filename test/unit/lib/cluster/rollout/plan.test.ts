@@ -303,10 +303,14 @@ test.each([
     containers: new Map(wanted.map(([name]) => [name, "1"])),
   };
   const generations = new Generations(recorded, { inventory: { ...emptyInventory, containers } });
-  const command = parsePulumiArguments(["up", option, "**:Container::*joiner-2"]);
+  const command = parsePulumiArguments(["up", option, "**:Container::app-joiner-2"]);
 
-  const { seed, joiners } = input.agents;
-  const { groups } = planGraph({ ...input, recorded, generations, command }, [seed, ...joiners]);
+  // As in a `SerfCluster` named `app`, whose state is read without that prefix.
+  const members = [input.agents.seed, ...input.agents.joiners].map((member) => ({
+    ...member,
+    id: `app-${member.id}`,
+  }));
+  const { groups } = planGraph({ ...input, recorded, generations, command }, members);
 
   const flagged = groups.flatMap(({ members }) => members).filter((member) => member[flag]);
   expect(flagged.map(({ name }) => name)).toEqual(["serf-test-joiner-2"]);
