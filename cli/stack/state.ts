@@ -218,7 +218,7 @@ export function refuseUnusable({ stack, resources, stateError }: Stack): void {
   if (previousName === stack) return;
   throw new UserError(
     `Stack ${stack} was called ${previousName} when it was brought up, and its resources still have that name. ` +
-      `Rename it back: ${ownCommand("pulumi", `stack rename ${previousName} --stack ${stack}`)}. Or recreate it: ` +
+      `Rename it back: ${ownCommand("pulumi", `stack rename ${previousName} --stack ${stack}`)}. Or recreate it, without its data: ` +
       `${ownCommand("stop", `--stack ${stack}`)}, then ${ownCommand("start", `--stack ${stack}`)}.`,
   );
 }
