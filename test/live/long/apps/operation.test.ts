@@ -119,7 +119,8 @@ test("`logs -- --follow` shows all lines of a container that starts later", asyn
 });
 
 test("`logs -- --follow` continues after a restart, and repeats no line", async () => {
-  const { child, ended } = project.start("logs", "web-2", "--follow", "--agents", "--stack", stack);
+  const options = ["--follow", "--tail=1000", "--agents", `--stack=${stack}`];
+  const { child, ended } = project.start("logs", "web-2", ...options);
   let shown = "";
   child.stdout!.on("data", (text: string) => (shown += text));
   const starts = () => shown.match(/Starting Serf agent\.\.\./g)?.length;
