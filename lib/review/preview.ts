@@ -124,7 +124,7 @@ export function changesResource(step: PreviewStep): boolean {
 
 /** The only resources of a cluster that belong to none of its components. */
 const looseResource =
-  /::(command:local:Command::(cleanup|departure(-.+)?)|[^:]+:[^:]+:RemoteImage::image-.+)$/;
+  /::(command:local:Command::(cleanup|departure(-.+)?|image-.+-removal)|[^:]+:[^:]+:RemoteImage::image-.+)$/;
 
 /** Whether a user has added the resource to `index.ts`. The program cannot tell, because it does not see deleted ones. */
 export function isUsersResource(step: PreviewStep): boolean {

@@ -118,8 +118,14 @@ const smallSite = [
 
 /** The changes that a stack's preview shows. No existing app, job, volume, key or address is among them. */
 const expectedChanges: Readonly<Record<string, readonly string[]>> = {
-  // The released program shows these offline as well. Each engine's provider would connect if its address were named.
-  "released-engines": ["update engine-a (host)", "update engine-b (host)"],
+  "released-engines": [
+    // The released program shows these offline as well. Each engine's provider would connect if its address were named.
+    "update engine-a (host)",
+    "update engine-b (host)",
+    // A command removes a pulled image, and no longer the provider.
+    "create image-b-removal ()",
+    "update image-b (keepLocally)",
+  ],
   // The balancer, its port proxies and the scheduler get the programs of this version.
   "released-apps": [
     "replace balancer-1 (image, labels[4], labels[5], volumes)",
