@@ -84,7 +84,9 @@ export class Source {
     }
     if (checker.isArrayLikeType(type)) return within(type.getNumberIndexType()!, "[]");
     const values = type.getStringIndexType();
-    const properties = type.getProperties().filter((symbol) => !isFromPackage(symbol));
+    const properties = type
+      .getProperties()
+      .filter((symbol) => !isFromPackage(symbol) && !symbol.name.startsWith("#"));
     return [
       ...(values === undefined ? [] : within(values, ".*")),
       ...properties.flatMap((symbol) => within(checker.getTypeOfSymbol(symbol), `.${symbol.name}`)),
