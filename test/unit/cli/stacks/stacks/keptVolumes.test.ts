@@ -15,6 +15,15 @@ vi.mock(import("../../../../../cli/stack/state.ts"), async (original) => ({
   stacksThatAreUp: vi.fn(),
 }));
 
+// Ctrl-C arrives while a `stop` runs, which still succeeds.
+vi.mock(import("../../../../../lib/system/foreground.mjs"), async (original) => ({
+  ...(await original()),
+  foreground: () => {
+    process.emit("SIGINT");
+    return Promise.resolve(0);
+  },
+}));
+
 test("the volume of a member whose container is gone is not listed as unused", async () => {
   const engine = new FakeEngine();
   const [declared, surplus] = ["serf-test-db-1-data", "serf-test-db-2-data"];
@@ -46,4 +55,14 @@ test("a prune names the data that it deletes, also that of an earlier state or a
     "Nothing was removed",
   );
   expect(log.mock.calls.join().match(/db-\d/g)).toEqual(["db-1", "db-2", "db-3"]);
+});
+
+test("a prune fails if an interruption makes it skip a stack", async () => {
+  const engine = new FakeEngine();
+  vi.mocked(readStack).mockResolvedValue(stackWith({ engines: [engine] }));
+  vi.spyOn(console, "log").mockReturnValue();
+  const expired = (name: string) =>
+    ({ name, age: 90, owner: null, ttl: "1m", hasEnded: true, state: "here" }) as ListedStack;
+  expect(await prune(engine, [expired("a")], backendEnv, true, false)).toBe(0);
+  expect(await prune(engine, [expired("a"), expired("b")], backendEnv, true, false)).toBe(1);
 });
