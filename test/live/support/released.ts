@@ -31,6 +31,9 @@ export const releasedWithResults = "c5d4c5c1";
 /** Version 0.7.0. */
 export const releasedWithDeclaredEvents = "53828de2";
 
+/** Version 0.8.0. */
+export const releasedWithEventRollouts = "4dc0e040";
+
 const root = resolve(import.meta.dirname, "../../..");
 
 /** Milliseconds for {@link installReleasedTools}. */

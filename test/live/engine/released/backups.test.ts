@@ -24,6 +24,8 @@ const backups = [
   { stack: "released-results", hasAcl: true },
   { stack: "released-site-070", hasAcl: true },
   { stack: "released-events", hasAcl: true },
+  { stack: "released-site-080", hasAcl: true },
+  { stack: "released-rollouts", hasAcl: true },
 ];
 
 const folder = temporaryFolder();

@@ -17,6 +17,7 @@ import {
   releasedWithApps,
   releasedWithBackups,
   releasedWithDeclaredEvents,
+  releasedWithEventRollouts,
   releasedWithMetrics,
   releasedWithReleases,
   releasedWithResults,
@@ -66,6 +67,11 @@ const recordings: Readonly<Record<string, () => Promise<void>>> = {
     stacks.writeUserFiles(project);
     await recordAll(stacks.withDeclaredEvents(await bridgeAddress()), recordBackup);
     await recordAll(stacks.besideDeclaredEvents, recordBackup);
+  },
+  [releasedWithEventRollouts]: async () => {
+    stacks.writeUserFiles(project);
+    await recordAll(stacks.withEventRollouts(await bridgeAddress()), recordBackup);
+    await recordAll(stacks.besideEventRollouts, recordBackup);
   },
 };
 

@@ -175,6 +175,11 @@ export const besideDeclaredEvents = {
   },
 } as const;
 
+/** That site with 0.8.0. */
+export const besideEventRollouts = {
+  "released-site-080": besideDeclaredEvents["released-site-070"],
+} as const;
+
 /** The user's files that the stacks name, with their contents. */
 const userFiles = {
   "db.tmpl": '{{ (members "db" | atLeast 1).Endpoints | join " " }}\n',
@@ -253,6 +258,21 @@ export function withResults(advertise: string) {
 /** That cluster with 0.7.0, whose `up` sends the declared event and waits for its handlers. */
 export function withDeclaredEvents(advertise: string) {
   return { "released-events": withResults(advertise)["released-results"] } as const;
+}
+
+/** That cluster with 0.8.0, whose members run the declared event themselves, and with a command before a stop. */
+export function withEventRollouts(advertise: string) {
+  const previous = withDeclaredEvents(advertise)["released-events"];
+  const { db } = previous.groups;
+  return {
+    "released-rollouts": {
+      ...previous,
+      groups: {
+        ...previous.groups,
+        db: { ...db, workload: { ...db.workload, preStopCommand: "true" } },
+      },
+    },
+  } as const;
 }
 
 /** Those on a bed of two engines, by name: containers, and services. */
