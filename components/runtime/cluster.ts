@@ -7,7 +7,7 @@ import { adviseForStack, withoutProject } from "../../lib/pulumi/organization.ts
 import { declaredKeys, projectId } from "../../lib/pulumi/projectFiles.ts";
 import type { RegistryLogin } from "../../lib/docker/images/logins.ts";
 import { selectEngines } from "../../lib/settings/settings.ts";
-import { plainSecretErrors, stackFileErrors } from "../../lib/settings/stackFile.ts";
+import { partlyEncryptedErrors, stackFileErrors } from "../../lib/settings/stackFile.ts";
 import { table } from "../../lib/settings/table.ts";
 import { secretConfigKeys } from "./pulumiInternals.ts";
 import { configFile, qualifiedStackName } from "./runMode.ts";
@@ -84,7 +84,7 @@ export function stackCluster(): Cluster {
       values,
       ownValues: Object.fromEntries(entries.filter(([key]) => isUsersOwn(key))),
       isSecret: (key) => secretKeys.includes(`${namespace}${key}`),
-      fileErrors: [...stackFileErrors(configFile()), ...plainSecretErrors(configFile())],
+      fileErrors: [...stackFileErrors(configFile()), ...partlyEncryptedErrors(configFile())],
     },
     engines: selectEngines(values),
   };

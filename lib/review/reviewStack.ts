@@ -1,29 +1,14 @@
 /** Derives the settings of a review stack from those of another stack. */
-import { litter } from "../docker/images/handlerFiles.ts";
-import { ignoredBelow, mayBeIgnored } from "../system/gitIgnore.ts";
-import { isMap, parseJson } from "../system/json.ts";
-import { expandHome } from "../system/localFiles.ts";
+import { isMap } from "../system/json.ts";
 import { unknownString } from "../naming/resourceTypes.ts";
-import { advertiseSettings } from "../settings/advertise.ts";
 import { auto } from "../settings/allocate.ts";
 import type { BalancedApp } from "../settings/apps/balancedApps.ts";
 import { balancedApps } from "../settings/apps/groups.ts";
 import { hostsOf, httpRoutes } from "../settings/apps/routes.ts";
 import { readConfigured } from "../settings/settings.ts";
-import { swarmSettings } from "../settings/swarm.ts";
+import { table } from "../settings/table.ts";
+import { mayCopy, partOf, type Shared, withParts } from "../settings/values/sharing.ts";
 import type { WrittenConfig } from "../settings/writtenConfig.ts";
-
-/** What leads to a real deployment, collides with another stack, or outlives the review. `*` is any group. */
-const notInherited = new Set([
-  ...["dockerHost", "dockerCertPath", "engines", "groups.*.on", ...Object.keys(swarmSettings)],
-  ...["subnet", "gossipPort", "rpcPort", "publishAddress", ...Object.keys(advertiseSettings)],
-  ...["gossipKey", "requireGossipKey", "secrets", "guests", "hostAgentIn", "tuneKernel"],
-  ...["protect", "retainData", "owner", "ttl", "deployOn", "importedFrom", "metrics"],
-  ...["balancer.address", "balancer.tls", "balancer.stats", "balancer.guestNetworks"],
-  ...["groups.*.app.hostFolders", "groups.*.app.containerOptions.devices", "groups.*.app.redirect"],
-  ...["groups.*.app.build.ssh", "groups.*.workload.build.ssh"],
-  ...["statsd_addr", "statsite_addr"].flatMap((key) => [`agent.${key}`, `groups.*.agent.${key}`]),
-]);
 
 export interface ReviewSite {
   /** Where the balancer listens. */
@@ -39,47 +24,48 @@ export function reviewSettings(
   const { groups, balancer } = readConfigured(source);
   const mainHosts = mainHostsOf(balancedApps(groups));
   const leftOut: string[] = [];
-  const inherit = (path: string, value: unknown): unknown => {
-    const setting = path.replace(/^groups\.[^.]+/, "groups.*");
-    // Pulumi also takes a map or a list as a string of JSON.
-    const parsed = typeof value === "string" ? (parseJson(value) ?? value) : value;
-    const isEncrypted = !isMap(value) && JSON.stringify(value).includes(unknownString);
-    const isUnmanaged = setting === "groups.*.app" && isMap(parsed) && "container" in parsed;
-    // A key with a namespace configures a provider, as `docker:host` does.
-    const isForeign = isUnmanaged || /^[\w-]+:/.test(path);
-    if (notInherited.has(setting) || isEncrypted || isForeign || isPrivateFile(setting, parsed)) {
+  const inherit = (path: string, written: unknown, entry: Shared): unknown => {
+    const isCopied = mayCopy(entry) && !isEncrypted(written) && !isOfProvider(path);
+    const value = isCopied ? copyOf(written, entry) : undefined;
+    if (value === undefined) {
       leftOut.push(path);
       return undefined;
     }
-    if (setting === "groups.*.app.tcp") return auto;
-    if (/^groups\.\*\.(app|workload)\.ports$/.test(setting) && Array.isArray(parsed))
-      return [...new Set(parsed.map((entry) => String(entry).replace(/^.*:/, `${auto}:`)))];
-    if (localFile.test(setting) && Array.isArray(parsed))
-      return parsed.filter((file, index) => inherit(`${path}[${index}]`, file) !== undefined);
     if (mainHosts.has(path)) return [hostname, ...mainHosts.get(path)!];
-    const hasPrivateParts = [...notInherited].some((key) => key.startsWith(`${setting}.`));
-    const map = hasPrivateParts || localFile.test(`${setting}.`) ? parsed : value;
-    return isMap(map) ? inheritAll(map, `${path}.`) : value;
+    if (isMap(value)) return inheritAll(`${path}.`, value, entry);
+    if (!Array.isArray(value)) return value;
+    return value
+      .map((item, index) => inherit(`${path}[${index}]`, item, partOf(entry, String(index))))
+      .filter((item) => item !== undefined);
   };
-  const inheritAll = (map: WrittenConfig, prefix = ""): Record<string, unknown> => {
+  const inheritAll = (
+    prefix: string,
+    map: WrittenConfig,
+    entry: Shared,
+  ): Record<string, unknown> => {
     const entries = Object.entries(map).map(
-      ([key, value]) => [key, inherit(prefix + key, value)] as const,
+      ([key, value]) => [key, inherit(prefix + key, value, partOf(entry, key))] as const,
     );
     return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
   };
-  const settings = inheritAll(source);
+  const settings = inheritAll("", source, { sharing: "printAndCopy", parts: table });
   if (balancer) settings["balancer"] = { ...(settings["balancer"] as object), port: auto, address };
   return { settings: { ...settings, ttl: "3d" }, leftOut };
 }
 
-const localFile = /^groups\.\*\.(app|workload)\.(envFile|files\.)/;
+/** A list with an encrypted item is left out whole. A map loses only that entry. */
+function isEncrypted(value: unknown): boolean {
+  return !isMap(value) && JSON.stringify(value).includes(unknownString);
+}
 
-/** A file that is not part of the branch, such as `.env` or a certificate, has the real deployment's secrets. */
-function isPrivateFile(setting: string, value: unknown): boolean {
-  if (!localFile.test(setting) || typeof value !== "string") return false;
-  const path = expandHome(value);
-  // A pattern such as `*.pem` ignores files in a folder, but not the folder.
-  return mayBeIgnored(path, ".") || ignoredBelow(path).some((file) => !litter.test(file));
+/** A key with a namespace configures a provider, as `docker:host` does. */
+function isOfProvider(path: string): boolean {
+  return /^[\w-]+:/.test(path);
+}
+
+function copyOf(written: unknown, entry: Shared): unknown {
+  const value = withParts(written, entry);
+  return entry.copyAs ? entry.copyAs(value) : value;
 }
 
 /** If every route has a host name, the review's URL would lead nowhere. These `host` settings are those of the first site. */

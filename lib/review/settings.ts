@@ -9,6 +9,8 @@ import { compareNames } from "../serf/members.ts";
 import type { DeclaredEvent } from "../settings/events.ts";
 import { table } from "../settings/table.ts";
 import type { Setting } from "../settings/values/kinds.ts";
+import { asText } from "../settings/values/reader.ts";
+import { mayPrint, partOf, type Shared, withParts } from "../settings/values/sharing.ts";
 
 /** The values by path, such as `groups.web.count`. Of a value that no review may show, only a hash. */
 export type SettingsRecord = Readonly<Record<string, string | { readonly hash: string }>>;
@@ -23,13 +25,9 @@ export interface SettingChange {
 /** Stands for a value that a review must not show. */
 export const hiddenValue = "(hidden)";
 
-/** Free text, in which people also put passwords. A review is published where the stack's file may not be. */
-const freeText =
-  /\.(environment|args)\.|\.(command|entrypoint|release|checkCommand|preStopCommand|leaveCommand|haproxy)$|\.templates\..*\.(check|reload)$/;
-
 /**
  * @param values the valid configuration, as Pulumi passes it to a program.
- * @param ownValues the user's own keys, which count as free text.
+ * @param ownValues the user's own keys, which have no entry that lets a review print them.
  */
 export function settingsRecord(
   values: Readonly<Record<string, string>>,
@@ -39,9 +37,10 @@ export function settingsRecord(
   const entries = Object.entries<Setting<unknown>>(table).flatMap(([key, setting]) => {
     const text = values[key] || setting.default;
     if (text === setting.default) return [];
-    const isHidden = (path: string, value: string) => isSecret(key) || hasFreeText(path, value);
-    return leavesOf(key, setting.type === "string" ? text : parseJson(text)).map(
-      ([path, value]) => [path, isHidden(path, value) ? { hash: hashOf([value]) } : value] as const,
+    const value = setting.type === "string" ? text : parseJson(text);
+    return leavesOf(key, value, setting).map(
+      ({ path, text, isPrintable }) =>
+        [path, isPrintable && !isSecret(key) ? text : { hash: hashOf([text]) }] as const,
     );
   });
   const own = Object.entries(ownValues).map(
@@ -50,20 +49,28 @@ export function settingsRecord(
   return Object.fromEntries([...entries, ...own]);
 }
 
-/** A map may also be written as a string of JSON, which is then one value. */
-function hasFreeText(path: string, value: string): boolean {
-  const parsed = parseJson(value);
-  const parts = isMap(parsed) ? leavesOf(path, parsed) : [];
-  return freeText.test(path) || parts.some((part) => hasFreeText(...part));
+interface Leaf {
+  readonly path: string;
+  readonly text: string;
+  readonly isPrintable: boolean;
 }
 
-/** A list is one value. */
-function leavesOf(path: string, value: unknown): [path: string, value: string][] {
-  if (isMap(value))
-    return Object.entries(value).flatMap(([key, part]) => leavesOf(`${path}.${key}`, part));
+/** A list is one value, and so is a map that is written as a string of JSON. */
+function leavesOf(path: string, value: unknown, entry: Shared): Leaf[] {
+  if (isMap(value)) {
+    return Object.entries(value)
+      .flatMap(([key, part]) => leavesOf(`${path}.${key}`, part, partOf(entry, key)))
+      .map((leaf) => ({ ...leaf, isPrintable: leaf.isPrintable && mayPrint(entry) }));
+  }
   // A group may be written as its count.
   const fullPath = path.replace(/^groups\.[^.]+$/, "$&.count");
-  return [[fullPath, typeof value === "string" ? value : JSON.stringify(value)]];
+  return [{ path: fullPath, text: asText(value), isPrintable: mayPrintAll(value, entry) }];
+}
+
+function mayPrintAll(value: unknown, entry: Shared): boolean {
+  const parsed = withParts(value, entry);
+  const parts = isMap(parsed) || Array.isArray(parsed) ? Object.entries<unknown>(parsed) : [];
+  return mayPrint(entry) && parts.every(([key, part]) => mayPrintAll(part, partOf(entry, key)));
 }
 
 /** Undefined until an `up` of this version has completed. */

@@ -55,6 +55,7 @@ export const advertiseSettings = {
     allowed: "an IPv4 address other than loopback or 0.0.0.0, for example 192.0.2.10",
     parse: (received) => (isReachableAddress(received) ? received : undefined),
     change: replacesMembers,
+    sharing: "printOnly",
   }),
   advertisePorts: text({
     description:
@@ -63,6 +64,7 @@ export const advertiseSettings = {
     allowed: "FIRST-LAST, from 1024 to 65535",
     parse: parseRange,
     change: `none if only the last port changes; otherwise ${replacesMembers}`,
+    sharing: "printOnly",
   }),
   peers: json("array", {
     argument: "pulumi.Input<readonly pulumi.Input<string>[]>",
@@ -71,10 +73,12 @@ export const advertiseSettings = {
     change:
       "the seed joins new peers without a restart; removing a peer does not split the cluster",
     read: (reader, key) => [...new Set(reader.readEach(key, peerForm, parsePeer))],
+    sharing: "printOnly",
   }),
   encryptGossip: flag(true, {
     description:
       "Whether gossip is encrypted. Turn it off only with advertise, for peers that use no encryption",
     change: "the change is rejected while members run; destroy the stack first",
+    sharing: "printOnly",
   }),
 };

@@ -7,6 +7,7 @@
 import type { AgentOptions } from "../serf/config.ts";
 import { json, truth, wholeNumber } from "./values/kinds.ts";
 import { type Form, matching, quote, type SettingsReader } from "./values/reader.ts";
+import type { Shared } from "./values/sharing.ts";
 
 const unitSeconds: Readonly<Record<string, number>> = { ms: 0.001, s: 1, m: 60, h: 3600 };
 
@@ -35,29 +36,30 @@ const address: Form<string> = {
 /** Serf refuses a higher limit for events. It is also more than Serf takes from a handler as a response. */
 const size = { ...wholeNumber(128, 9216), allowed: "a whole number of bytes from 128 to 9216" };
 
-export const agentKeys: Readonly<Record<string, Form<AgentOptions[string]>>> = {
+export const agentKeys: Readonly<Record<string, Form<AgentOptions[string]> & Shared>> = {
   log_level: {
     allowed: "one of trace, debug, info, warn, err",
     parse: matching(/^(trace|debug|info|warn|err)$/i),
+    sharing: "printAndCopy",
   },
-  reconnect_interval: duration,
-  reconnect_timeout: duration,
-  tombstone_timeout: duration,
-  retry_interval: duration,
-  broadcast_timeout: duration,
-  user_event_size_limit: size,
-  query_size_limit: size,
-  query_response_size_limit: size,
-  statsd_addr: address,
-  statsite_addr: address,
+  reconnect_interval: { ...duration, sharing: "printAndCopy" },
+  reconnect_timeout: { ...duration, sharing: "printAndCopy" },
+  tombstone_timeout: { ...duration, sharing: "printAndCopy" },
+  retry_interval: { ...duration, sharing: "printAndCopy" },
+  broadcast_timeout: { ...duration, sharing: "printAndCopy" },
+  user_event_size_limit: { ...size, sharing: "printAndCopy" },
+  query_size_limit: { ...size, sharing: "printAndCopy" },
+  query_response_size_limit: { ...size, sharing: "printAndCopy" },
+  statsd_addr: { ...address, sharing: "printOnly" },
+  statsite_addr: { ...address, sharing: "printOnly" },
   // Earlier versions have no queries, which key rotation needs.
-  protocol: wholeNumber(4, 5),
-  replay_on_join: truth,
-  enable_compression: truth,
-  disable_name_resolution: truth,
-  disable_coordinates: truth,
-  validate_node_names: truth,
-  skip_leave_on_interrupt: truth,
+  protocol: { ...wholeNumber(4, 5), sharing: "printAndCopy" },
+  replay_on_join: { ...truth, sharing: "printAndCopy" },
+  enable_compression: { ...truth, sharing: "printAndCopy" },
+  disable_name_resolution: { ...truth, sharing: "printAndCopy" },
+  disable_coordinates: { ...truth, sharing: "printAndCopy" },
+  validate_node_names: { ...truth, sharing: "printAndCopy" },
+  skip_leave_on_interrupt: { ...truth, sharing: "printAndCopy" },
 };
 
 const alwaysJoins = "members join the seed; see the settings join, peers and guests";
@@ -97,6 +99,8 @@ export const agentSetting = json<AgentOptions>("object", {
   change:
     "running agents reload log_level; for any other key the agent containers are replaced and the host agent is restarted",
   read: readAgentOptions,
+  sharing: "printAndCopy",
+  parts: agentKeys,
 });
 
 /** The options are sorted, so that their order in the stack's file replaces no member. */

@@ -6,6 +6,7 @@ import {
   parseEngineHost,
 } from "../docker/host.ts";
 import { matching, type SettingsReader } from "./values/reader.ts";
+import type { Shared } from "./values/sharing.ts";
 import { exactString, isPlainKey, readString, readStringMap } from "./values/strings.ts";
 
 export interface EngineSetting extends NamedEngine {
@@ -37,6 +38,7 @@ export const engineSettings = {
     meaning: "",
     // Each part begins with a letter, so that no name ends like a joiner's.
     parse: matching(/^(?=.{1,16}$)[a-z][a-z0-9]*(-[a-z][a-z0-9]*)*$/),
+    sharing: "printOnly",
   },
   host: {
     argument: "string",
@@ -48,6 +50,7 @@ export const engineSettings = {
       const address = parseEngineHost(received);
       return address && formatEngineHost(address);
     },
+    sharing: "printOnly",
   },
   certPath: {
     argument: "string",
@@ -56,13 +59,15 @@ export const engineSettings = {
     allowed: "an absolute path",
     meaning: "no TLS",
     parse: (received: string) => (isAbsolute(received) ? received : undefined),
+    sharing: "printOnly",
   },
   labels: {
     argument: "Readonly<Record<string, string>>",
     description: "The labels that a group's `on` is matched against",
     meaning: "none",
+    sharing: "printOnly",
   },
-} satisfies Record<keyof EngineSetting, object>;
+} satisfies Record<keyof EngineSetting, Shared & Record<string, unknown>>;
 
 export const engineKeys = "name, host, certPath and labels";
 

@@ -8,6 +8,7 @@ export const limitSettings = {
     description: "The memory limit in MiB",
     default: "128",
     change: allContainers,
+    sharing: "printAndCopy",
   }),
   cpus: text({
     argument: "number",
@@ -19,6 +20,7 @@ export const limitSettings = {
       return cpus >= 0.1 && cpus <= 64 ? cpus : undefined;
     },
     change: allContainers,
+    sharing: "printAndCopy",
   }),
 };
 
@@ -30,6 +32,7 @@ export function limits<T>(
   const { memory, cpus } = limitSettings;
   return json("object", {
     ...described,
+    parts: limitSettings,
     argument: "SerfLimitsArgs",
     allowed: `a map with memory, ${memory.allowed} MiB, and cpus, ${cpus.allowed}`,
     read: (reader, key) => {

@@ -20,6 +20,7 @@ export const metricsSettings = {
     description: `The host port that serves /metrics, for example ${metricsPort}`,
     meaning: "none; it is required",
     change: replacesSeed,
+    sharing: "printOnly",
   }),
   address: text({
     description: "The host address on which the metrics are published, without authentication",
@@ -27,6 +28,7 @@ export const metricsSettings = {
     allowed: "an IPv4 address of the host",
     parse: (received) => (isIPv4(received) ? received : undefined),
     change: replacesSeed,
+    sharing: "printOnly",
   }),
 };
 
@@ -44,6 +46,8 @@ export const metricsSetting = json<Metrics | undefined>("object", {
     const address = metricsSettings.address.read(reader, "address");
     return port === undefined ? undefined : { address, port };
   },
+  sharing: "printOnly",
+  parts: metricsSettings,
 });
 
 /** In the form of `publishedPorts`; empty without metrics. */

@@ -15,6 +15,7 @@ export const ownershipSettings = {
     meaning: "the user who first deployed the stack",
     allowed: "at most 64 letters, digits, spaces and characters of . _ @ + -",
     parse: matching(/^[\p{L}\p{N}][\p{L}\p{N} ._@+-]{0,63}$/u),
+    sharing: "printOnly",
   }),
   ttl: optionalText({
     description:
@@ -22,5 +23,6 @@ export const ownershipSettings = {
     meaning: "never",
     allowed: "a whole number of minutes, hours or days, for example 90m, 8h or 3d",
     parse: (received) => (ttlSeconds(received) === undefined ? undefined : received),
+    sharing: "printOnly",
   }),
 };

@@ -1,7 +1,7 @@
 /** Reads the setting `groups`, which has settings of both the cluster and the apps. */
 import { isMap } from "../system/json.ts";
 import { memberTags, readyTag } from "../serf/tags.ts";
-import { readAgentOptions } from "./agent.ts";
+import { agentSetting, readAgentOptions } from "./agent.ts";
 import { appSettings } from "./apps/app.ts";
 import { insteadOfKey } from "./apps/composeWords.ts";
 import { type AppGroup, appTags, readApp } from "./apps/groups.ts";
@@ -13,18 +13,26 @@ import { imageSettings } from "./image.ts";
 import { maxTagBytes, readTags, tagBytes } from "./tags.ts";
 import { readGiven, wholeNumber } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";
+import type { Shared } from "./values/sharing.ts";
 import { hasReadyTag, readWorkload, workloadSettings } from "./program/workload.ts";
 
-export const groupKeys = [
-  "count",
-  "tags",
-  "handlers",
-  "agent",
-  "workload",
-  "app",
-  "on",
-  ...Object.keys(imageSettings),
-];
+export const groupSettings: Readonly<Record<string, Shared>> = {
+  count: { sharing: "printAndCopy" },
+  tags: { sharing: "printAndCopy" },
+  handlers: { sharing: "printAndCopy" },
+  agent: agentSetting,
+  workload: { sharing: "printAndCopy", parts: workloadSettings },
+  app: {
+    sharing: "printAndCopy",
+    parts: appSettings,
+    // The user's own containers are on the network of the real deployment.
+    copyAs: (app) => (isMap(app) && "container" in app ? undefined : app),
+  },
+  on: { sharing: "printOnly" },
+  ...imageSettings,
+};
+
+export const groupKeys = Object.keys(groupSettings);
 
 const allowedNames = `${shortName.allowed}, and not seed or host`;
 

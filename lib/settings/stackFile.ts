@@ -37,7 +37,7 @@ export function errorsIn(file: string, text: string, overwritten?: string): stri
  * Pulumi reports all of `secrets` as encrypted if one entry is. Only the program refuses the others, so that they can be set
  * again, one after the other.
  */
-export function plainSecretErrors(file: string): string[] {
+export function partlyEncryptedErrors(file: string): string[] {
   const { config } = contentOf(existsSync(file) ? readYaml(file) : "");
   const secrets = isMap(config) ? (config["serf:secrets"] ?? config["secrets"]) : undefined;
   const entries = Object.entries(isMap(secrets) ? secrets : {});

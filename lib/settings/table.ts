@@ -8,7 +8,7 @@ import { profiles } from "../serf/start.ts";
 import { advertiseSettings, loopback } from "./advertise.ts";
 import { agentSetting } from "./agent.ts";
 import { auto, portPools, rangeOf, subnetPool } from "./allocate.ts";
-import { parseBalancer } from "./apps/balancer.ts";
+import { balancerParts, parseBalancer } from "./apps/balancer.ts";
 import { engineKeys, engineSettings, readEngines } from "./engines.ts";
 import { readEvents } from "./events.ts";
 import { maxJoiners } from "./groups.ts";
@@ -19,7 +19,7 @@ import { ownershipSettings } from "./ownership.ts";
 import { limits, limitSettings } from "./limits.ts";
 import { metricsSetting } from "./metrics.ts";
 import { swarmSettings } from "./swarm.ts";
-import { readGroups } from "./readGroups.ts";
+import { groupSettings, readGroups } from "./readGroups.ts";
 import { readSecrets } from "./secrets.ts";
 import { readTags } from "./tags.ts";
 import {
@@ -61,6 +61,7 @@ export const table = {
     description: "The number of joiners, in addition to those in groups",
     meaning: "3, or 0 if there are groups",
     change: "joiners are added or removed; other members are not affected",
+    sharing: "printAndCopy",
   }),
   groups: json("object", {
     argument: "Readonly<Record<string, SerfGroupArgs>>",
@@ -69,17 +70,21 @@ export const table = {
       "a map from names to count, tags, handlers, agent, workload, app, on, serfVersion, builderImage and runtimeImage",
     change: "a new count adds or removes joiners, and the first group removes the default ones",
     read: readGroups,
+    sharing: "printAndCopy",
+    each: { sharing: "printAndCopy", parts: groupSettings },
   }),
   join: oneOf(["ip", "dns", "gateway"], {
     description:
       "Whether members join through the seed's address (ip), the seed's name (dns) or the host agent (gateway)",
     change: reloaded,
+    sharing: "printAndCopy",
   }),
   subnet: text({
     description: "The IPv4 subnet of the cluster's network",
     ...orAuto({ allowed: allowedSubnets, parse: planSubnet }, `a free one in ${subnetPool}`),
     change:
       "the network and all members are replaced; the change is rejected if maxUnavailable is a number",
+    sharing: "printOnly",
   }),
   gossipPort: text({
     description: "The host port (TCP and UDP) on which the seed's gossip port is published",
@@ -88,6 +93,7 @@ export const table = {
       `a free one from ${rangeOf(portPools.gossipPort)}, or with advertise the first of advertisePorts`,
     ),
     change: replacesSeed,
+    sharing: "printOnly",
   }),
   publishAddress: text({
     description: "The host address on which the gossip port is published",
@@ -96,17 +102,20 @@ export const table = {
     allowed: "an IPv4 address of the host",
     parse: (received) => (isIPv4(received) ? received : undefined),
     change: `${replacesSeed}; with advertise, all members are`,
+    sharing: "printOnly",
   }),
   ...advertiseSettings,
   hostAgent: flag(true, {
     description: "Whether the Docker host runs an agent that joins the cluster",
     change: "the host agent joins or leaves the cluster",
+    sharing: "printAndCopy",
   }),
   hostAgentIn: oneOf(["auto", "process", "container"], {
     description: "Where the host agent runs",
     meaning:
       "a process if the engine is on this Linux host, else a container; also a container in a new stack with advertise, or on a self-hosted GitHub runner",
     change: hostAgentOnly,
+    sharing: "printOnly",
   }),
   hostAgentPort: integer([1024, 65535], {
     description:
@@ -114,11 +123,13 @@ export const table = {
     default: String(agentPort),
     meaning: `${agentPort}, or with advertise the second of advertisePorts`,
     change: hostAgentOnly,
+    sharing: "printAndCopy",
   }),
   rpcPort: text({
     description: "The host agent's RPC port on the loopback interface",
     ...orAuto(wholeNumber(1, 65535), `a free one from ${rangeOf(portPools.rpcPort)}`),
     change: hostAgentOnly,
+    sharing: "printOnly",
   }),
   dockerHost: optionalText({
     ...engineSettings.host,
@@ -135,21 +146,26 @@ export const table = {
     change:
       "joiners move to other engines if their engine is removed or loses a label that their group requires",
     read: readEngines,
+    sharing: "printOnly",
+    each: { sharing: "printOnly", parts: engineSettings },
   }),
   limits: limits(readAll, {
     description: "The resource limits of each agent's container",
     meaning: `${limitSettings.memory.default} MiB, ${limitSettings.cpus.default} CPU`,
     change: allContainers,
+    sharing: "printAndCopy",
   }),
   profile: oneOf(profiles, {
     description:
       "Serf's timing profile, which sets how often agents probe and how long they wait for each other",
     change: "the agent containers are replaced and the host agent is restarted; apps keep running",
+    sharing: "printAndCopy",
   }),
   agent: agentSetting,
   convergenceTimeout: integer([1, 3600], {
     description: "Seconds to wait for the cluster to converge",
     default: "60",
+    sharing: "printAndCopy",
   }),
   maxUnavailable: text({
     description: "The maximum number of members that can be unavailable during an update",
@@ -158,6 +174,7 @@ export const table = {
     allowed: `a whole number from 1 to ${maxJoiners}, or all`,
     parse: (received) =>
       received === "all" ? received : wholeNumber(1, maxJoiners).parse(received),
+    sharing: "printAndCopy",
   }),
   tags: json("object", {
     argument: inputMap,
@@ -165,6 +182,7 @@ export const table = {
     allowed: "a map from names to strings, at most 512 bytes in total",
     change: reloaded,
     read: readTags,
+    sharing: "printAndCopy",
   }),
   handlers: json("object", {
     argument: "Readonly<Record<string, string | boolean | SerfHandlerArgs>>",
@@ -174,6 +192,7 @@ export const table = {
     // The allowed values depend on which scripts exist; see settings.ts.
     read: (reader, key) =>
       reader.textOf(key) === undefined ? {} : reader.within(key, handlerForm).values,
+    sharing: "printAndCopy",
   }),
   handlerFolder: optionalText({
     description: "The directory that contains your own handler scripts",
@@ -181,6 +200,7 @@ export const table = {
     allowed: "a relative path inside the project, for example ./handlers",
     parse: (received) => (isInProject(received) ? received : undefined),
     change: "running members get new and changed scripts; Swarm services are replaced",
+    sharing: "printAndCopy",
   }),
   events: json("array", {
     argument: "readonly SerfEventArgs[]",
@@ -188,6 +208,7 @@ export const table = {
     change: "changed events roll out",
     allowed: "a list of maps with name, payload and coalesce",
     read: readEvents,
+    sharing: "printAndCopy",
   }),
   guests: json("array", {
     argument: "readonly string[]",
@@ -202,6 +223,7 @@ export const table = {
         );
         return [];
       }),
+    sharing: "printOnly",
   }),
   metrics: metricsSetting,
   balancer: json("object", {
@@ -211,6 +233,8 @@ export const table = {
     allowed: "a map with port, address, tls and the other balancer settings",
     change: "the balancer is added or removed",
     read: (reader, key) => parseBalancer(reader.readMap(key), reader.report),
+    sharing: "printAndCopy",
+    parts: balancerParts,
   }),
   gossipKey: optionalText({
     argument: "pulumi.Input<string>",
@@ -220,11 +244,13 @@ export const table = {
     // Validated in rules.ts, by messages that never contain the key.
     parse: (received) => received,
     change: rotates,
+    sharing: "never",
   }),
   keyRotation: integer([0, 1_000_000], {
     description: "A counter that generates a new gossip key whenever you change it",
     default: "0",
     change: rotates,
+    sharing: "printAndCopy",
   }),
   ...swarmSettings,
   secrets: json("object", {
@@ -234,19 +260,26 @@ export const table = {
     change:
       "apps that use the changed secrets are redeployed, and members whose workload uses them are replaced",
     read: readSecrets,
+    sharing: "never",
   }),
   requireGossipKey: flag(false, {
     description: "Whether to require an explicit gossipKey instead of generating one",
+    sharing: "printOnly",
   }),
-  protect: flag(false, { description: "Whether to protect the stack from being destroyed" }),
+  protect: flag(false, {
+    description: "Whether to protect the stack from being destroyed",
+    sharing: "printOnly",
+  }),
   retainData: flag(false, {
     description:
       "Whether a destroy keeps the agents' data volume, and `stop --volumes` keeps all volumes",
+    sharing: "printOnly",
   }),
   ...ownershipSettings,
   deployOn: oneOf(["merge", "approval"], {
     description:
       "Whether the GitHub workflows deploy the stack after each merge, or wait until a person approves its plan",
+    sharing: "printOnly",
   }),
   importedFrom: optionalText({
     description:
@@ -254,10 +287,12 @@ export const table = {
     meaning: "none",
     allowed: "a Compose project's name, of lower-case letters, digits, dashes and underscores",
     parse: matching(/^[a-z0-9][a-z0-9_-]*$/),
+    sharing: "printOnly",
   }),
   tuneKernel: flag(false, {
     description:
       "Whether to allow enlarging the kernel's neighbour table to the size that the agents need",
+    sharing: "printOnly",
   }),
   ...imageSettings,
 };

@@ -1,5 +1,5 @@
 /** The setting `app` of a group: the user's container that runs beside each member. */
-import { hostPort } from "../allocate.ts";
+import { auto, hostPort } from "../allocate.ts";
 import { haproxyLines } from "./balancer.ts";
 import { flag, integer, json, optionalText, type Values, type Setting } from "../values/kinds.ts";
 import { type Form, matching } from "../values/reader.ts";
@@ -37,6 +37,7 @@ export const appSettings = {
     allowed: "the name or a network alias of containers, for example api",
     parse: matching(/^[a-zA-Z0-9][\w.-]*$/),
     change: reloadsBalancer,
+    sharing: "printAndCopy",
   }),
   port: programSettings.port,
   check: programSettings.check,
@@ -57,10 +58,12 @@ export const appSettings = {
       const names = new Set(reader.readEach(key, hostName.allowed, hostName.parse));
       return names.size > 1 ? [...names] : [...names][0];
     },
+    sharing: "printAndCopy",
   } satisfies Setting<string | readonly string[] | undefined>,
   redirect: flag(false, {
     description: "Whether to redirect requests for the app's other host names to the first one",
     change: reloadsBalancer,
+    sharing: "printOnly",
   }),
   path: optionalText({
     description: "The path prefix that the balancer routes to the app",
@@ -68,10 +71,12 @@ export const appSettings = {
     allowed: "a path that begins with /, of letters, digits and characters of . _ ~ / -",
     parse: matching(/^\/[\w.~/-]*$/),
     change: reloadsBalancer,
+    sharing: "printAndCopy",
   }),
   stripPath: flag(false, {
     description: "Whether to strip the path prefix before forwarding requests to the app",
     change: reloadsBalancer,
+    sharing: "printAndCopy",
   }),
   haproxy: haproxyLines("requests to this app"),
   tcp: optionalText({
@@ -79,12 +84,15 @@ export const appSettings = {
     description: "The balancer's TCP port for a non-HTTP app",
     meaning: "none; then it speaks HTTP",
     change: "the balancer is replaced, unless there are two",
+    sharing: "printAndCopy",
+    copyAs: () => auto,
   }),
   ports: programSettings.ports,
   internal: flag(false, {
     description:
       "Whether the app is reachable only by other apps, even though it has a health check",
     change: reloadsBalancer,
+    sharing: "printAndCopy",
   }),
   aliases: json<readonly string[]>("array", {
     argument: "readonly string[]",
@@ -93,6 +101,7 @@ export const appSettings = {
     allowed: `a list of names, each of ${alias.allowed}`,
     change: "a proxy for the name is added or removed, without downtime",
     read: (reader, key) => reader.readEach(key, alias.allowed, alias.parse),
+    sharing: "printAndCopy",
   }),
   after: programSettings.after,
   entrypoint: programSettings.entrypoint,
@@ -101,10 +110,12 @@ export const appSettings = {
     description:
       "A command that runs once per cluster before the new instances start, such as a database migration. It is passed as " +
       "arguments to the entrypoint",
+    sharing: "copyOnly",
   }),
   releaseTimeout: integer([1, 86_400], {
     description: "Seconds to wait for the release command to finish",
     default: "600",
+    sharing: "printAndCopy",
   }),
   environment: programSettings.environment,
   envFile: programSettings.envFile,
@@ -118,6 +129,7 @@ export const appSettings = {
     meaning: "none",
     ...absolutePath,
     change: "takes effect with the next release",
+    sharing: "printAndCopy",
   }),
   network: optionalText({
     description:
@@ -125,6 +137,7 @@ export const appSettings = {
     meaning: "the cluster's, with all members and apps",
     ...shortName,
     change: "new instances start, and a new network replaces the balancer",
+    sharing: "printAndCopy",
   }),
   limits: programSettings.limits,
   user: programSettings.user,
@@ -132,17 +145,20 @@ export const appSettings = {
     description:
       "Whether to run a small init process that forwards signals and reaps zombie processes",
     change: newInstances,
+    sharing: "printAndCopy",
   }),
   containerOptions: containerOptionsSetting,
   stopFirst: flag(false, {
     description:
       "Whether to stop an instance before starting its replacement, so that the two never run at the same time",
     change: successors,
+    sharing: "printAndCopy",
   }),
   ...scheduleSettings,
   startTimeout: integer([1, 3600], {
     description: "Seconds to wait for a new instance to pass its health check",
     default: "60",
+    sharing: "printAndCopy",
   }),
   minUptime: programSettings.minUptime,
   stopTimeout: programSettings.stopTimeout,

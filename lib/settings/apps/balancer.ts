@@ -19,6 +19,7 @@ import {
   wholeNumber,
 } from "../values/kinds.ts";
 import { matching, SettingsReader } from "../values/reader.ts";
+import type { Shared } from "../values/sharing.ts";
 
 const changesContainer = "the balancer is replaced";
 
@@ -34,6 +35,7 @@ export const balancerSettings = {
     description: "The host port for HTTP",
     default: "8080",
     change: changesContainer,
+    sharing: "printAndCopy",
   }),
   address: text({
     description: "The host address on which the balancer's ports are published",
@@ -42,6 +44,7 @@ export const balancerSettings = {
       "an address of the host, 0.0.0.0 for all IPv4 addresses, or :: for those of IPv6 as well",
     parse: (received) => (isIP(received) === 0 ? undefined : received),
     change: changesContainer,
+    sharing: "printOnly",
   }),
   // See `docker/balancer/readiness.go`.
   count: unlessDefault(
@@ -50,34 +53,40 @@ export const balancerSettings = {
         "The number of balancers. Two balancers can be replaced without downtime, but use twice the memory",
       default: "1",
       change: "the balancers are replaced, and other containers publish the ports",
+      sharing: "printAndCopy",
     }),
   ),
   answerTimeout: integer([1, 86_400], {
     description: "Seconds to wait for an app's response, or for the next part of the response",
     default: "60",
     change: reloadsBalancer,
+    sharing: "printAndCopy",
   }),
   idleTimeout: integer([1, 86_400], {
     description: "Seconds that a WebSocket or TCP connection may be idle",
     default: "3600",
     change: reloadsBalancer,
+    sharing: "printAndCopy",
   }),
   maxConnections: integer([10, 100_000], {
     description:
       "The maximum number of concurrent client connections, which determines the balancer's memory limit",
     default: "2000",
     change: changesContainer,
+    sharing: "printAndCopy",
   }),
   trustedProxies: ranges({
     description:
       "The addresses of proxies in front of the balancer whose X-Forwarded-For and X-Forwarded-Proto headers are passed to the apps",
     meaning: "none; the balancer writes these headers itself",
     acceptsHost: true,
+    sharing: "printAndCopy",
   }),
   guestNetworks: ranges({
     description:
       "The networks in which guests' apps may receive requests, in addition to the cluster's network",
     meaning: "none; only the cluster's network",
+    sharing: "printOnly",
   }),
   stats: optionalText({
     ...wholeNumber(...ports),
@@ -85,21 +94,25 @@ export const balancerSettings = {
       "The loopback port on the host that serves HAProxy statistics, and Prometheus metrics at /metrics",
     meaning: "none",
     change: changesContainer,
+    sharing: "printOnly",
   }),
   image: optionalText({
     ...baseImage,
     allowed: "an image reference, for example registry.example/haproxy:3.2-alpine",
     description: "The HAProxy image, instead of the one pinned in docker/balancer/Dockerfile",
     change: changesContainer,
+    sharing: "printAndCopy",
   }),
   maintenance: flag(false, {
     description: "Whether to respond to every request with a maintenance page and status 503",
     change: reloadsBalancer,
+    sharing: "printAndCopy",
   }),
   accessLog: unlessDefault(
     flag(false, {
       description: "Whether the balancer logs each request",
       change: reloadsBalancer,
+      sharing: "printAndCopy",
     }),
   ),
   haproxy: haproxyLines("requests to all apps"),
@@ -129,6 +142,7 @@ export const tlsSettings = {
     description: "The host port for HTTPS",
     default: "8443",
     change: changesContainer,
+    sharing: "printOnly",
   }),
   certificate: optionalText({
     description:
@@ -137,6 +151,7 @@ export const tlsSettings = {
     allowed: "the name of an entry of secrets",
     parse: (received) => received,
     change: reloadsBalancer,
+    sharing: "printOnly",
   }),
   email: optionalText({
     description:
@@ -145,6 +160,7 @@ export const tlsSettings = {
     allowed: "an email address",
     parse: matching(/^[^\s@]+@[^\s@]+$/),
     change: "adding or removing it replaces the balancer",
+    sharing: "printOnly",
   }),
   directory: text({
     description: "The ACME server that issues the certificates",
@@ -153,6 +169,8 @@ export const tlsSettings = {
     parse: (received) =>
       received.startsWith("https://") && URL.canParse(received) ? received : undefined,
     change: reloadsBalancer,
+    // A URL can have a password or a token in it.
+    sharing: "never",
   }),
   directoryRoot: optionalText({
     description: "The certificate authority that signed the ACME server's own certificate",
@@ -160,11 +178,18 @@ export const tlsSettings = {
     allowed: "a certificate in PEM",
     parse: (pem) => (tryOrUndefined(() => new X509Certificate(pem))?.ca ? pem : undefined),
     change: reloadsBalancer,
+    sharing: "printOnly",
   }),
   redirect: flag(true, {
     description: "Whether to redirect HTTP requests to HTTPS",
     change: reloadsBalancer,
+    sharing: "printOnly",
   }),
+};
+
+export const balancerParts: Readonly<Record<string, Shared>> = {
+  ...balancerSettings,
+  tls: { sharing: "printOnly", parts: tlsSettings },
 };
 
 /**
@@ -189,6 +214,7 @@ export function haproxyLines(subject: string) {
     allowed: "lines that HAProxy accepts",
     parse: (received) => received,
     change: reloadsBalancer,
+    sharing: "copyOnly",
   });
 }
 
@@ -223,7 +249,7 @@ export function parseBalancer(
 ): Balancer | undefined {
   if (Object.keys(value).length === 0) return undefined;
   const reader = new SettingsReader(value, "balancer.", report);
-  reader.refuseOthers([...Object.keys(balancerSettings), "tls"]);
+  reader.refuseOthers(Object.keys(balancerParts));
   const { count, port, address, image, ...others } = readAll(balancerSettings, reader);
   if (count !== undefined && others.stats === ports[1]) {
     report(

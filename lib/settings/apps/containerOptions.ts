@@ -3,6 +3,7 @@ import type { ContainerArgs } from "@pulumi/docker";
 import { isMap } from "../../system/json.ts";
 import { newInstances } from "../values/effects.ts";
 import { json } from "../values/kinds.ts";
+import type { Shared } from "../values/sharing.ts";
 
 /** The provider reports a wrong type only when it creates the container, so the types are checked here. */
 interface OptionType {
@@ -62,29 +63,35 @@ const texts = listOf(text);
 
 /** The other inputs either have a setting, or are needed for releases. */
 const optionTypes = {
-  capabilities: mapWith({}, { adds: texts, drops: texts }),
-  cpuSet: cpuList,
-  cpuShares: integer,
-  devices: listOf(mapWith({ hostPath: text }, { containerPath: text, permissions: text })),
-  dns: texts,
-  dnsOpts: texts,
-  dnsSearches: texts,
-  gpus: text,
-  groupAdds: texts,
-  hosts: listOf(mapWith({ host: text, ip: text })),
-  ipcMode: text,
-  pidMode: text,
-  privileged: flag,
-  readOnly: flag,
-  runtime: text,
-  securityOpts: texts,
-  shmSize: integer,
-  stopSignal: signal,
-  sysctls: textMap,
-  tmpfs: textMap,
-  ulimits: listOf(mapWith({ name: text, soft: integer, hard: integer })),
-  workingDir: text,
-} satisfies Partial<Record<keyof ContainerArgs, OptionType>>;
+  capabilities: { ...mapWith({}, { adds: texts, drops: texts }), sharing: "printAndCopy" },
+  cpuSet: { ...cpuList, sharing: "printAndCopy" },
+  cpuShares: { ...integer, sharing: "printAndCopy" },
+  devices: {
+    ...listOf(mapWith({ hostPath: text }, { containerPath: text, permissions: text })),
+    sharing: "printOnly",
+  },
+  dns: { ...texts, sharing: "printAndCopy" },
+  dnsOpts: { ...texts, sharing: "printAndCopy" },
+  dnsSearches: { ...texts, sharing: "printAndCopy" },
+  gpus: { ...text, sharing: "printAndCopy" },
+  groupAdds: { ...texts, sharing: "printAndCopy" },
+  hosts: { ...listOf(mapWith({ host: text, ip: text })), sharing: "printAndCopy" },
+  ipcMode: { ...text, sharing: "printAndCopy" },
+  pidMode: { ...text, sharing: "printAndCopy" },
+  privileged: { ...flag, sharing: "printAndCopy" },
+  readOnly: { ...flag, sharing: "printAndCopy" },
+  runtime: { ...text, sharing: "printAndCopy" },
+  securityOpts: { ...texts, sharing: "printAndCopy" },
+  shmSize: { ...integer, sharing: "printAndCopy" },
+  stopSignal: { ...signal, sharing: "printAndCopy" },
+  sysctls: { ...textMap, sharing: "printAndCopy" },
+  tmpfs: { ...textMap, sharing: "printAndCopy" },
+  ulimits: {
+    ...listOf(mapWith({ name: text, soft: integer, hard: integer })),
+    sharing: "printAndCopy",
+  },
+  workingDir: { ...text, sharing: "printAndCopy" },
+} satisfies Partial<Record<keyof ContainerArgs, OptionType & Shared>>;
 
 export type ContainerOptions = Pick<ContainerArgs, keyof typeof optionTypes>;
 
@@ -108,6 +115,8 @@ export const containerOptionsSetting = json<ContainerOptions>("object", {
     });
     return Object.fromEntries(valid) as ContainerOptions;
   },
+  sharing: "printAndCopy",
+  parts: optionTypes,
 });
 
 /** Newer engines report `NET_ADMIN` as `CAP_NET_ADMIN`, which the provider would take for a change. */

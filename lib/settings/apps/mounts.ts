@@ -24,6 +24,7 @@ export const mountSettings = {
       description: "Folders or files of the Docker host to mount into the container",
       allowed:
         "a map from absolute paths in the container to absolute paths on the host, with :ro at the end for read-only",
+      sharing: "printOnly",
     },
     absolutePath,
     {

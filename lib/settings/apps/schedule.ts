@@ -43,6 +43,7 @@ export const scheduleSettings = {
     refusal: scheduleError,
     parse: parseSchedule,
     change: newRun,
+    sharing: "printAndCopy",
   }),
   timeZone: text({
     description: "The time zone of the schedule",
@@ -50,12 +51,14 @@ export const scheduleSettings = {
     allowed: "the name of a time zone, for example Europe/Berlin",
     parse: (received) => (isTimeZone(received) ? received : undefined),
     change: newRun,
+    sharing: "printAndCopy",
   }),
   runTimeout: optionalText({
     ...wholeNumber(1, 604_800),
     description: "Seconds that a scheduled run may take before it is stopped",
     meaning: "no limit",
     change: newRun,
+    sharing: "printAndCopy",
   }),
 };
 

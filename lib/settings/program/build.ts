@@ -12,7 +12,8 @@ const context = {
   // `~ann` would be another user's home folder.
   parse: matching(/^(?!~(?!\/))[^\n]+$/),
   change: newInstances,
-};
+  sharing: "printAndCopy",
+} as const;
 
 const nextBuild = "takes effect with the next image build";
 
@@ -35,6 +36,7 @@ export const buildSettings = {
         ? normalize(received)
         : undefined,
     change: newInstances,
+    sharing: "printAndCopy",
   }),
   target: optionalText({
     description: "The target stage of the Dockerfile to build",
@@ -42,11 +44,13 @@ export const buildSettings = {
     allowed: "the name of a stage",
     parse: matching(/^\w[\w.-]*$/),
     change: newInstances,
+    sharing: "printAndCopy",
   }),
   args: stringMap(
     {
       description: "Build arguments, in plain text",
       allowed: "a map from names to strings",
+      sharing: "copyOnly",
     },
     { allowed: "made of letters, digits and _", parse: matching(/^[a-zA-Z_]\w*$/) },
   ),
@@ -54,17 +58,20 @@ export const buildSettings = {
     description:
       "Whether to rebuild with docker build --pull when a tag in the Dockerfile's FROM has moved",
     change: newInstances,
+    sharing: "printAndCopy",
   }),
   secrets: texts({
     description:
       "Entries of the top-level secrets setting to expose to RUN --mount=type=secret,id=NAME",
     allowed: "a list of names",
     change: nextBuild,
+    sharing: "printAndCopy",
   }),
   ssh: texts({
     description: "SSH agents or keys to expose to RUN --mount=type=ssh",
     allowed: `a list of ${sshEntry.allowed}`,
     change: nextBuild,
+    sharing: "printOnly",
   }),
 };
 
@@ -96,4 +103,6 @@ export const buildSetting: Setting<ImageSource | undefined> = {
       ...(ssh.length > 0 && { ssh }),
     };
   },
+  sharing: "printAndCopy",
+  parts: buildSettings,
 };

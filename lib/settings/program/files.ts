@@ -5,6 +5,7 @@ import { newInstances } from "../values/effects.ts";
 import { stringMap } from "../values/strings.ts";
 import { json } from "../values/kinds.ts";
 import { matching } from "../values/reader.ts";
+import { localFile } from "./privateFiles.ts";
 
 const envFile = {
   allowed: "the path of a file, for example .env.production",
@@ -24,6 +25,8 @@ export const envFileSetting = json<readonly string[]>("array", {
       ? reader.readEach(key, envFile.allowed, envFile.parse)
       : [text];
   },
+  ...localFile,
+  each: localFile,
 });
 
 /**
@@ -39,6 +42,8 @@ export const filesSetting = stringMap(
   {
     description: `Local files or folders to copy into the container, at most ${filesLimit} MB in total`,
     allowed: "a map from absolute paths to paths such as ./site.conf",
+    sharing: "printAndCopy",
+    each: localFile,
   },
   absolutePath,
   { allowed: "the path of a file or folder", parse: matching(/./s) },

@@ -28,17 +28,20 @@ export const programSettings = {
     allowed: "an image reference, for example nginx:1.30",
     parse: matching(/^[a-z0-9][\w./:@-]*$/),
     change: newInstances,
+    sharing: "printAndCopy",
   }),
   build: buildSetting,
   command: argumentList({
     argument: "readonly pulumi.Input<string>[]",
     description: "The arguments to the entrypoint, which override the image's default command",
+    sharing: "copyOnly",
   }),
   environment: stringMap(
     {
       argument: inputMap,
       description: "Environment variables, in plain text",
       allowed: "a map from names to strings",
+      sharing: "copyOnly",
     },
     { allowed: "a string without = and spaces", parse: matching(/^[^=\s]+$/) },
   ),
@@ -47,6 +50,7 @@ export const programSettings = {
       description:
         "Environment variables that take their values from entries of the top-level secrets setting",
       allowed: "a map from names to names",
+      sharing: "printAndCopy",
     },
     {
       allowed: "made of letters, digits and underscores, not beginning with a digit",
@@ -59,18 +63,21 @@ export const programSettings = {
     allowed: "a name or an ID, also with a group, for example 1000:1000",
     parse: matching(/^[\w.-]+(:[\w.-]+)?$/),
     change: newInstances,
+    sharing: "printAndCopy",
   }),
   port: optionalText({
     ...wholeNumber(1, 65535),
     description: "The port that the app listens on",
     meaning: "none; then it is a worker, which gets no requests",
     change: newInstances,
+    sharing: "printAndCopy",
   }),
   ports: portsSetting,
   limits: limits(readGiven, {
     description: "The memory and CPU limits of each instance",
     meaning: "no limits",
     change: newInstances,
+    sharing: "printAndCopy",
   }),
   check: optionalText({
     description:
@@ -79,21 +86,26 @@ export const programSettings = {
     allowed: "a path that begins with /, without spaces",
     parse: matching(/^\/\S*$/),
     change: reloadsBalancer,
+    sharing: "printAndCopy",
   }),
   checkCommand: shellCommand({
     description: "A command that runs in the container, and exits with 0 when the app is healthy",
     meaning: "the image's HEALTHCHECK, unless check is set",
+    sharing: "copyOnly",
   }),
   after: texts({
     description: "The groups whose apps or workloads must be ready before this app starts",
     allowed: "a list of names",
+    sharing: "printAndCopy",
   }),
   entrypoint: argumentList({
     description: "The program to run instead of the image's entrypoint and default command",
+    sharing: "copyOnly",
   }),
   secrets: texts({
     description: "Entries of the top-level secrets setting to provide as files in /run/secrets",
     allowed: "a list of names",
+    sharing: "printAndCopy",
   }),
   minUptime: optionalText({
     ...wholeNumber(0, 3600),
@@ -101,12 +113,14 @@ export const programSettings = {
       "Seconds for which a new instance must run and pass its health checks before it is accepted",
     meaning: "5 for a worker, 0 for an app with a port",
     change: "takes effect with the next release",
+    sharing: "printAndCopy",
   }),
   stopTimeout: integer([0, 86_400], {
     description:
       "Seconds to wait for an instance to finish in-flight requests, and then again for it to exit",
     default: "10",
     change: newInstances,
+    sharing: "printAndCopy",
   }),
   envFile: envFileSetting,
   files: filesSetting,

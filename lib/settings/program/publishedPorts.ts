@@ -1,6 +1,6 @@
 /** The setting `ports` of an app or a workload: host ports that lead to it without the balancer. */
 import { isIPv4 } from "node:net";
-import { hostPort } from "../allocate.ts";
+import { auto, hostPort } from "../allocate.ts";
 import { json, wholeNumber } from "../values/kinds.ts";
 
 export interface PublishedPort {
@@ -26,7 +26,14 @@ export const portsSetting = json<readonly PublishedPort[]>("array", {
   allowed: `a list of ${form}`,
   change: replacesProxy,
   read: (reader, key) => reader.readEach(key, form, parsePort),
+  sharing: "printAndCopy",
+  copyAs: (ports) => (Array.isArray(ports) ? [...new Set(ports.map(onFreePort))] : ports),
 });
+
+/** The entry with any free port of the loopback address as its host port. */
+function onFreePort(entry: unknown): string {
+  return String(entry).replace(/^.*:/, `${auto}:`);
+}
 
 export function parsePort(text: string): PublishedPort | undefined {
   const [, address = "127.0.0.1", written = "", appPort = "", protocol = "tcp"] =

@@ -1,8 +1,10 @@
 /** The setting `templates` of a workload: files that each member renders from the member list. */
 import { normalize } from "node:path/posix";
 import { dataFolder } from "../../serf/config.ts";
+import { isMap } from "../../system/json.ts";
 import { argumentList } from "./commands.ts";
 import { reservedPathAt } from "./memberPaths.ts";
+import { isPrivateFile } from "./privateFiles.ts";
 import { isAtOrBelow } from "../values/paths.ts";
 import { flag, json, optionalText, readAll, type Setting, type Values } from "../values/kinds.ts";
 import { matching, quote, type Report, type SettingsReader } from "../values/reader.ts";
@@ -12,7 +14,8 @@ const source = {
   description: "The local file with the template, in the language of Go's text/template",
   allowed: "the path of a file, for example ./haproxy.cfg.tmpl",
   parse: matching(/./),
-};
+  sharing: "printAndCopy",
+} as const;
 
 const signals = ["SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2", "SIGWINCH"];
 
@@ -22,7 +25,13 @@ const change =
   "the members render the file again and reload the workload, or are replaced if reload is restart";
 
 const command = (description: string) =>
-  argumentList({ description, argument: "string | readonly string[]", meaning: "none", change });
+  argumentList({
+    description,
+    argument: "string | readonly string[]",
+    meaning: "none",
+    change,
+    sharing: "copyOnly",
+  });
 
 export const templateSettings = {
   source: {
@@ -39,6 +48,7 @@ export const templateSettings = {
     description:
       "Whether the file is left alone once it is written, for a program that keeps its state there",
     change,
+    sharing: "printAndCopy",
   }),
 };
 
@@ -69,6 +79,13 @@ export const templatesSetting = json<readonly Template[]>("object", {
     return Object.keys(entries.values)
       .sort()
       .flatMap((target) => readTemplate(entries, target));
+  },
+  sharing: "printAndCopy",
+  each: {
+    sharing: "printAndCopy",
+    parts: templateSettings,
+    copyAs: (template) =>
+      isMap(template) && isPrivateFile(template["source"]) ? undefined : template,
   },
 });
 

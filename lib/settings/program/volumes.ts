@@ -19,7 +19,12 @@ export function volumeMap(
   paths: Form<string> = absolutePath,
 ) {
   return stringMap(
-    { description, change, allowed: "a map from names to absolute paths in the container" },
+    {
+      description,
+      change,
+      allowed: "a map from names to absolute paths in the container",
+      sharing: "printAndCopy",
+    },
     names,
     paths,
   );

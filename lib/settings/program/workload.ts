@@ -61,6 +61,7 @@ export const workloadSettings = {
     description:
       "Whether the member joins the cluster before its workload starts. A template that lists members implies it",
     change: replacesMembers,
+    sharing: "printAndCopy",
   }),
   check: reworded(programSettings.check, {
     description:
@@ -72,6 +73,7 @@ export const workloadSettings = {
         "A command that runs in the container, and exits with 0 when the workload is ready. The value image stands for the image's HEALTHCHECK",
       meaning: "none",
       change: replacesMembers,
+      sharing: "copyOnly",
     },
     [imageCheck, noCheck],
   ),
@@ -86,6 +88,7 @@ export const workloadSettings = {
       "Seconds to wait for a new member's workload to become ready, and for preStopCommand and leaveCommand",
     meaning: "convergenceTimeout",
     change: "takes effect with the next change",
+    sharing: "printAndCopy",
   }),
   stopTimeout: reworded(programSettings.stopTimeout, {
     description: "Seconds to wait for the workload to exit after its stop signal",
@@ -95,12 +98,14 @@ export const workloadSettings = {
       "A command that runs in a ready member before an up replaces or removes it, for example a primary's switchover",
     meaning: "none",
     change: "takes effect with the next change",
+    sharing: "copyOnly",
   }),
   leaveCommand: shellCommand({
     description:
       "A command that runs in a member before a lower count or the removal of its group removes it, for example to hand over its data",
     meaning: "none",
     change: "takes effect with the next change",
+    sharing: "copyOnly",
   }),
   after: reworded(programSettings.after, {
     description: "The groups whose apps or workloads must be ready before this workload starts",

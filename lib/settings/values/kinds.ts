@@ -1,9 +1,10 @@
 /** The kinds of settings: how their values are read and described. */
 import { noEffect } from "./effects.ts";
 import { type Form, matching, type SettingsReader } from "./reader.ts";
+import type { Shared } from "./sharing.ts";
 
 /** The definition of a setting. Its key is that of its entry in the table. */
-export interface Setting<T> {
+export interface Setting<T> extends Shared {
   /** The type of the value. Pulumi passes maps and lists as JSON. */
   readonly type: "string" | "object" | "array";
   /**
@@ -28,8 +29,9 @@ export interface Setting<T> {
 /** The argument type of a string map. Both the map and its values may be Pulumi outputs. */
 export const inputMap = "pulumi.Input<Readonly<Record<string, pulumi.Input<string>>>>";
 
-/** The documentation of a setting of any kind. By default a change has no effect on a running cluster. */
-export type Described = Pick<Setting<unknown>, "description" | "meaning"> &
+/** The documentation and sharing of a setting of any kind. By default a change has no effect on a running cluster. */
+export type Described = Shared &
+  Pick<Setting<unknown>, "description" | "meaning"> &
   Partial<Pick<Setting<unknown>, "argument" | "change">>;
 
 export function text<T>(setting: Described & Form<T> & { default: string }): Setting<T> {

@@ -103,6 +103,15 @@ test("files that are not part of the branch are left out and named", () => {
   ]);
 });
 
+test("a template is left out if Git ignores its source", () => {
+  enterEmptyFolder();
+  execFileSync("git", ["init", "--quiet"]);
+  writeFileSync(".gitignore", "private.tmpl\n");
+  const templates = { "/a": { source: "./public.tmpl" }, "/b": { source: "./private.tmpl" } };
+  const groups = { db: { count: 1, workload: { image: "db", templates } } };
+  expect(reviewSettings({ groups }, site).leftOut).toEqual(["groups.db.workload.templates./b"]);
+});
+
 test.each(["*.pem", "certs/*\n!certs/README"])(
   "a folder is left out if Git ignores a file in it by %j, unless that is only litter",
   (patterns) => {

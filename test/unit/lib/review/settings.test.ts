@@ -50,3 +50,28 @@ test("a changed key of the user's own is named, without its value", () => {
     { setting: "greeting", before: "(hidden)", after: "(hidden)" },
   ]);
 });
+
+test.each(["gossipKey", "registryUser", "registryPassword"])(
+  "%s is hidden also in plain text",
+  (key) => {
+    expect(changes({}, { [key]: "hunter2" })).toEqual([`${key}: (not set) → (hidden)`]);
+  },
+);
+
+test("the URL of an ACME server is hidden, since it can have a password", () => {
+  const tls = { port: 443, directory: "https://me:hunter2@acme.example" };
+  expect(changes({}, { balancer: JSON.stringify({ tls }) })).toEqual([
+    "balancer.tls.directory: (not set) → (hidden)",
+    "balancer.tls.port: (not set) → 443",
+  ]);
+});
+
+test("a setting's entry decides, and not a name that the user has chosen", () => {
+  const templates = { "/etc/app.conf": { source: "./a", reload: "reload --token hunter2" } };
+  const groups = JSON.stringify({ args: { count: 2, workload: { templates } } });
+  expect(changes({}, { groups })).toEqual([
+    "groups.args.count: (not set) → 2",
+    "groups.args.workload.templates./etc/app.conf.reload: (not set) → (hidden)",
+    "groups.args.workload.templates./etc/app.conf.source: (not set) → ./a",
+  ]);
+});

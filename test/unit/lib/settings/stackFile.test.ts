@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
 import {
   errorsIn,
-  plainSecretErrors,
+  partlyEncryptedErrors,
   stackFileErrors,
 } from "../../../../lib/settings/stackFile.ts";
 import { place } from "../../support/settings.ts";
@@ -122,7 +122,7 @@ test.each([
 ])("plain text in secrets: %s", (_, secrets, names) => {
   const path = join(temporaryFolder(), file);
   writeFileSync(path, `config:\n  serf:secrets: ${secrets}\n`);
-  const errors = plainSecretErrors(path);
+  const errors = partlyEncryptedErrors(path);
   expect(errors.map((error) => /^secrets has (.*) in plain text/.exec(error)?.[1])).toEqual(names);
   expect(errors.join()).not.toMatch(/password|1234/);
 });
