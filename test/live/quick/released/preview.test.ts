@@ -2,8 +2,9 @@ import { afterAll, test } from "vitest";
 import { textReview } from "../../../../lib/review/markdown.ts";
 import { memberChanges } from "../../../../lib/review/members.ts";
 import { changedPaths, partsOf, type Preview } from "../../../../lib/review/preview.ts";
+import { imageLayout } from "../../../../lib/serf/image.ts";
 import { Offline } from "./offline.ts";
-import { recordedStacks } from "./recorded.ts";
+import { readRecorded, recordedStacks } from "./recorded.ts";
 
 // Stacks deployed by the released version, previewed with the current program. README.md says what to do when one of
 // them changes.
@@ -39,6 +40,11 @@ const upgrades: Readonly<Record<string, { maxUnavailable?: number; verdict: stri
     verdict: "6 members are replaced; at most 1 of 6 is down at a time",
   },
   "released-site-070": { verdict: "5 members are replaced; at most 5 of 5 are down at a time" },
+  "released-rollouts": {
+    maxUnavailable: 1,
+    verdict: "6 members are replaced; at most 1 of 6 is down at a time",
+  },
+  "released-site-080": { verdict: "5 members are replaced; at most 5 of 5 are down at a time" },
   "released-site-060": {
     maxUnavailable: 1,
     verdict: "8 members are replaced; at most 1 of 8 is down at a time",
@@ -285,6 +291,35 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "update host (stdin)",
     "update release (stdin)",
   ],
+  "released-rollouts": [
+    ...newImage,
+    ...["seed", "host", "joiner-1"].map(
+      (member) => `replace ${member} (image, labels[5], labels[6])`,
+    ),
+    "replace api-1 (image, labels[5], labels[8])",
+    ...["cache-1", "db-1"].map(
+      (member) => `replace ${member} (image, labels[5], labels[7], volumes)`,
+    ),
+    ...["api", "cache", "db"].flatMap((group) => [
+      ...newWorkloadImage(group),
+      `update ${group}-1-preparation (stdin)`,
+      `update ${group}-workload-handlers (stdin)`,
+    ]),
+    "update api-templates (stdin)",
+    "update api-workload-templates (stdin)",
+    "update image-handlers (stdin)",
+    "update image-trial (stdin)",
+  ],
+  "released-site-080": [
+    ...newImage,
+    ...["seed", "api-1", "db-1", "balancer-1"].map(
+      (member) => `replace ${member} (image, labels[4], labels[5])`,
+    ),
+    "replace balancer-image (build.buildArgs.SERF_IMAGE, name)",
+    "replace balancer-image-removal (stdin, triggers[0])",
+    "update host (stdin)",
+    "update release (stdin)",
+  ],
 };
 
 /**
@@ -326,16 +361,19 @@ test.concurrent.for(recordedStacks)("%s changes only as listed", async (stack, {
   const changes = steps
     .filter((step) => step !== "same" && !allowed.some((known) => known.test(step)))
     .toSorted();
-  expect(changes).toEqual((expectedChanges[stack] ?? []).toSorted());
+  // The newest release has the current image until `imageLayout` is raised.
+  const { resources } = readRecorded(stack).deployment;
+  const isCurrent = resources.some(({ outputs }) => outputs?.["layout"] === imageLayout);
+  expect(changes).toEqual(isCurrent ? [] : (expectedChanges[stack] ?? []).toSorted());
   const members = memberChanges(preview.steps!, new Map(), []);
   expect(members.filter(({ outcome }) => outcome === "reloads")).toEqual([]);
-  if (upgrade === undefined) return;
+  if (upgrade === undefined || isCurrent) return;
   const review = textReview(preview, { stack, maxUnavailable: upgrade.maxUnavailable });
   expect(review).toContain(upgrade.verdict);
   expect(review).toContain("the upgrade replaces every member once");
   expect(review).not.toContain("The handler");
-  // The proxies and the scheduler are as in 0.7.0.
-  if (!stack.includes("site") || stack === "released-site-070") return;
+  // The proxies and the scheduler are as in 0.7.0 and 0.8.0.
+  if (!stack.includes("site") || /-0[78]0$/.test(stack)) return;
   expect(review).toContain("The proxy of db is replaced");
   expect(review.includes("The job scheduler is replaced")).toBe(stack === "released-site-060");
 });
