@@ -364,7 +364,11 @@ test.concurrent.for(recordedStacks)("%s changes only as listed", async (stack, {
   // The newest release has the current image until `imageLayout` is raised.
   const { resources } = readRecorded(stack).deployment;
   const isCurrent = resources.some(({ outputs }) => outputs?.["layout"] === imageLayout);
-  expect(changes).toEqual(isCurrent ? [] : (expectedChanges[stack] ?? []).toSorted());
+  const expected = (expectedChanges[stack] ?? []).filter(
+    // Without an engine, the input of a preparation is always unknown.
+    (change) => !isCurrent || change.endsWith("-preparation (stdin)"),
+  );
+  expect(changes).toEqual(expected.toSorted());
   const members = memberChanges(preview.steps!, new Map(), []);
   expect(members.filter(({ outcome }) => outcome === "reloads")).toEqual([]);
   if (upgrade === undefined || isCurrent) return;
