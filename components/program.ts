@@ -24,7 +24,7 @@ import { withProviderEngine } from "./planning/engine/providerEngine.ts";
 import type { StackPlan } from "./planning/model/stackPlan.ts";
 import type { Topology } from "./planning/model/topology.ts";
 import { UpLock } from "./rollout/upLock.ts";
-import { withUserTasks } from "./rollout/userResources.ts";
+import { watchResources, withUserTasks } from "./rollout/userResources.ts";
 import { type DeclareOnServices, serviceTopology } from "./swarm/topology.ts";
 
 /** What is built on top of the cluster. */
@@ -57,7 +57,7 @@ export function stackProgram<Plan extends StackPlan>(
       : containerTopology(settings, declareMembers, layer.declareOnContainers);
   const declare: DeclareCluster<Plan> = async (cluster) => {
     const review = new PlainReview();
-    const checked = review.watch(await withExclusionCheck(cluster));
+    const checked = review.watch(await withExclusionCheck(withUserTasks(cluster)));
     const atomic = allOrNothing(withTransformation(checked, checkParent));
     const lock = new UpLock();
     try {
@@ -89,7 +89,8 @@ async function runStack(
   }
   try {
     // Before the first `await`, or the resources at the top of `index.ts` would be under way unseen.
-    const cluster = await withProviderEngine(withUserTasks(stackCluster()));
+    watchResources();
+    const cluster = await withProviderEngine(stackCluster());
     if (process.env[destroyVariable]) {
       await reconcileForDestroy(cluster, chooseTopology);
       return {};

@@ -6,15 +6,20 @@ import { balancerEngine } from "../../lib/apps/plan/balancer.ts";
 import { clusterType } from "../../lib/cluster/state/ownResources.ts";
 import type { EngineHost } from "../../lib/docker/host.ts";
 import { UserError } from "../../lib/system/errors.ts";
+import { isPulumiProgram } from "../../lib/pulumi/packageFolder.ts";
 import { printable } from "../../lib/output/printable.ts";
 import { containerType } from "../../lib/naming/resourceTypes.ts";
 import { providerArgs } from "../planning/engine/engineLink.ts";
+import { watchResources } from "../rollout/userResources.ts";
 import { appAddresses, byGroup } from "./addresses.ts";
 import { programCluster, refuseOldNode } from "./programCluster.ts";
 import { withInheritedOptions } from "../runtime/pulumiInternals.ts";
 import type { SerfClusterArgs } from "./serfClusterArgs.ts";
 
 export * from "./serfClusterArgs.ts";
+
+// A program may await something between its own resources and its first cluster. An inline program has no run yet.
+if (isPulumiProgram()) watchResources();
 
 /** A member of a cluster. */
 export interface SerfMember {
@@ -79,6 +84,7 @@ export class SerfCluster extends pulumi.ComponentResource<Outputs> {
    */
   constructor(name: string, args: SerfClusterArgs = {}, opts?: pulumi.ComponentResourceOptions) {
     refuseOldNode();
+    watchResources();
     const { gossipKey, registryPassword, secrets = {}, ...others } = args;
     // For programs in other languages the SDK makes one output of the whole map.
     const secretValues = pulumi.Output.isInstance(secrets)

@@ -1,5 +1,5 @@
-/** Turns the resources that a user has added to `index.ts` into tasks of the rollout. */
-import type * as pulumi from "@pulumi/pulumi";
+/** Turns the other resources of a cluster's program into tasks of its rollout. */
+import * as pulumi from "@pulumi/pulumi";
 import { UserTasks } from "../../lib/cluster/rollout/userTasks.ts";
 import { pause } from "../../lib/system/run.ts";
 import { type Cluster, withTransformation } from "../runtime/cluster.ts";
@@ -9,38 +9,60 @@ import { isReadOnlyRun } from "../runtime/runMode.ts";
 /** Milliseconds within which a resource is sent to Pulumi once the last one that it depends on is done. */
 const followUpTime = 300;
 
-/** Milliseconds without any work for Pulumi, after which the members count as waiting for one of the user's resources. */
+/** Milliseconds without any work for a cluster, after which its members count as waiting for another resource. */
 const idleTime = 3000;
 
-/** @returns the cluster, with the options that tell its resources from the user's. */
+interface Watch {
+  readonly tasks: UserTasks;
+  /** The cluster of each resource that has one, by type and name. */
+  readonly clusters: Map<string, UserTasks>;
+}
+
+/** By the stack's resource, since the process of an inline program may have several runs. */
+const watches = new WeakMap<object, Watch>();
+
+/**
+ * Call it as early as possible: a resource that has gone to Pulumi before is under way unseen.
+ *
+ * @returns undefined if the run changes nothing, and in the plugin, which the resources of its program do not pass.
+ */
+export function watchResources(): Watch | undefined {
+  const run = pulumi.runtime.getStackResource();
+  if (run === undefined || isReadOnlyRun()) return undefined;
+  if (!watches.has(run)) watches.set(run, startWatch());
+  return watches.get(run);
+}
+
+/** @returns the cluster, with the options that tell its resources from the others. */
 export function withUserTasks(cluster: Cluster): Cluster {
-  if (isReadOnlyRun()) return cluster;
-  const ofCluster = new Set<string>();
-  const mark: pulumi.ResourceTransformation = ({ type, name }) => {
-    ofCluster.add(`${type}::${name}`);
-    return undefined;
-  };
-  const userTasks = new UserTasks();
-  let inPulumi = 0;
+  const watch = watchResources();
+  if (watch === undefined) return cluster;
+  const userTasks = new UserTasks(watch.tasks);
+  const mark: pulumi.ResourceTransformation = ({ type, name }) =>
+    void watch.clusters.set(`${type}::${name}`, userTasks);
+  return { ...withTransformation(cluster, mark), userTasks };
+}
+
+function startWatch(): Watch {
+  const { tasks, clusters }: Watch = { tasks: new UserTasks(), clusters: new Map() };
   let idleTimer: NodeJS.Timeout | undefined;
   const restartIdleTimer = () => {
     clearTimeout(idleTimer);
-    if (inPulumi === 0 && userTasks.isWaiting)
-      idleTimer = setTimeout(() => userTasks.startWaiting(), idleTime);
-  };
-  interceptRegistrations(async ({ type, name, isCustom }, register) => {
-    if (isCustom && !ofCluster.has(`${type}::${name}`)) {
-      // A chain of resources holds the members back without a gap.
-      const task = userTasks.run(name, () => register().then(() => pause(followUpTime)));
+    if (!tasks.isStalled) return;
+    idleTimer = setTimeout(() => {
+      if (tasks.isStalled) tasks.force();
       restartIdleTimer();
-      await task;
-      return;
-    }
-    inPulumi++;
+    }, idleTime);
+  };
+  interceptRegistrations(async ({ type, name, hasProvider }, register) => {
+    if (!hasProvider) return await register();
+    const cluster = clusters.get(`${type}::${name}`);
+    // A chain of the user's resources holds the members back without a gap.
+    const work = cluster ? register : () => register().then(() => pause(followUpTime));
+    const task = tasks.run(name, work, cluster);
     restartIdleTimer();
-    await register();
-    inPulumi--;
+    await task;
     restartIdleTimer();
   });
-  return { ...withTransformation(cluster, mark), userTasks };
+  return { tasks, clusters };
 }

@@ -168,7 +168,8 @@ export function isUnitTest(): boolean {
 export interface Registration {
   readonly type: string;
   readonly name: string;
-  readonly isCustom: boolean;
+  /** Whether a provider works on it, as on a custom resource or on a component of another language. */
+  readonly hasProvider: boolean;
 }
 
 /**
@@ -187,7 +188,7 @@ export function interceptRegistrations(
     const resource: Registration = {
       type: String(read("getType")),
       name: String(read("getName")),
-      isCustom: read("getCustom") === true,
+      hasProvider: read("getCustom") === true || read("getRemote") === true,
     };
     const register = () =>
       new Promise<void>((done) =>

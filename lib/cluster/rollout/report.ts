@@ -1,6 +1,6 @@
 /** Puts the progress and the failures of a schedule into words. */
 import { howOften } from "../../docker/restarts.ts";
-import { upCommand } from "../../output/advice.ts";
+import { byUsage, upCommand } from "../../output/advice.ts";
 import { summarizeNames } from "../../serf/members.ts";
 import { adviceOnExits, adviceOnLateWorkload, describeWorkloads } from "../containers/readiness.ts";
 import { adviceOnUnanswered } from "../observe/unanswered.ts";
@@ -54,10 +54,11 @@ export function waitExplainer(
     if (isLong === isExplained) return undefined;
     isExplained = isLong;
     const resources = summarizeNames(userTasks.running);
+    if (isLong && resources === "") return "The members wait for another cluster of this program.";
     if (isLong)
       return (
-        `The members wait up to ${patience} s for ${resources}, which you have added to index.ts. Give a resource that ` +
-        "needs the members `dependsOn: [seed, joiners]`."
+        `The members wait up to ${patience} s for ${resources}, which you have added to ${byUsage("index.ts", "the program")}. Give a ` +
+        `resource that needs the members \`dependsOn: ${byUsage("[seed, joiners]", "[cluster]")}\`.`
       );
     return resources === ""
       ? "The members no longer wait for your resources."

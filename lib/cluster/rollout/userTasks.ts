@@ -1,54 +1,125 @@
 /**
- * The resources that a user has added to `index.ts`. Like the schedule's own tasks they never run while Pulumi replaces a
- * member. Unlike those they are not in the graph: they arrive when their inputs have resolved, which may be at any time.
+ * The resources of a program that are not a cluster's own: the user's, and those of other clusters. Like the schedule's own
+ * tasks they never run while Pulumi replaces a member. Unlike those they are not in the graph: they arrive when their inputs
+ * have resolved, which may be at any time.
  */
 
-/** Seconds after which a task no longer holds back the members, since it may be waiting for them. Enough for a pull. */
+/** Seconds after which a user's task no longer holds back the members, since it may be waiting for them. Enough for a pull. */
 export const patience = 120;
 
-export class UserTasks {
-  readonly #waiting = new Set<() => void>();
-  readonly #running = new Set<{ readonly name: string; readonly startedAt: number }>();
-  #isBlocked = false;
+interface Task {
+  readonly name: string;
+  /** Undefined for a resource of the user's. */
+  readonly cluster: UserTasks | undefined;
+  readonly start: () => void;
+  /** Undefined while it waits. */
+  startedAt?: number;
+  /** Whether it was started although a member was being replaced. */
+  isForced?: boolean;
+}
 
-  /** The names of the running tasks. */
-  get running(): string[] {
-    return [...this.#running].map(({ name }) => name);
+/** What the clusters of one program share. */
+interface Program {
+  readonly tasks: Set<Task>;
+  /** The clusters in which Pulumi is replacing a member, and since when. */
+  readonly replacing: Map<UserTasks, number>;
+}
+
+const isWaiting = ({ startedAt }: Task): boolean => startedAt === undefined;
+
+const isRecent = (time: number): boolean => time > Date.now() - patience * 1000;
+
+/** A cluster's resources have timeouts, so they are waited for however long they take. */
+const isUnderWay = ({ startedAt, cluster }: Task): boolean =>
+  startedAt !== undefined && (cluster !== undefined || isRecent(startedAt));
+
+/** The program's tasks, as one cluster sees them. */
+export class UserTasks {
+  readonly #program: Program;
+
+  /** @param other any of the same program. */
+  constructor(other?: UserTasks) {
+    this.#program = other ? other.#program : { tasks: new Set(), replacing: new Map() };
   }
 
-  get isWaiting(): boolean {
-    return this.#waiting.size > 0;
+  /** The names of the user's running tasks. */
+  get running(): string[] {
+    const ofUser = this.#tasks.filter((task) => task.cluster === undefined && !isWaiting(task));
+    return ofUser.map(({ name }) => name);
+  }
+
+  /** Whether a task waits although Pulumi works for no cluster. */
+  get isStalled(): boolean {
+    const isClusterBusy = this.#tasks.some((task) => task.cluster && !isWaiting(task));
+    return !isClusterBusy && this.#tasks.some(isWaiting);
   }
 
   /** Whether the members have to wait. */
   get holdsMembers(): boolean {
-    const since = Date.now() - patience * 1000;
-    return this.isWaiting || [...this.#running].some(({ startedAt }) => startedAt > since);
+    const others = this.#tasks.filter(({ cluster }) => cluster !== this);
+    return (
+      others.some((task) => isWaiting(task) || isUnderWay(task)) ||
+      [...this.#program.replacing].some(([cluster, since]) => cluster !== this && isRecent(since))
+    );
   }
 
-  /** @param work reports its own failure, and must not reject. */
-  async run(name: string, work: () => Promise<void>): Promise<void> {
-    const task = { name, startedAt: 0 };
-    await new Promise<void>((start) => {
-      this.#waiting.add(() => {
-        this.#running.add(Object.assign(task, { startedAt: Date.now() }));
-        start();
-      });
-      if (!this.#isBlocked) this.startWaiting();
-    });
+  /**
+   * @param work reports its own failure, and must not reject.
+   * @param cluster the one whose resource it is. Default: it is the user's.
+   */
+  async run(name: string, work: () => Promise<void>, cluster?: UserTasks): Promise<void> {
+    const { promise: started, resolve: start }: PromiseWithResolvers<void> =
+      Promise.withResolvers();
+    const task = { name, cluster, start };
+    this.#program.tasks.add(task);
+    this.#startUnblocked();
+    await started;
     await work();
-    this.#running.delete(task);
+    this.#program.tasks.delete(task);
+    this.#startUnblocked();
   }
 
   /** @param isBlocked whether Pulumi is replacing a member. */
   setBlocked(isBlocked: boolean): void {
-    this.#isBlocked = isBlocked;
-    if (!isBlocked) this.startWaiting();
+    const { replacing } = this.#program;
+    if (isBlocked) replacing.set(this, replacing.get(this) ?? Date.now());
+    else replacing.delete(this);
+    this.#startUnblocked();
   }
 
-  /** Also for when the members that block the tasks turn out to depend on them. */
-  startWaiting(): void {
-    for (const start of this.#waiting) start();
-    this.#waiting.clear();
+  /** For when the members that block the tasks may depend on them. Starts the user's tasks, or those of one cluster. */
+  force(): void {
+    this.#startUnblocked();
+    const waiting = this.#tasks.filter((task) => isWaiting(task) && !this.#followsForced(task));
+    for (const task of waiting.filter(({ cluster }) => cluster === waiting[0]!.cluster)) {
+      task.isForced = true;
+      begin(task);
+    }
   }
+
+  get #tasks(): Task[] {
+    return [...this.#program.tasks];
+  }
+
+  #startUnblocked(): void {
+    const replacing = [...this.#program.replacing.keys()];
+    for (const task of this.#tasks.filter(isWaiting)) {
+      const isBlocked = replacing.some((cluster) => cluster !== task.cluster);
+      if (!isBlocked && !this.#followsForced(task)) begin(task);
+    }
+  }
+
+  /** The members may just have been slow, and must not be deleted while a forced task can still fail. */
+  #followsForced({ cluster }: Task): boolean {
+    const isRival = (other: Task) =>
+      other.isForced && other.cluster !== cluster && isUnderWay(other);
+    return (
+      cluster !== undefined && this.#program.replacing.has(cluster) && this.#tasks.some(isRival)
+    );
+  }
+}
+
+function begin(task: Task): void {
+  task.startedAt = Date.now();
+  task.start();
 }

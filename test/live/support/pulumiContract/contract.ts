@@ -33,8 +33,8 @@ const inEveryRun = {
   aliases: { renamed: [urn(`${part}$${part}`, "previous"), urn(part, "renamed")], plain: [] },
   sources: { constant: [], id: ["source"], inner: ["plain", "source"] },
   registered: [
-    { type: "pulumi:index:Stash", name: "source", isCustom: true },
-    { type: part, name: "plain", isCustom: false },
+    { type: "pulumi:index:Stash", name: "source", hasProvider: true },
+    { type: part, name: "plain", hasProvider: false },
   ],
   provider: {
     logins: [{ address: "one.example", username: "team", password: "sesame" }],
