@@ -3,6 +3,7 @@ import { describe, expect, test, vi } from "vitest";
 import { rolloutSteps } from "../../../../../lib/review/rollout.ts";
 import { randomNumbers } from "../../../../support/random.ts";
 import { type Config, type Group, useModel, type UserResource, type Version } from "./model.ts";
+import { prefix } from "./model/config.ts";
 
 const model = useModel();
 const [first, second] = [{}, {}];
@@ -105,8 +106,7 @@ test("a version is reverted at the cost of the last ready members only if they a
   const web = (version: Version) => ({ web: { count: 3, version } });
   const previous = {};
   await up(web(previous));
-  for (const name of ["web-1", "web-2"])
-    Object.assign(container(name), { version: second, createdAt: now() });
+  await up(web(second), { targets: ["web-1", "web-2"] });
   Object.assign(previous, { startsIn: Infinity });
   await vi.advanceTimersByTimeAsync(2000);
   expect(await up(web(previous))).toContain("web-1, web-2 were not replaced");
@@ -166,10 +166,19 @@ describe("members that leave", () => {
     await up({ ...nats(5), a: plain(first) });
     container("nats-4").isKilled = true;
     expect(await up(nats(2), { maxUnavailable: Infinity })).toMatch(
-      /^In nats-4, groups\.nats\.workload\.leaveCommand has failed:\n.*not running.*`docker rm --force nats-4`.*not left: nats-4, nats-3, a-3, a-2, a-1\.$/s,
+      /^In nats-4, groups\.nats\.workload\.leaveCommand cannot run, since the container does not.*`docker rm --force nats-4`.*not left: nats-4, nats-3, a-3, a-2, a-1\.$/s,
     );
     model().remove("nats-4");
     expect([await up(nats(2)), model().left]).toEqual([undefined, ["nats-3", "a-3", "a-2", "a-1"]]);
+  });
+
+  test("stay if their preStopCommand fails, and do not run the other", async () => {
+    const groups = (count: number) => ({ nats: { ...nats(count).nats, hasPreStopCommand: true } });
+    await up(groups(3));
+    const ran = commands();
+    model().onPreStop = () => expect.fail("no replica");
+    expect(await up(groups(2))).toMatch(/^In nats-3, .*preStopCommand has failed:\n.*no replica/);
+    expect([model().left, ran]).toEqual([[], []]);
   });
 
   test("that are broken are named in one command", async () => {
@@ -332,14 +341,15 @@ test.each(seeds)("groups leave in order, and as reviewed, in the random walk %d"
     else expect(left.toSorted()).toEqual(members.toSorted());
 
     const changes = members.map((name) => ({
-      name,
+      name: prefix + name,
       group: groupOf(name),
       role: "joiner" as const,
       outcome: "leaves" as const,
       reasons: [],
     }));
     const reviewed = rolloutSteps(changes, graph).map((step) => step.map(({ name }) => name));
-    const stepOf = (member: string) => reviewed.findIndex((names) => names.includes(member));
+    const stepOf = (member: string) =>
+      reviewed.findIndex((names) => names.includes(prefix + member));
     const precedes = (a: string, b: string) =>
       hasCommand(a) === hasCommand(b)
         ? groups[groupOf(a)]!.after!.includes(groupOf(b))

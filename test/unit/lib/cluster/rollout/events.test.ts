@@ -60,7 +60,7 @@ describe("a changed payload", () => {
   test("repairs a plain member that has failed before it reaches the others", async () => {
     const config = { maxUnavailable: 2, groups: { web: { ...web, isPlain: true } } };
     await model().up({ ...config, payload: v1 });
-    model().containers.get("web-3")!.payload = failing;
+    Object.assign(model().containers.get("web-3")!, { payload: failing, hasHandlerFailed: true });
     const taken = recordPayloads();
     expect(await model().up({ ...config, payload: v2 })).toBeUndefined();
     expect(taken).toEqual(["web-3", "web-1", "web-2"]);
@@ -80,7 +80,7 @@ test("a preStopCommand that fails keeps its member, and stops the change", async
   await model().up({ maxUnavailable: Infinity, groups: groups() });
   model().onPreStop = (name) => name === "db-2" && expect.fail("no replica");
   const error = await model().up({ maxUnavailable: Infinity, groups: groups() });
-  expect(error).toMatch(/no replica\n.*1 of 3 members were replaced/);
+  expect(error).toMatch(/^db-2 stays, .*no replica\n.*1 of 3 members were replaced/s);
   expect(model().steps).toBe("db-1");
 });
 

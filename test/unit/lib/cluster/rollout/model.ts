@@ -1,200 +1,178 @@
-/** A stack in memory, on a fake clock. It takes the place of Pulumi, Docker and Serf around the real scheduler and its driver. */
+/**
+ * A stack in memory, on a fake clock, for the real `Change`. This file takes the place of Pulumi, and `model/members.ts` that
+ * of Docker and Serf. Times are in seconds.
+ */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { afterEach, beforeEach, vi } from "vitest";
-import { readWorkloads } from "../../../../../lib/cluster/containers/workloadStates.ts";
-import { EventRollout } from "../../../../../lib/cluster/rollout/events.ts";
-import type { Request } from "../../../../../lib/cluster/results/relay.ts";
-import { drive } from "../../../../../lib/cluster/rollout/driver.ts";
-import { type Graph, inStages } from "../../../../../lib/cluster/rollout/graph.ts";
-import type { RolloutView } from "../../../../../lib/cluster/rollout/health.ts";
-import { leaveInOrder } from "../../../../../lib/cluster/rollout/leave.ts";
-import { leavingSteps } from "../../../../../lib/cluster/rollout/leaveOrder.ts";
-import type { ScheduledMember } from "../../../../../lib/cluster/rollout/member.ts";
-import { observerOf } from "../../../../../lib/cluster/rollout/observe.ts";
+import { Change } from "../../../../../components/rollout/change.ts";
+import { UpLock } from "../../../../../components/rollout/upLock.ts";
+import { withCrashLoopsDown } from "../../../../../lib/cluster/containers/crashLoops.ts";
+import { Generations } from "../../../../../lib/cluster/observe/generations.ts";
+import { agentDrift } from "../../../../../lib/cluster/observe/observedCluster.ts";
 import {
-  describeFailures,
-  describeInterruption,
-  describeLeftDown,
-  describeProgress,
-  waitExplainer,
-} from "../../../../../lib/cluster/rollout/report.ts";
-import { Schedule } from "../../../../../lib/cluster/rollout/schedule.ts";
+  planAgents,
+  type PlannedMember,
+  withImage,
+} from "../../../../../lib/cluster/plan/agents.ts";
+import type { Graph } from "../../../../../lib/cluster/rollout/graph.ts";
+import { leaveInputOf } from "../../../../../lib/cluster/rollout/leaveOrder.ts";
+import { isSeedLast, planGraph } from "../../../../../lib/cluster/rollout/plan.ts";
 import { UserTasks } from "../../../../../lib/cluster/rollout/userTasks.ts";
-import { watch } from "../../../../../lib/cluster/rollout/watch.ts";
-import { EngineError } from "../../../../../lib/docker/api.ts";
+import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
+import type { EngineClient } from "../../../../../lib/docker/api.ts";
+import type { Engine } from "../../../../../lib/docker/engine.ts";
 import { listContainers } from "../../../../../lib/docker/inventory.ts";
-import { workloadLabel } from "../../../../../lib/naming/labels.ts";
-import { labels } from "../../../support/cluster.ts";
-import { FakeEngine } from "../../../support/fakeEngine.ts";
+import { namesOf } from "../../../../../lib/naming/names.ts";
+import { containerType } from "../../../../../lib/naming/resourceTypes.ts";
+import { parsePulumiArguments } from "../../../../../lib/pulumi/pulumiCommand.ts";
+import {
+  interruptionVariable,
+  requestInterruption,
+} from "../../../../../lib/system/interruption.ts";
+import { onlyEngine } from "../../../support/engines.ts";
+import { emptyInventory } from "../../../support/inventory.ts";
+import { planInput } from "../../../support/planInput.ts";
+import {
+  type Config,
+  labels,
+  prefix,
+  settingsOf,
+  type UserResource,
+  type Version,
+} from "./model/config.ts";
+import { Members, seconds } from "./model/members.ts";
+import { labelsOf, type RecordedMember, resourcesOf, urnOf } from "./model/state.ts";
 
-vi.mock(import("../../../../../lib/cluster/rollout/watch.ts"));
-vi.mock(import("../../../../../lib/cluster/containers/workloadStates.ts"));
-vi.mock("../../../../../lib/system/run.ts", async (original) => ({
-  ...(await original<object>()),
-  pause: (milliseconds: number) => new Promise<void>((done) => setTimeout(done, milliseconds)),
+export type { Config, Group, Payload, UserResource, Version } from "./model/config.ts";
+
+let model: Model;
+/** The `up` that is under way. */
+let run: Run;
+
+vi.mock("@pulumi/pulumi", () => ({
+  RunError: class extends Error {},
+  log: { info: (message: string) => model.announced.push(message.replaceAll(prefix, "")) },
+  runtime: { isDryRun: () => false },
+  getOrganization: () => "organization",
+  getProject: () => "serf",
+  getStack: () => "test",
+}));
+vi.mock("../../../../../components/runtime/pulumiInternals.ts", () => ({
+  isUnitTest: () => false,
+  pulumiCommand: () => parsePulumiArguments(run.arguments),
+  runToTheEnd: (steps: (awaitOthers: () => Promise<unknown>) => Promise<void>) =>
+    steps(run.awaitUserResources),
+  haveResourcesSucceeded: () => Promise.resolve(!run.hasEnded),
+  warnIfEndedEarly: (describe: () => string | undefined) => run.warnIfEndedEarly(describe),
+}));
+vi.mock("../../../../../lib/serf/open.ts", () => ({
+  openInContainer: (_: Engine, name: string) =>
+    Promise.resolve({
+      isOver: true,
+      members: () => Promise.resolve(model.seenBy(name.slice(prefix.length))),
+      join: () => Promise.resolve(0),
+      close: () => Promise.resolve(),
+    }),
+}));
+// Node's promised timers do not follow the fake clock.
+vi.mock("node:timers/promises", () => ({
+  setTimeout: (milliseconds: number) => pause(milliseconds / 1000),
 }));
 
 /** Gives each test of a file a new model. */
 export function useModel(): () => Model {
-  let model: Model;
   beforeEach(() => {
-    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "Date"] });
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "Date"], now: 1e12 });
     model = new Model();
   });
   afterEach(() => void vi.useRealTimers());
   return () => model;
 }
 
-export interface Version {
-  /** Seconds until it passes its check. Default: 1. */
-  readonly startsIn?: number;
-  /** Seconds after which each run exits. Default: never. */
-  readonly exitsAfter?: number;
-  /** How many runs exit. Default: all. */
-  readonly exits?: number;
-  /** Whether the members with another version fail their check while it runs. */
-  readonly poisons?: boolean;
-  /** The one member that exits. Default: all do. */
-  readonly only?: string;
-  readonly isUncheckable?: boolean;
+const pause = (time: number) => new Promise<void>((done) => setTimeout(done, time * 1000));
+const never = () => new Promise<never>(() => undefined);
+
+/** One `pulumi up`. */
+class Run {
+  readonly config: Config;
+  /** Pulumi then begins no further step, and the program gets no further answer. */
+  hasEnded = false;
+  error: string | undefined;
+  readonly userResources: Promise<void>[] = [];
+  #describeEarlyEnd: (() => string | undefined) | undefined;
+
+  constructor(config: Config) {
+    this.config = config;
+  }
+
+  get arguments(): string[] {
+    const { targets = [], excluded = [], hasDependents } = this.config;
+    const option = excluded.length > 0 ? "--exclude" : "--target";
+    const named = [...targets, ...excluded].map((name) => urnOf(containerType, name));
+    // As for a resource of the user's.
+    if (this.config.targets?.length === 0) named.push(urnOf("example:index:Other", "mine"));
+    const dependents = hasDependents ? [`${option}-dependents`] : [];
+    return ["up", ...named.flatMap((urn) => [option, urn]), ...dependents];
+  }
+
+  readonly awaitUserResources = () => Promise.all(this.userResources);
+
+  warnIfEndedEarly(describe: () => string | undefined): () => void {
+    this.#describeEarlyEnd = describe;
+    return () => (this.#describeEarlyEnd = undefined);
+  }
+
+  end(error?: string): void {
+    if (!this.hasEnded) this.error = error?.replaceAll(prefix, "");
+    this.hasEnded = true;
+  }
+
+  /** After Ctrl-C, or when a resource has failed. */
+  stop(): void {
+    this.end(`Pulumi has stopped. ${this.#describeEarlyEnd?.() ?? ""}`);
+  }
+
+  /** The engine as the program of this run reaches it. */
+  engineOf({ client }: Engine): Engine {
+    const own: EngineClient = {
+      ...client,
+      request: (request) => (this.hasEnded ? never() : client.request(request)),
+    };
+    return { ...onlyEngine, client: own };
+  }
 }
 
-/** Of the declared event, for which every group has a handler. */
-export interface Payload {
-  readonly name: string;
-  /** `fails`: the handler does. `breaks`: it succeeds, and the workload then fails its check. */
-  readonly flaw?: "fails" | "breaks";
+/** A member's container as a resource. */
+interface Resource {
+  readonly isIncluded: boolean;
+  /** Resolves when Pulumi is done with it. */
+  readonly isReplaced: Promise<boolean>;
 }
 
-/** Seconds that the handler takes. */
-const handlerTime = 2;
+type Plan = Awaited<ReturnType<Model["plan"]>>;
 
-export interface Group {
-  readonly count: number;
-  readonly version: Version;
-  /** Such a member joins first, has volumes, and passes its check only while a majority of its group has started. */
-  readonly hasQuorum?: boolean;
-  /** Whether it has no workload. */
-  readonly isPlain?: boolean;
-  readonly hasLeaveCommand?: boolean;
-  readonly hasPreStopCommand?: boolean;
-  /** For the order in which groups leave: all that it follows, also through others. */
-  readonly after?: readonly string[];
-}
-
-/** A resource in `index.ts`. Times are in seconds. */
-export interface UserResource {
-  /** When its inputs have resolved, from the start of the `up`. */
-  readonly at: number;
-  /** It ends after this time, or once this is true. */
-  readonly until: number | (() => boolean);
-  readonly fails?: boolean;
-}
-
-export interface Config {
-  readonly maxUnavailable: number;
-  readonly groups: Readonly<Record<string, Group>>;
-  readonly payload?: Payload;
-  /** A new one replaces the seed. Default: 0. */
-  readonly seedVersion?: number;
-  /** Whether a transform makes the change. */
-  readonly isUnexpected?: boolean;
-  readonly targets?: readonly string[];
-  readonly userResources?: readonly UserResource[];
-  /** Seconds until the first Ctrl-C under `npm start`, and until one that reaches Pulumi. */
-  readonly interruptAt?: number | undefined;
-  readonly cancelAt?: number | undefined;
-}
-
-interface Run {
-  /** Pulumi then finishes no further step. */
-  readonly hasFailed: boolean;
-  /** Ends the `up` with this message. */
-  readonly stop: (message: string) => void;
-}
-
-interface Container {
-  readonly name: string;
-  readonly group: string;
-  readonly version: Version;
-  readonly createdAt: number;
-  isKilled: boolean;
-  isPaused?: boolean;
-  isCutOff?: boolean;
-  /** Whether every question to it times out, although it serves. */
-  isSilent?: boolean;
-  startedAt: number;
-  restarts: number;
-  passesSince: number | undefined;
-  /** The payload that it has taken, and since when its handler runs or has run. */
-  payload: Payload | undefined;
-  takenAt: number;
-}
-
-export const minUptime = 5;
-const timeout = 55;
-
-const seconds = () => Date.now() / 1000;
-
-const pause = (time: number) => new Promise((done) => setTimeout(done, time * 1000));
-
-class Model {
-  readonly containers = new Map<string, Container>();
-  /** Called right before Pulumi deletes a running container. */
+class Model extends Members {
+  /** Called right before Pulumi deletes a running container that it replaces. */
   onTake: (name: string) => unknown = () => undefined;
   /** The members that the last `up` has taken down, with the second at which it did. */
   taken = new Map<string, number>();
-  /** Until when no member passes its check, in seconds. */
-  electionUntil = 0;
-  /** Seconds for which Pulumi builds images, and for which it replaces a member. */
+  /** The members that Pulumi has not left out of the last `up`. */
+  included: string[] = [];
+  /** For which Pulumi builds images, and for which it replaces a member. */
   buildTime = 0;
   replaceTime: (name: string) => number = () => 2;
-  /** How many of the next observations fail. */
-  failingRequests = 0;
-  /** Whether every question to any member times out, although they serve. */
-  isOverloaded = false;
-  /** The `leaveCommand`, which throws if it fails. */
-  onLeaveCommand: (name: string) => unknown = () => undefined;
-  /** The `preStopCommand` before a replacement, which throws if it fails. */
-  onPreStop: (name: string) => unknown = () => undefined;
-  /** Called right before a running member takes another payload. */
-  onPayload: (name: string, isWithdrawn: boolean) => unknown = () => undefined;
-  /** The members that the last `up` has removed for good, in that order. */
-  left: string[] = [];
   /** The graph of the last `up`, which a review gets too. */
   graph: Graph | undefined;
-  /** The members that have been ready since they were added. */
-  readonly wereReady = new Set<string>();
   runningUserResources = 0;
   /** Called when a user's resource begins. */
   onUserResource: () => unknown = () => undefined;
-  observations = 0;
   announced: string[] = [];
-  readonly #engine = new FakeEngine();
-  #groups: Config["groups"] = {};
-  #payload: Payload | undefined;
-  /** Also those that are gone. */
-  readonly #lastGroups: Record<string, Group> = {};
-  #seed = { version: -1, isRunning: false };
-
-  constructor() {
-    vi.mocked(watch).mockReturnValue((asked) => {
-      this.observations++;
-      return this.failingRequests-- > 0
-        ? Promise.reject(new EngineError("GET", "no engine"))
-        : Promise.resolve(this.#view(asked));
-    });
-    vi.mocked(readWorkloads).mockImplementation((_, names) => {
-      const found = [...this.containers.values()].filter(({ name }) => names.includes(name));
-      return Promise.resolve(new Map(found.map((one) => [one.name, this.#stateOf(one)])));
-    });
-    setInterval(() => this.#tick(), 1000);
-  }
-
-  isReady(name: string): boolean {
-    const container = this.containers.get(name);
-    if (container?.passesSince === undefined || container.isKilled) return false;
-    return seconds() - container.passesSince >= minUptime;
-  }
+  readonly #state = new Map<string, RecordedMember>();
+  /** By group, the image that the program declares for each version. */
+  readonly #images = new Map<string, Map<Version, string>>();
+  readonly #seedVersions: Version[] = [];
 
   /** {@link taken}, with commas within a step. */
   get steps(): string {
@@ -202,360 +180,193 @@ class Model {
   }
 
   membersOf(group: string): string[] {
-    const { count = 0 } = this.#groups[group] ?? {};
+    const { count = 0 } = run.config.groups[group] ?? {};
     return Array.from({ length: count }, (_, index) => `${group}-${index + 1}`);
   }
 
   /** @returns the error; undefined if the `up` has succeeded. */
   async up(config: Config): Promise<string | undefined> {
-    let outcome: { readonly error?: string } | undefined;
-    const run = {
-      hasFailed: false,
-      stop: (error: string) => {
-        run.hasFailed = true;
-        outcome ??= { error };
-      },
-    };
-    this.#deploy(config, run).then(
-      () => (outcome ??= {}),
-      (error: unknown) => run.stop((error as Error).message),
+    const own = (run = new Run(config));
+    Object.assign(this, { taken: new Map(), announced: [], left: [], included: [] });
+    const folder = mkdtempSync(join(tmpdir(), "model-"));
+    vi.stubEnv(interruptionVariable, config.interruptAt === undefined ? undefined : folder);
+    if (config.cancelAt !== undefined) void pause(config.cancelAt).then(() => own.stop());
+    if (config.interruptAt !== undefined)
+      void pause(config.interruptAt).then(() => {
+        if (!own.hasEnded && requestInterruption(folder).length === 0) own.stop();
+      });
+    this.#deploy(own).then(
+      () => own.end(),
+      (error: unknown) => own.end((error as Error).message),
     );
-    for (let time = 0; outcome === undefined; time++) {
+    for (let time = 0; !own.hasEnded; time++) {
       if (time > 2000) throw new Error("the `up` does not end");
       await vi.advanceTimersByTimeAsync(1000);
     }
+    this.disconnect();
+    rmSync(folder, { recursive: true });
     await vi.advanceTimersByTimeAsync(2000);
-    return outcome.error;
+    return own.error;
   }
 
-  #graphOf({ maxUnavailable, groups, seedVersion = 0, isUnexpected, targets }: Config): Graph {
-    const member = (name: string, isNew: boolean, differs: boolean) => ({
-      name,
-      isNew,
-      isExpected: differs && !isUnexpected,
-      isSkipped: targets !== undefined && !targets.includes(name),
-      wasPaused: this.containers.get(name)?.isPaused ?? false,
-      wasStopped: this.containers.get(name)?.isKilled ?? false,
-    });
-    const seed = member("seed", !this.#seed.isRunning, seedVersion !== this.#seed.version);
-    const after = seed.isExpected && !seed.isNew && maxUnavailable !== Infinity ? [] : ["seed"];
-    const planned = Object.entries(groups).map(
-      ([name, { version, hasQuorum = false, hasPreStopCommand = false, isPlain }]) => {
-        const found = this.membersOf(name).flatMap((member) => this.containers.get(member) ?? []);
-        const old = found.filter((one) => this.#isRunning(one) && one.version !== version);
-        const isReverted =
-          old.length > 0 &&
-          found.some(
-            (one) =>
-              one.version === version && old.every((other) => other.createdAt > one.createdAt),
-          );
-        const members = this.membersOf(name).map((name) =>
-          member(name, !this.containers.has(name), !this.#isKept(name, version)),
-        );
-        return {
-          name,
-          members,
-          after,
-          hasWorkload: !isPlain,
-          isSerial: hasQuorum || hasPreStopCommand || found.some(({ isSilent }) => isSilent),
-          isReverted,
-          timeout,
-          minUptime,
-        };
-      },
-    );
-    const seeds = {
-      name: "seed",
-      members: [seed],
-      after: [],
-      hasWorkload: false,
-      isSerial: false,
-      timeout,
-    };
-    const leaving = [...this.containers.values()]
-      .filter(({ name, group }) => !this.membersOf(group).includes(name))
-      .map(({ name, group }) => {
-        const { hasQuorum = false, hasLeaveCommand, after = [] } = this.#lastGroups[group]!;
-        const handover = hasLeaveCommand ? { command: ["leave"], timeout, minUptime } : undefined;
-        return { name, group, hasData: hasQuorum, handover, after };
+  /** What `planStack` gives to `Change`. */
+  async plan(run: Run) {
+    const { config } = run;
+    const base = planInput(settingsOf(config), namesOf("serf", "test"));
+    const groups = Object.entries(config.groups);
+    const extensions = groups.map(([name, { isPlain, hasQuorum }]) => {
+      // Like the balancers.
+      const whyNotReady = () => Promise.resolve(undefined);
+      const member = () => ({
+        container: { limits: base.settings.limits },
+        displaces: [],
+        whyNotReady,
       });
+      const image = this.#imageOf(name, config);
+      return [name, { image, ...(isPlain && hasQuorum && { member }) }] as const;
+    });
+    const input = {
+      ...base,
+      engines: [run.engineOf(this.engine)] as const,
+      extension: { ...base.extension, groups: new Map(extensions) },
+    };
+    const recorded = readRecordedState([...this.#state.values()].flatMap(resourcesOf));
+    const agents = planAgents(input, recorded);
+    const seed = withImage(agents.seed, this.#imageOf("seed", config));
     return {
-      maxUnavailable,
-      groups: inStages([seeds, ...planned], false),
-      tasks: [],
-      leaving: leavingSteps(leaving, maxUnavailable),
+      ...input,
+      recorded,
+      agents: { ...agents, seed },
+      owner: { labels, recorded: recorded.ids },
+      services: [],
+      generations: new Generations(recorded, await this.#observe(input.engines[0])),
     };
   }
 
-  #isKept(name: string, version: Version): boolean {
-    const found = this.containers.get(name);
-    return (
-      found?.version === version && this.#isRunning(found) && !found.isPaused && !found.isSilent
-    );
+  async #observe(engine: Engine) {
+    const { failingRequests, observations } = this;
+    this.failingRequests = 0;
+    const listed = listContainers(engine, labels);
+    Object.assign(this, { failingRequests, observations });
+    const silent = this.all.filter(({ isSilent }) => isSilent);
+    return {
+      inventory: await withCrashLoopsDown({ ...emptyInventory, containers: await listed }),
+      drifted: new Map(silent.map(({ name }) => [prefix + name, [agentDrift.silent]])),
+    };
   }
 
-  async #deploy(config: Config, run: Run): Promise<void> {
-    const { groups, seedVersion = 0 } = config;
-    Object.assign(this, { taken: new Map(), announced: [], left: [] });
-    this.#groups = groups;
-    this.#payload = config.payload;
-    Object.assign(this.#lastGroups, groups);
-    const graph = (this.graph = this.#graphOf(config));
-    const schedule = new Schedule(graph);
-    const stopPulumi = () => run.stop(`Pulumi has stopped. ${describeLeftDown(schedule) ?? ""}`);
+  #versionOf(group: string, { groups, seedVersion = 0 }: Config): Version {
+    return groups[group]?.version ?? (this.#seedVersions[seedVersion] ??= {});
+  }
+
+  #imageOf(group: string, config: Config): string {
+    const images = this.#images.get(group) ?? new Map<Version, string>();
+    const version = this.#versionOf(group, config);
+    const current = this.#state.get(group === "seed" ? group : `${group}-1`);
+    const unchanged = config.isUnexpected ? current?.member.container.image : undefined;
+    if (!images.has(version)) images.set(version, unchanged ?? `${group}:${images.size}`);
+    this.#images.set(group, images);
+    return images.get(version)!;
+  }
+
+  async #deploy(run: Run): Promise<void> {
+    const { groups, targets, payload, hasSeedHandler, userResources = [] } = run.config;
+    const plan = await this.plan(run);
+    const { seed, joiners } = plan.agents;
     const userTasks = new UserTasks();
-    const userResources = (config.userResources ?? []).map(async (resource) => {
-      await pause(resource.at);
-      await userTasks.run("mine", () => this.#runUserResource(resource, run));
-      if (resource.fails) stopPulumi();
+    const change = new Change(plan, new UpLock(), userTasks);
+    const base = pause(this.buildTime).then(() => {
+      Object.assign(this.groups, groups);
+      if (targets === undefined)
+        this.payloadOf = (group) => (group !== "seed" || hasSeedHandler ? payload : undefined);
     });
-    let [underWay, isInterrupted] = [0, false];
-    if (config.cancelAt !== undefined) void pause(config.cancelAt).then(stopPulumi);
-    if (config.interruptAt !== undefined)
-      void pause(config.interruptAt).then(() => {
-        isInterrupted = true;
-        if (underWay === 0) stopPulumi();
-      });
-    const explainWait = waitExplainer(schedule, userTasks);
-    const changed = schedule.members.filter(
-      ({ name, group, planned }) =>
-        !planned.isSkipped &&
-        (name === "seed"
-          ? seedVersion !== this.#seed.version
-          : !this.#isKept(name, groups[group.name]!.version)),
-    );
-    const handling = (config.payload ? Object.keys(groups) : [])
-      .flatMap((group) => this.membersOf(group))
-      .map((name) => ({ name, address: "", container: { name, engine: this.#engine }, timeout }));
-    const read = (members: readonly { name: string }[], request?: Request) =>
-      Promise.resolve(members.map(({ name }) => this.#eventState(name, request)));
-    const events = new EventRollout({ read }, handling);
-    const errors: string[] = [];
-    const change = (member: ScheduledMember) =>
-      changeOrFail(member).catch((error: unknown) => {
-        errors.push((error as Error).message);
-        return "rejected" as const;
-      });
-    const changeOrFail = async (member: ScheduledMember) => {
-      const { name, group } = member;
-      if (run.hasFailed || member.planned.isSkipped) return "unchanged";
-      if (groups[group.name]?.hasPreStopCommand && member.isPlannedStop) this.onPreStop(name);
-      if (!changed.includes(member)) return (await events.apply(member)) ? "updated" : "unchanged";
-      const found = this.containers.get(name);
-      if (found ? this.#isRunning(found) : member.hasPermit) {
-        this.taken.set(name, seconds());
-        this.onTake(name);
-      }
-      if (name === "seed") {
-        this.#seed = { version: seedVersion, isRunning: false };
-        await pause(2);
-        this.#seed.isRunning = true;
-      } else await this.#replace(name, group.name, groups[group.name]!.version, run);
-      return "replaced";
-    };
-    const observed = await drive(schedule, {
-      prepared: pause(this.buildTime),
-      observe: observerOf(
-        { labels, engines: [this.#engine], seed: { name: "seed", address: "" } },
-        new Map(),
-        events,
-      ),
-      change,
-      run: () => Promise.resolve(true),
-      announce: (members) => this.announced.push(describeProgress(schedule, members)),
-      userTasks,
-      track: () => {
-        underWay = schedule.underWay.length;
-        if (!run.hasFailed) this.announced.push(...[explainWait(seconds()) ?? []].flat());
-      },
-      isInterrupted: () => isInterrupted || run.hasFailed,
-    });
-    if (!schedule.hasSucceeded) {
-      const failures = await describeFailures(schedule, observed, seconds());
-      throw new Error(
-        [...(isInterrupted ? [describeInterruption(schedule)] : []), ...errors, ...failures].join(
-          "\n",
-        ),
+    const resources = new Map<PlannedMember, Resource>();
+    for (const member of [seed, ...joiners].sort(byDependencies)) {
+      const after = member.container.workload?.after ?? [];
+      const isNeeded = (other: PlannedMember) =>
+        other === seed ? !isSeedLast(plan, seed) : after.includes(other.group);
+      const needed = [...resources].flatMap(([other, resource]) =>
+        isNeeded(other) ? resource : [],
       );
+      const isIncluded = includes(run.config, member.id, needed);
+      const slot = change.addMember(member);
+      const isReplaced = Promise.all([
+        slot.ready,
+        base,
+        ...needed.map((one) => one.isReplaced),
+      ]).then(() => (run.hasEnded ? never() : isIncluded && this.#register(member, plan, run)));
+      slot.report(isReplaced);
+      resources.set(member, { isIncluded, isReplaced });
+      if (isIncluded) this.included.push(member.id);
     }
-    await Promise.all(userResources);
-    const found = run.hasFailed ? [] : await listContainers(this.#engine, labels);
-    if (found.length > 0)
-      await leaveInOrder(graph, {
-        engines: [this.#engine],
-        labels,
-        containerOf: (wanted) => found.find(({ name }) => name === wanted),
-        track: (names) => (underWay = names.length),
-        announce: (message) => this.announced.push(message),
-        isInterrupted: () => isInterrupted || run.hasFailed,
-      });
+    for (const resource of userResources)
+      run.userResources.push(this.#runUserResource(resource, userTasks, run));
+    this.graph = planGraph(plan, [seed, ...joiners]);
+    await change.run(base, undefined);
     // Pulumi deletes the rest.
-    for (const { name } of graph.leaving!.flat()) if (!run.hasFailed) this.#leave(name);
+    const declared = [seed, ...joiners].map(({ id }) => id);
+    const surplus = this.graph.leaving!.flat().map(({ name }) => name.slice(prefix.length));
+    for (const name of new Set([...surplus, ...this.#state.keys()])) {
+      if (run.hasEnded || declared.includes(name) || !includes(run.config, name, [])) continue;
+      if (this.containers.has(name)) this.onLeave(name);
+      this.leave(name);
+      this.#state.delete(name);
+    }
   }
 
-  async #runUserResource({ until }: UserResource, run: Run): Promise<void> {
-    if (run.hasFailed) return;
-    this.onUserResource();
-    this.runningUserResources++;
-    if (typeof until === "number") await pause(until);
-    else while (!until()) await pause(1);
-    this.runningUserResources--;
-  }
-
-  #leave(name: string): void {
-    if (this.containers.has(name)) this.left.push(name);
-    this.wereReady.delete(name);
-    this.remove(name);
-  }
-
-  remove(name: string): void {
-    this.containers.delete(name);
-    this.#engine.containers = this.#engine.containers.filter((other) => other.name !== name);
-  }
-
-  async #replace(name: string, group: string, version: Version, run: Run): Promise<void> {
+  /** @returns whether the member has a new container. */
+  async #register(member: PlannedMember, plan: Plan, run: Run): Promise<boolean> {
+    const { id: name, group } = member;
+    const version = this.#versionOf(group, run.config);
+    const wanted = labelsOf(member, plan.generations.ofContainer(member.name));
+    const context = { ...plan, labels, recordedCommands: plan.recorded.commands };
+    const index = plan.agents.joiners.indexOf(member);
+    const leave = index < 0 ? undefined : leaveInputOf(context, member, index);
+    const recorded = this.#state.get(name);
+    if (
+      recorded?.version === version &&
+      JSON.stringify(recorded.labels) === JSON.stringify(wanted)
+    ) {
+      this.#state.set(name, { ...recorded, leave });
+      return false;
+    }
+    const found = this.find(name);
+    if (found && this.isRunning(found)) {
+      this.taken.set(name, seconds());
+      this.onTake(name);
+    }
     this.remove(name);
     await pause(this.replaceTime(name));
-    if (run.hasFailed) return;
-    const [createdAt, startedAt] = [seconds(), seconds()];
-    const start = { isKilled: false, restarts: 0, passesSince: undefined };
-    const event = { payload: this.#payload, takenAt: startedAt };
-    const container = { name, group, version, createdAt, startedAt, ...start, ...event };
-    this.containers.set(name, container);
-    this.#engine.addContainer(name, {
-      labels: { ...labels, "serf.role": "joiner", "serf.group": group, [workloadLabel]: "image" },
-      log: `log of ${name}`,
-      run: () => {
-        if (!this.#isRunning(container)) throw new Error("the container is not running");
-        this.onLeaveCommand(name);
-        return "";
-      },
+    if (run.hasEnded) return never();
+    const { id } = this.create(name, group, version, wanted);
+    this.#state.set(name, { member, containerId: id, labels: wanted, version, leave });
+    return true;
+  }
+
+  async #runUserResource({ at, until, fails }: UserResource, tasks: UserTasks, run: Run) {
+    if (at > 0) await pause(at);
+    await tasks.run("mine", async () => {
+      if (run.hasEnded) return;
+      this.onUserResource();
+      this.runningUserResources++;
+      if (typeof until === "number") await pause(until);
+      else while (!until()) await pause(1);
+      this.runningUserResources--;
     });
-    this.#engine.answers[`DELETE /containers/${name}`] = () => this.#leave(name);
-    this.#engine.answers[`HEAD /containers/${name}/archive`] = ({ path }) => {
-      const isMark = path.endsWith(".was-ready");
-      if (isMark && !this.wereReady.has(name)) throw new EngineError("HEAD", "no such file", 404);
-      const stat = JSON.stringify({ mode: isMark ? 0o644 : 2 ** 31 + 0o755 });
-      return { "x-docker-container-path-stat": Buffer.from(stat).toString("base64") };
-    };
+    if (fails) run.stop();
   }
+}
 
-  /** Whether a member has succeeded on this payload. */
-  hasRun(name: string, payload: Payload | undefined): boolean {
-    const container = this.containers.get(name)!;
-    return container.payload === payload && this.#hasEnded(container) && payload?.flaw !== "fails";
-  }
+/** A group follows more groups than any of those does. */
+function byDependencies(a: PlannedMember, b: PlannedMember): number {
+  const depthOf = ({ container }: PlannedMember) => container.workload?.after.length ?? 0;
+  return depthOf(a) - depthOf(b);
+}
 
-  #hasEnded({ payload, takenAt, startedAt }: Container): boolean {
-    return payload === undefined || seconds() >= Math.max(takenAt, startedAt) + handlerTime;
-  }
-
-  #eventState(name: string, { action }: Request = {}) {
-    const container = this.containers.get(name);
-    if (container === undefined || !this.#isRunning(container)) return undefined;
-    if (action !== undefined && !this.hasRun(name, this.#payload)) {
-      if (container.payload !== this.#payload) this.onPayload(name, action === "withdraw and take");
-      Object.assign(container, {
-        payload: this.#payload,
-        takenAt: seconds(),
-        passesSince: undefined,
-      });
-    }
-    const isDue = !this.hasRun(name, container.payload);
-    return {
-      Outdated: container.payload === this.#payload ? "" : "deploy",
-      Due: isDue ? "deploy" : "",
-      Failure: isDue && this.#hasEnded(container) ? "handler deploy has failed" : "",
-      HasBegun: true,
-    };
-  }
-
-  #isRunning({ isKilled, startedAt }: Container): boolean {
-    return !isKilled && startedAt <= seconds();
-  }
-
-  #hasStarted(container: Container): boolean {
-    const { startedAt, version } = container;
-    return this.#isRunning(container) && seconds() - startedAt >= (version.startsIn ?? 1);
-  }
-
-  #tick(): void {
-    const all = [...this.containers.values()];
-    for (const container of all) {
-      const { version, group, startedAt, restarts, isKilled } = container;
-      const { exitsAfter = Infinity, exits = Infinity, only = container.name } = version;
-      if (
-        !isKilled &&
-        only === container.name &&
-        seconds() - startedAt >= exitsAfter &&
-        restarts < exits
-      )
-        Object.assign(container, { restarts: restarts + 1, startedAt: seconds() + 1 });
-      const { count = 0, hasQuorum = false } = this.#groups[group] ?? {};
-      const peers = all.filter((other) => other.group === group && this.#hasStarted(other));
-      const passes =
-        peers.includes(container) &&
-        this.hasRun(container.name, container.payload) &&
-        container.payload?.flaw !== "breaks" &&
-        (!hasQuorum || peers.length > count / 2) &&
-        seconds() >= this.electionUntil &&
-        !peers.some((other) => other.version.poisons && other.version !== version);
-      container.passesSince = passes ? (container.passesSince ?? seconds()) : undefined;
-      if (this.isReady(container.name)) this.wereReady.add(container.name);
-    }
-  }
-
-  #stateOf(container: Container) {
-    const { name, group, version, restarts, startedAt } = container;
-    const isReady = this.#groups[group]?.isPlain ? this.#isRunning(container) : this.isReady(name);
-    if (isReady) this.wereReady.add(name);
-    const isUnknown =
-      this.#isRunning(container) && (version.isUncheckable === true || this.#isSilent(name));
-    return {
-      engine: this.#engine,
-      reason: isReady && !isUnknown ? undefined : "its workload is not ready",
-      kind: isUnknown ? ("uncheckable" as const) : undefined,
-      restarts,
-      isCrashLooping: restarts > 0 && seconds() - startedAt < Math.min(restarts, 6) * 10,
-    };
-  }
-
-  #isSilent(name: string): boolean {
-    return this.isOverloaded || this.containers.get(name)?.isSilent === true;
-  }
-
-  /** A member that has not joined sees only itself. */
-  #view(asked: readonly string[]): RolloutView {
-    const members = [...this.containers.values()].map((one) => {
-      const { hasQuorum, isPlain } = this.#groups[one.group] ?? {};
-      const { name, isPaused = false, isCutOff } = one;
-      const hasJoined = hasQuorum && !isPlain ? this.#isRunning(one) : this.#hasStarted(one);
-      return {
-        name,
-        isPaused,
-        isRunning: this.#isRunning(one) && !isPaused,
-        hasWorkload: !isPlain,
-        hasJoined,
-        isCutOff,
-      };
-    });
-    const { isRunning } = this.#seed;
-    const present = [
-      { name: "seed", isRunning, hasJoined: isRunning, isCutOff: false },
-      ...members,
-    ];
-    const joined = present.filter(({ hasJoined }) => hasJoined);
-    const seenBy = (viewer: (typeof present)[number]) =>
-      (viewer.hasJoined ? joined : [viewer]).map((other) => {
-        const isLost = other !== viewer && (other.isCutOff === true || viewer.isCutOff === true);
-        return [other.name, { status: isLost ? "failed" : "alive" }] as const;
-      });
-    const views = present
-      .filter((member) => member.isRunning && asked.includes(member.name))
-      .map((member) => ({
-        viewer: member.name,
-        seen: this.#isSilent(member.name) ? undefined : new Map(seenBy(member)),
-      }));
-    return { present, views };
-  }
+/** Whether Pulumi works on a member, which depends on these resources. */
+function includes(config: Config, name: string, needed: readonly Resource[]): boolean {
+  const { targets, excluded = [], hasDependents } = config;
+  const followed = hasDependents ? needed : [];
+  if (targets) return targets.includes(name) || followed.some(({ isIncluded }) => isIncluded);
+  return !excluded.includes(name) && followed.every(({ isIncluded }) => isIncluded);
 }

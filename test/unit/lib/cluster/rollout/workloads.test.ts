@@ -1,6 +1,7 @@
 import { describe, expect, test, vi } from "vitest";
 import { randomNumbers } from "../../../../support/random.ts";
-import { type Config, type Group, minUptime, useModel, type Version } from "./model.ts";
+import { type Config, type Group, useModel, type Version } from "./model.ts";
+import { minUptime } from "./model/config.ts";
 
 const model = useModel();
 
