@@ -239,6 +239,7 @@ class Model extends Members {
       agents: { ...agents, seed },
       owner: { labels, recorded: recorded.ids },
       services: [],
+      workloadImages: new Map<string, never>(),
       generations: new Generations(recorded, await this.#observe(input.engines[0])),
     };
   }
