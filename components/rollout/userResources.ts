@@ -55,10 +55,13 @@ function startWatch(): Watch {
     }, idleTime);
   };
   interceptRegistrations(async ({ type, name, hasProvider }, register) => {
-    if (!hasProvider) return await register();
+    if (!hasProvider) return void (await register());
     const cluster = clusters.get(`${type}::${name}`);
-    // A chain of the user's resources holds the members back without a gap.
-    const work = cluster ? register : () => register().then(() => pause(followUpTime));
+    const work = async () => {
+      if (!(await register())) tasks.end();
+      // A chain of the user's resources holds the members back without a gap.
+      if (cluster === undefined) await pause(followUpTime);
+    };
     const task = tasks.run(name, work, cluster);
     restartIdleTimer();
     await task;

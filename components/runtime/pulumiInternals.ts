@@ -172,13 +172,16 @@ export interface Registration {
   readonly hasProvider: boolean;
 }
 
+/** gRPC's CANCELLED and UNAVAILABLE, on which the SDK disconnects. Pulumi answers so once a resource has failed. */
+const shutdownCodes: readonly unknown[] = [1, 14];
+
 /**
  * Lets a function choose when each resource goes to Pulumi, so that a user's cannot fail while a member is half replaced.
- * `register` resolves when Pulumi is done with it, whatever the result.
+ * `register` resolves when Pulumi is done with it, whatever the result, and says whether Pulumi takes further resources.
  * A transform learns only of the beginning, and a resource hook would break a plain destroy.
  */
 export function interceptRegistrations(
-  intercept: (resource: Registration, register: () => Promise<void>) => Promise<void>,
+  intercept: (resource: Registration, register: () => Promise<boolean>) => Promise<void>,
 ): void {
   const monitor = internal(pulumi.runtime, "getMonitor", isMethod)();
   if (!isMap(monitor)) throw unsupported("the resource monitor of its SDK");
@@ -191,10 +194,10 @@ export function interceptRegistrations(
       hasProvider: read("getCustom") === true || read("getRemote") === true,
     };
     const register = () =>
-      new Promise<void>((done) =>
-        send.call(monitor, request, (...answer: unknown[]) => {
-          respond(...answer);
-          done();
+      new Promise<boolean>((done) =>
+        send.call(monitor, request, (error: { code?: number } | null, answer: unknown) => {
+          respond(error, answer);
+          done(!shutdownCodes.includes(error?.code));
         }),
       );
     void intercept(resource, register);

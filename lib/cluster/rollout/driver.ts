@@ -81,6 +81,8 @@ export async function drive(schedule: Schedule, deployment: Deployment): Promise
       // Permits need an observation that began after the user's tasks had ended.
       const holdBefore = currentHold();
       if (seconds() >= observeAt && schedule.members.some(needsObservation)) await observe();
+      // No member can change any more, so none may run its stop command. The program ends as it does when it waits for Pulumi.
+      if (userTasks.hasEnded) await Promise.withResolvers().promise;
       const hold = holdBefore ?? currentHold();
       const isInterrupted = deployment.isInterrupted();
       begin(isInterrupted ? { members: [], tasks: [] } : schedule.next(seconds(), hold));

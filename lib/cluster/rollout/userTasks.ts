@@ -23,6 +23,7 @@ interface Program {
   readonly tasks: Set<Task>;
   /** The clusters in which Pulumi is replacing a member, and since when. */
   readonly replacing: Map<UserTasks, number>;
+  hasEnded: boolean;
 }
 
 const isWaiting = ({ startedAt }: Task): boolean => startedAt === undefined;
@@ -39,7 +40,9 @@ export class UserTasks {
 
   /** @param other any of the same program. */
   constructor(other?: UserTasks) {
-    this.#program = other ? other.#program : { tasks: new Set(), replacing: new Map() };
+    this.#program = other
+      ? other.#program
+      : { tasks: new Set(), replacing: new Map(), hasEnded: false };
   }
 
   /** The names of the user's running tasks. */
@@ -48,10 +51,15 @@ export class UserTasks {
     return ofUser.map(({ name }) => name);
   }
 
+  /** Whether Pulumi takes no more resources, since one has failed. */
+  get hasEnded(): boolean {
+    return this.#program.hasEnded;
+  }
+
   /** Whether a task waits although Pulumi works for no cluster. */
   get isStalled(): boolean {
     const isClusterBusy = this.#tasks.some((task) => task.cluster && !isWaiting(task));
-    return !isClusterBusy && this.#tasks.some(isWaiting);
+    return !this.hasEnded && !isClusterBusy && this.#tasks.some(isWaiting);
   }
 
   /** Whether the members have to wait. */
@@ -87,6 +95,11 @@ export class UserTasks {
     this.#startUnblocked();
   }
 
+  /** The waiting tasks then never start. */
+  end(): void {
+    this.#program.hasEnded = true;
+  }
+
   /** For when the members that block the tasks may depend on them. Starts the user's tasks, or those of one cluster. */
   force(): void {
     this.#startUnblocked();
@@ -102,6 +115,7 @@ export class UserTasks {
   }
 
   #startUnblocked(): void {
+    if (this.hasEnded) return;
     const replacing = [...this.#program.replacing.keys()];
     for (const task of this.#tasks.filter(isWaiting)) {
       const isBlocked = replacing.some((cluster) => cluster !== task.cluster);

@@ -34,8 +34,8 @@ function clusterWith(...names: readonly string[]) {
 /** A resource whose inputs have resolved. Pulumi works on it until `finish` is called. */
 function declare(name: string, hasProvider = true) {
   const [intercept] = vi.mocked(interceptRegistrations).mock.lastCall!;
-  const { promise, resolve }: PromiseWithResolvers<void> = Promise.withResolvers();
-  const resource = { isSent: false, finish: resolve };
+  const { promise, resolve } = Promise.withResolvers<boolean>();
+  const resource = { isSent: false, finish: (takesMore = true) => resolve(takesMore) };
   void intercept({ type: "test", name, hasProvider }, () => {
     resource.isSent = true;
     return promise;
@@ -116,4 +116,15 @@ test("if both clusters replace a member, one goes after the other", async () => 
   one.setBlocked(false);
   await pass(0);
   expect(second.isSent).toBe(true);
+});
+
+test("once a failure has stopped Pulumi, nothing more goes to it", async () => {
+  const cluster = clusterWith("seed");
+  const hello = declare("hello");
+  await pass(0);
+  hello.finish(false);
+  await pass(0);
+  const seed = declare("seed");
+  await pass(60);
+  expect([cluster.hasEnded, seed.isSent]).toEqual([true, false]);
 });
