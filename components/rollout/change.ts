@@ -195,7 +195,8 @@ export class Change {
     if (isReplaced || (this.#input.generations.lacksProcessLimit(name) && !isSkipped))
       this.#limits.push(this.#limitProcesses(member));
     if (isReplaced) return "replaced";
-    return isSkipped ? "unchanged" : await updates.applyEdits(scheduled, member).catch(reject);
+    if (isSkipped || scheduled.events === "deferred") return "unchanged";
+    return await updates.applyEdits(scheduled, member).catch(reject);
   }
 
   /** A failure fails the `up` at its end, since the member runs. The next `up` finds it as drift. */

@@ -4,6 +4,8 @@ export interface GraphMember {
   readonly name: string;
   /** Whether it has neither a container nor a process yet. Default: false. */
   readonly isNew?: boolean;
+  /** Whether the state lacks it too, so that nobody misses it. Default: false. */
+  readonly isAdded?: boolean;
   /** Whether the program expects Pulumi to replace it. It decides the order and the `preStopCommand`, but not the change. Default: false. */
   readonly isExpected?: boolean;
   /** Whether Pulumi's `--target` or `--exclude` leaves it out. Default: false. */
@@ -51,6 +53,8 @@ export interface GraphGroup {
   readonly name: string;
   readonly members: readonly GraphMember[];
   readonly hasWorkload: boolean;
+  /** Whether its members have a handler for a declared event. Default: false. */
+  readonly hasEvents?: boolean;
   /** Whether it has one permit, whatever `maxUnavailable` allows: it has data or a `preStopCommand`, its members stand in for each other, or one does not answer. */
   readonly isSerial: boolean;
   /** The groups and tasks that must be complete before any of its members is created or replaced. */

@@ -47,12 +47,16 @@ export function candidatesOf(group: Group, now: number): ScheduledMember[] {
   return (recovering.length > 0 ? recovering : waiting).sort(byPriority).slice(0, permits);
 }
 
-/** Whether the user is reverting a bad version that runs on at most half of the group, and that has made the other members fail. */
-function isToBlame({ members, isReverted = false }: Group, now: number): boolean {
+/**
+ * Whether the user is reverting a bad version that has made the other members fail. It runs on at most half of the group, or
+ * on the members of one step.
+ */
+function isToBlame({ members, permits, isReverted = false }: Group, now: number): boolean {
   const others = members.filter((member) => !isWaiting(member));
   return (
     isReverted &&
-    others.length * 2 >= members.length &&
+    others.length > 0 &&
+    members.length - others.length <= Math.max(others.length, permits) &&
     others.every((other) => other.isDown && other.isOverdue(now))
   );
 }

@@ -58,6 +58,8 @@ export class ScheduledMember {
   hasComeUp = false;
   /** The members that were up when it got its permit, and must be up for the permit to return. */
   witnesses: readonly ScheduledMember[] = [];
+  /** `deferred`: its turn has left out the declared events. `resumed`: it has got a second turn for them. */
+  events: "due" | "deferred" | "resumed" = "due";
   /** After a failure, no further member of its group gets a permit. */
   failure: "late" | "exited" | "rejected" | undefined;
   #changedAt = 0;
@@ -93,6 +95,8 @@ export class ScheduledMember {
    */
   get isDown(): boolean {
     if (!this.isWatched || this.phase === "changing") return this.isWatched;
+    // Pulumi has left it out.
+    if (this.planned.isAdded && !this.isChanged) return false;
     if (this.phase === "done") return this.health !== "up";
     return !this.planned.isNew && this.health !== "up" && this.health !== "recovering";
   }
@@ -101,6 +105,12 @@ export class ScheduledMember {
   get hasNothingToLose(): boolean {
     const { isNew = false, wasStopped = false } = this.planned;
     return isNew || (this.isWatched ? this.isDown : wasStopped && !this.isChanged);
+  }
+
+  /** Whether it has a workload that is missing or down, and that this change may bring up. */
+  get needsRepair(): boolean {
+    if (!this.group.hasWorkload || this.planned.isSkipped || this.isComplete) return false;
+    return this.hasNothingToLose;
   }
 
   /** Whether it serves, and is about to be replaced. */
@@ -151,6 +161,11 @@ export class ScheduledMember {
   /** Gives it its whole timeout again, since what it needs may just have started. */
   extendDeadline(): void {
     this.#stall = undefined;
+  }
+
+  resume(): void {
+    this.phase = "waiting";
+    this.events = "resumed";
   }
 
   grant(witnesses: readonly ScheduledMember[]): void {

@@ -103,6 +103,7 @@ export function planGraph(
         name: workload || name === "seed" || name === "host" ? name : `${name} members`,
         members: own.map((member) => planMember(input, member)),
         hasWorkload: workload !== undefined,
+        hasEvents: eventsOf(settings, name).length > 0,
         isSerial:
           own.some((member) => hasData(input, member)) ||
           whyNotReady !== undefined ||
@@ -219,6 +220,7 @@ function planMember(
   return {
     name,
     isNew: isNew && displaces.length === 0,
+    isAdded: isNew && !generations.recorded.containers.has(name),
     isExpected: !isUpToDate || isNamedIn(command?.replaced),
     isSkipped:
       command !== undefined && (!mayBeTargeted(command, id) || isNamedIn(command.excluded)),

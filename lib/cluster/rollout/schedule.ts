@@ -123,6 +123,7 @@ export class Schedule {
   /** What may begin now. It counts as begun from here on. */
   next(now: number, hold?: Hold): { members: ScheduledMember[]; tasks: ScheduledTask[] } {
     this.#hold = hold;
+    this.#deferOrResumeEvents(now);
     for (const { name, members } of this.#groups)
       if (members.every(({ isComplete }) => isComplete)) this.#complete.add(name);
     const due = this.#groups.filter((group) => this.isDue(group));
@@ -132,7 +133,10 @@ export class Schedule {
     for (const member of free) member.phase = "changing";
 
     // A task may need a group that is being repaired, and should not interrupt one that has begun.
-    const dueTasks = this.tasks.filter((task) => task.phase === "waiting" && this.isDue(task));
+    const isResuming = this.members.some(({ events, isComplete }) => events === "resumed" && !isComplete);
+    const dueTasks = this.tasks.filter(
+      (task) => task.phase === "waiting" && this.isDue(task) && !isResuming,
+    );
     const isUrgent = ({ members }: Group) =>
       members.some((member) => isUnready(member) || member.isChanged);
     const open = due.filter(
@@ -169,6 +173,22 @@ export class Schedule {
   #noteProgress(now: number): void {
     if (this.#progressAt !== undefined) this.#progressAt = now;
     for (const member of this.members) member.extendDeadline();
+  }
+
+  /**
+   * The repair of a workload may wait for the members without one, whose handlers may need that workload. So those members
+   * run their events in a second turn, when the repairs have succeeded or one has failed.
+   */
+  #deferOrResumeEvents(now: number): void {
+    const repairs = this.members.filter(({ needsRepair }) => needsRepair);
+    const isRepairing =
+      repairs.length > 0 && !repairs.some((member) => hasFailure(member) || member.isOverdue(now));
+    for (const member of this.members) {
+      const { group, events, phase, isChanged } = member;
+      if (group.hasWorkload || !group.hasEvents || events === "resumed" || isChanged) continue;
+      if (phase === "waiting") member.events = isRepairing ? "deferred" : "due";
+      if (phase === "done" && events === "deferred" && !isRepairing) member.resume();
+    }
   }
 
   /**

@@ -21,8 +21,11 @@ export function simulate(graph: Graph, changed: ReadonlyMap<string, Health>): st
       if (task.phase === "running") schedule.finishTask(task, true, now);
     const step: string[] = [];
     for (let begun; (begun = schedule.next(now).members).length > 0;) {
-      for (const member of begun)
-        schedule.finish(member, changed.has(member.name) ? "replaced" : "unchanged", now);
+      for (const member of begun) {
+        const isDeferred = member.events === "deferred" && !member.planned.isExpected;
+        const isChanged = changed.has(member.name) && !isDeferred;
+        schedule.finish(member, isChanged ? "replaced" : "unchanged", now);
+      }
       step.push(...begun.filter(({ isChanged }) => isChanged).map(({ name }) => name));
     }
     if (step.length > 0) steps.push(step);

@@ -100,6 +100,16 @@ test("a targeted repair does not wait for another member that is down", async ()
   expect(await up(first, 1, { targets: ["a-1"] })).toBeUndefined();
 });
 
+test("a new member that is left out takes no permit, but one that is missing does", async () => {
+  await up(first);
+  const partly = { excluded: ["a-6"], hasDependents: true };
+  expect(await up(second, 1, { ...partly, groups: { a: plain(second, 6) } })).toBeUndefined();
+  expect(steps()).toBe("a-1 a-2 a-3 a-4 a-5");
+  model().remove("a-5");
+  expect(await up(first, 1, { ...partly, excluded: ["a-5"] })).toContain("a-5 stays down");
+  expect(steps()).toBe("");
+});
+
 test("takes one of several balancers, whatever else may be down, and none while another is", async () => {
   const groups = (version: Version) => ({
     groups: { lb: { ...plain(version, 2), hasQuorum: true } },

@@ -75,6 +75,19 @@ describe("a changed payload", () => {
   });
 });
 
+test.each([1, Infinity])(
+  "a handler in the seed waits for the repair of the database that it needs, with a budget of %d",
+  async (maxUnavailable) => {
+    const groups = { db: { ...web, hasQuorum: true }, web: { ...web, after: ["db"] } };
+    const config = { maxUnavailable, groups, hasSeedHandler: true };
+    await model().up({ ...config, payload: v1 });
+    for (const name of model().membersOf("db")) model().containers.get(name)!.isKilled = true;
+    const payload = { ...v2, needs: "db" };
+    expect(await model().up({ ...config, payload })).toBeUndefined();
+    expect(model().hasRun("seed", payload)).toBe(true);
+  },
+);
+
 test("a preStopCommand that fails keeps its member, and stops the change", async () => {
   const groups = () => ({ db: { count: 3, version: {}, hasPreStopCommand: true } });
   await model().up({ maxUnavailable: Infinity, groups: groups() });

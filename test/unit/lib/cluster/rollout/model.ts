@@ -334,6 +334,7 @@ class Model extends Members {
     const found = this.find(name);
     if (found && this.isRunning(found)) {
       this.taken.set(name, seconds());
+      this.replaced.add(name);
       this.onTake(name);
     }
     this.remove(name);

@@ -114,6 +114,12 @@ describe("after a failed change", () => {
     expect(await up({ db: db(first) })).toBeUndefined();
   });
 
+  test("that holds also if one step has given it to most of the group", async () => {
+    await up({ web: web(first, 3) }, 2);
+    expect(await up({ web: web({ poisons: true }, 3) }, 2)).toMatch(/has stopped/);
+    expect(await up({ web: web(first, 3) }, 2)).toBeUndefined();
+  });
+
   test("members that cannot be checked are replaced one after the other", async () => {
     await up({ db: db({ isUncheckable: true }) });
     expect(await up({ db: db(first) })).toBeUndefined();

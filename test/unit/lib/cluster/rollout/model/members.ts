@@ -64,6 +64,8 @@ export class Members {
   left: string[] = [];
   /** The members that have been ready since they were added. */
   readonly #wereReady = new Set<string>();
+  /** The members whose agents have left for a replacement. The others remember those. */
+  readonly replaced = new Set<string>();
   readonly #relays: Duplex[] = [];
   #created = 0;
 
@@ -148,9 +150,11 @@ export class Members {
     const viewer = this.find(name);
     if (viewer === undefined || !this.#answers(viewer)) throw new Error("no answer");
     const joined = this.all.filter((other) => this.#hasJoined(other));
-    return (joined.includes(viewer) ? joined : [viewer]).map((other) => {
+    const known = this.all.filter((other) => joined.includes(other) || this.replaced.has(other.name));
+    return (joined.includes(viewer) ? known : [viewer]).map((other) => {
       const isLost = other !== viewer && (other.isCutOff === true || viewer.isCutOff === true);
-      const status = isLost ? "failed" : "alive";
+      const hasLeft = other !== viewer && !joined.includes(other);
+      const status = hasLeft ? "left" : isLost ? "failed" : "alive";
       return { name: prefix + other.name, address: "", status, tags: {} };
     });
   }
