@@ -4,6 +4,7 @@ import { restoreInPlace } from "../lib/cluster/data/backup/inPlace.ts";
 import { volumesToRestore } from "../lib/cluster/data/backup/selection.ts";
 import type { Claim } from "../lib/cluster/data/claim.ts";
 import { deletedVolumes } from "../lib/cluster/data/usedVolumes.ts";
+import { stateResources } from "../lib/cluster/state/resources.ts";
 import { listContainers, readInventories } from "../lib/docker/inventory.ts";
 import { ownCommand, upCommand } from "../lib/output/advice.ts";
 import { backendName, currentUser } from "../lib/pulumi/backend.ts";
@@ -68,7 +69,7 @@ await command(
       }),
     );
     const deleted = deletedVolumes(
-      target.resources,
+      stateResources(target.resources),
       await readInventories(site.engines, site.owner),
     );
     const isDeleted = (volume: { readonly name: string }) =>

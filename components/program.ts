@@ -25,6 +25,7 @@ import type { StackPlan } from "./planning/model/stackPlan.ts";
 import type { Topology } from "./planning/model/topology.ts";
 import { UpLock } from "./rollout/upLock.ts";
 import { watchResources, withUserTasks } from "./rollout/userResources.ts";
+import { ResourceRecord } from "./runtime/resourceRecord.ts";
 import { type DeclareOnServices, serviceTopology } from "./swarm/topology.ts";
 
 /** What is built on top of the cluster. */
@@ -56,8 +57,8 @@ export function stackProgram<Plan extends StackPlan>(
       ? serviceTopology(layer.declareOnServices)
       : containerTopology(settings, declareMembers, layer.declareOnContainers);
   const declare: DeclareCluster<Plan> = async (cluster) => {
-    const review = new PlainReview();
-    const checked = review.watch(await withExclusionCheck(withUserTasks(cluster)));
+    const [review, record] = [new PlainReview(), new ResourceRecord()];
+    const checked = record.watch(review.watch(await withExclusionCheck(withUserTasks(cluster))));
     const atomic = allOrNothing(withTransformation(checked, checkParent));
     const lock = new UpLock();
     try {
@@ -67,8 +68,13 @@ export function stackProgram<Plan extends StackPlan>(
         layer.create,
         chooseTopology,
       );
-      const declared = atomic.declare(() => topology.declare(plan));
-      const isDone = Promise.resolve(declared.isDone).then(() => review.print(plan));
+      const { identities, ...declared } = atomic.declare(() => ({
+        ...topology.declare(plan),
+        identities: record.declare(plan.cluster, plan.recorded),
+      }));
+      const isDone = Promise.all([identities, declared.isDone]).then(([all]) =>
+        review.print(plan, all),
+      );
       return { ...declared, isDone, plan };
     } catch (error) {
       await lock.release();

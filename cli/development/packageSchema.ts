@@ -1,5 +1,5 @@
 /** Generates the schema from which Pulumi generates the types of `SerfCluster` in other languages. */
-import { clusterType } from "../../lib/cluster/state/ownResources.ts";
+import { clusterType } from "../../lib/naming/resourceTypes.ts";
 import { secretArguments } from "../../lib/settings/arguments.ts";
 import {
   type Argument,

@@ -18,6 +18,7 @@ import {
 import { observeCluster } from "../../lib/cluster/observe/observe.ts";
 import type { DeclaredState } from "../../lib/cluster/state/declared.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
+import { stateResources } from "../../lib/cluster/state/resources.ts";
 import { observeSwarm, type SwarmFormationInput } from "../../lib/cluster/swarm/convergence.ts";
 import type { DeclaredService } from "../../lib/cluster/swarm/members.ts";
 import { findTemplateProblems, type TemplateProblem } from "../../lib/cluster/templates/report.ts";
@@ -115,7 +116,9 @@ export async function inspectContainers(
     ...(snapshot.host ? [host] : []),
   ];
   const listed = declared.storage?.groupConfigs.flatMap(({ peers = [] }) => peers) ?? [];
-  const deleted = deletedVolumes(target.resources, inventory).map(({ name }) => name);
+  const deleted = deletedVolumes(stateResources(target.resources), inventory).map(
+    ({ name }) => name,
+  );
   const pausedByBackup = containers.filter(isPaused).map(({ name }) => name);
   const peers = await checkReachability(engine, {
     expected,
@@ -221,7 +224,7 @@ export async function unrecorded(target: Stack) {
   );
   const isKept = keptVolumes(target);
   const inUse = mountedVolumeNames(objects.containers).union(
-    new Set(usedVolumes(target.resources).map(({ name }) => name)),
+    new Set(usedVolumes(stateResources(target.resources)).map(({ name }) => name)),
   );
   const leftovers = withoutVolumes(unknown, isKept);
   // The state records an image by its name as well.

@@ -1,5 +1,6 @@
 /** The rows of `npm run drift`: compares a stack's state with what is found, and with its configuration. */
 import { basename } from "node:path";
+import { resourcesOfCluster } from "../../lib/cluster/state/resources.ts";
 import { isInOtherProgram } from "../../lib/pulumi/usage.ts";
 import {
   configFile,
@@ -28,12 +29,12 @@ import type { EventProblem } from "../../lib/cluster/events/problems.ts";
 import { runningAgentContainers } from "../../lib/docker/found.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { offlineVariable } from "../../lib/cluster/preflight/offline.ts";
-import { labelledResources } from "../../lib/cluster/state/ownResources.ts";
 import {
   changedProperties,
-  partsOf,
-  type PreviewStep,
   changesResource,
+  nameOf,
+  type PreviewStep,
+  typeOf,
 } from "../../lib/review/preview.ts";
 import { runPreview } from "../preview/preview.ts";
 import type { Stack } from "../stack/state.ts";
@@ -282,13 +283,13 @@ export function ownSteps(steps: readonly PreviewStep[], cluster: string): Previe
     ...step,
     outputs: (step.newState ?? step.oldState)?.inputs ?? {},
   }));
-  return labelledResources(all, cluster);
+  return resourcesOfCluster(all, cluster);
 }
 
 /** The resources that a preview would change. Components are left out: their resources are listed. */
 export function changesIn(steps: readonly PreviewStep[], found: string): DriftRow[] {
   return steps.filter(changesResource).map((step) => {
-    const { type, name } = partsOf(step.urn);
+    const [type, name] = [typeOf(step), nameOf(step)];
     const isNew = step.op === "create";
     const properties = isNew ? [] : changedProperties(step);
     const reasons = properties.length === 0 ? "" : `: ${properties.join(", ")}`;

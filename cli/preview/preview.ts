@@ -7,7 +7,13 @@ import { isInstalled, ownPath } from "../../lib/pulumi/packageFolder.ts";
 import { CommandError } from "../../lib/system/run.ts";
 import { isInOtherProgram } from "../../lib/pulumi/usage.ts";
 import { factsVariable, parseFacts } from "../../lib/review/facts.ts";
-import { violationsIn, parsePreview, type Preview, reasonOf } from "../../lib/review/preview.ts";
+import {
+  parsePreview,
+  type Preview,
+  reasonOf,
+  violationsIn,
+  withFacts,
+} from "../../lib/review/preview.ts";
 import { readText, sizeOf } from "../../lib/system/localFiles.ts";
 import { withTemporaryFolder } from "../../lib/system/writtenFiles.ts";
 import { resolveUserPath } from "../stack/arguments.ts";
@@ -15,8 +21,22 @@ import { withConfigCopy } from "../backend/salt.ts";
 import { runPulumi } from "../backend/runPulumi.ts";
 import type { Stack } from "../stack/state.ts";
 
-/** Runs `pulumi preview --json`. In another program, previews the program's selected stack. */
-export async function runPreview(
+/** Runs `pulumi preview --json`, and adds the program's facts. In another program, previews the program's selected stack. */
+export function runPreview(
+  { stack, env }: Pick<Stack, "stack" | "env">,
+  options: readonly string[],
+): Promise<Preview> {
+  return withTemporaryFolder(async (folder) => {
+    const facts = join(folder, "facts");
+    const preview = await pulumiPreview(
+      { stack, env: { ...env, [factsVariable]: facts } },
+      options,
+    );
+    return withFacts(preview, parseFacts(readText(facts) ?? ""));
+  });
+}
+
+async function pulumiPreview(
   { stack, env }: Pick<Stack, "stack" | "env">,
   options: readonly string[],
 ): Promise<Preview> {
@@ -35,21 +55,17 @@ export async function runPreview(
   }
 }
 
-/** A preview with all that a review needs: the unchanged resources, the program's facts, and the policies' violations. */
+/** A preview with all that a review needs: the unchanged resources, and the policies' violations. */
 export function previewForReview(
   { stack, env }: Stack,
   options: readonly string[],
 ): Promise<Preview> {
   return withTemporaryFolder(async (folder) => {
-    const [facts, log] = [join(folder, "facts"), join(folder, "events")];
+    const log = join(folder, "events");
     // Violations appear only in the event log, and --event-log requires this variable. Pulumi's Automation API uses both.
-    const target = {
-      stack,
-      env: { ...env, [factsVariable]: facts, PULUMI_DEBUG_COMMANDS: "true" },
-    };
+    const target = { stack, env: { ...env, PULUMI_DEBUG_COMMANDS: "true" } };
     return {
       ...(await runPreview(target, ["--show-sames", "--event-log", log, ...options])),
-      facts: parseFacts(readText(facts) ?? ""),
       violations: violationsIn(readText(log) ?? ""),
     };
   });

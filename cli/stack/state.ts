@@ -2,13 +2,14 @@
 import { join } from "node:path";
 import { isDataVolume } from "../../lib/cluster/observe/leftovers.ts";
 import { otherProjectError } from "../../lib/cluster/state/otherProject.ts";
-import { labelledResources } from "../../lib/cluster/state/ownResources.ts";
 import {
   deployedEngine,
   readRecordedState,
   recordedOwner,
 } from "../../lib/cluster/state/recorded.ts";
+import { resourcesOfCluster } from "../../lib/cluster/state/resources.ts";
 import type { Engine, Engines } from "../../lib/docker/engine.ts";
+import { partsOf } from "../../lib/naming/urn.ts";
 import { ownCommand, scriptLine, stackTitle, upCommand } from "../../lib/output/advice.ts";
 import { passphraseVariable } from "../../lib/pulumi/emptyPassphrase.ts";
 import { UserError } from "../../lib/system/errors.ts";
@@ -18,7 +19,7 @@ import { CommandError } from "../../lib/system/run.ts";
 import { isInOtherProgram } from "../../lib/pulumi/usage.ts";
 import type { Owner } from "../../lib/naming/labels.ts";
 import { namePart, namesFromLabels, project, volumesOn } from "../../lib/naming/names.ts";
-import { nameFromUrn, type RecordedResource, volumeType } from "../../lib/naming/resourceTypes.ts";
+import { type RecordedResource, volumeType } from "../../lib/naming/resourceTypes.ts";
 import { privateVolumeOf } from "../../lib/naming/volumes.ts";
 import { withTemporaryFolder } from "../../lib/system/writtenFiles.ts";
 import { exposedStateError, passphraseError, passphraseSource } from "../backend/passphrase.ts";
@@ -244,7 +245,7 @@ export function refuseInvalid({ stack, resources }: ConfiguredStack): void {
     earlier.add(urn);
     if (missing === undefined) continue;
     throw new UserError(
-      `The state of stack ${stack} is invalid: ${nameFromUrn(urn)} refers to ${nameFromUrn(missing)}, which is ` +
+      `The state of stack ${stack} is invalid: ${partsOf(urn).name} refers to ${partsOf(missing).name}, which is ` +
         `missing or out of order. Run ${ownCommand("pulumi", `state repair --yes --stack ${stack}`)}, and then this command again.`,
     );
   }
@@ -290,8 +291,7 @@ export function keptVolumes(
 }
 
 /**
- * Reads a cluster's part of the state of another program's selected stack. The resources get the names that they would
- * have in a standalone stack.
+ * Reads a cluster's part of the state of another program's selected stack.
  *
  * @param cluster the cluster's `serf.stack` label.
  */
@@ -299,7 +299,7 @@ export async function readProgramState(cluster: string): Promise<StackState> {
   const state = await exportState(process.env, "--show-secrets").catch((error: unknown) => {
     throw new UserError(`The state of this program cannot be read: ${reasonIn(error)}`);
   });
-  const clusterResources = labelledResources(state.resources, cluster);
+  const clusterResources = resourcesOfCluster(state.resources, cluster);
   if (clusterResources.length === 0) {
     throw new UserError(
       `The selected stack has no cluster ${cluster}; select the one that has it with \`pulumi stack select\`.`,

@@ -1,5 +1,6 @@
 /** Lists the stacks on a Docker engine, and destroys those whose TTL has expired. */
 import { existsSync } from "node:fs";
+import { stateResources } from "../../lib/cluster/state/resources.ts";
 import { type Engine, environmentFor } from "../../lib/docker/engine.ts";
 import { enginesFrom } from "../../lib/docker/storedEngines.ts";
 import { ownCommand } from "../../lib/output/advice.ts";
@@ -109,7 +110,7 @@ export async function readStacks(engine: Engine, env: NodeJS.ProcessEnv) {
     // Pulumi lists the stacks of all organizations. The state that is read is the one in the command's organization.
     const isUp = up.some((name) => parseStackName(name).name === stack.name);
     const recorded = isUp ? await readState(stack.name, env) : noState;
-    for (const { name } of usedVolumes(recorded.resources)) declared.add(name);
+    for (const { name } of usedVolumes(stateResources(recorded.resources))) declared.add(name);
     const state = locateState(recorded, ids);
     return { ...(state === "here" ? withHostAgent(stack) : stack), state };
   });

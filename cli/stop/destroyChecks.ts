@@ -1,8 +1,9 @@
 /** The preflight checks of `npm stop`. */
+import { stateResources } from "../../lib/cluster/state/resources.ts";
 import { listOnEach } from "../../lib/docker/engine.ts";
 import { ownCommand } from "../../lib/output/advice.ts";
 import type { Labels } from "../../lib/naming/labels.ts";
-import { nameFromUrn, protectionType } from "../../lib/naming/resourceTypes.ts";
+import { noticeType, protectionType } from "../../lib/naming/resourceTypes.ts";
 import { findBlockingContainers } from "../../lib/cluster/containers/guests.ts";
 import type { DockerObjects } from "../../lib/cluster/observe/leftovers.ts";
 import { readInventories } from "../../lib/docker/inventory.ts";
@@ -53,8 +54,11 @@ export function refuseProtected({ stack, settings, resources }: Stack): void {
     ownCommand("start", `--stack ${stack}`),
   ];
   // The setting protects only the resources of `Protection`.
-  const ofUser = resources.filter(({ protect, urn }) => protect && !urn.includes(protectionType));
-  const names = ofUser.map(({ urn }) => nameFromUrn(urn)).join(", ");
+  const ofUser = stateResources(resources).filter(
+    ({ protect, identity }) =>
+      protect && ![protectionType, noticeType].includes(identity?.role ?? ""),
+  );
+  const names = ofUser.map(({ name }) => name).join(", ");
   const edit = names && `remove the option protect of ${names} from index.ts, `;
   throw new UserError(
     `Stack ${stack} is protected, and nothing was removed. To remove it, ${edit}run ${steps.join(", ")}, and then this ` +

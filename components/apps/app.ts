@@ -15,6 +15,7 @@ import type { StackEngine, StackEngines } from "../cluster/engines.ts";
 import { checkStart, encryptedOutputs } from "../cluster/userContainer.ts";
 import { knownValue } from "../runtime/outputValues.ts";
 import { promised } from "../runtime/pulumiInternals.ts";
+import { identify } from "../runtime/resourceRecord.ts";
 import { isUnitTest } from "../runtime/runMode.ts";
 import { runScript } from "../runtime/runScript.ts";
 import type { GroupContainer, GroupContainers } from "../planning/model/groupContainers.ts";
@@ -64,6 +65,7 @@ export class App extends pulumi.ComponentResource {
     const { plan } = args;
     const { group, app, instances, releaseCommand } = plan;
     super(appType, name, { group }, opts);
+    identify(this, { group });
 
     const engines = args.engines.filter(({ name }) =>
       instances.some(({ engine }) => engine === name),
@@ -214,6 +216,7 @@ export class App extends pulumi.ComponentResource {
     const job: JobRemovalInput = { labels, group };
     // The containers are removed before the network and the image that they use.
     const run = {
+      identity: { engine: engine.name },
       delete: "jobRemoval",
       input: pulumi.output(network).apply(() => job),
       triggers: [instance.engine ?? ""],

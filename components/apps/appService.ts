@@ -18,6 +18,7 @@ import { appServiceType } from "../../lib/naming/resourceTypes.ts";
 import { secretsOf } from "../../lib/settings/program/usedSecrets.ts";
 import { encryptedOutputs, secretIf } from "../cluster/userContainer.ts";
 import { readImageFolders, refuseLosses } from "../planning/checks/dataChecks.ts";
+import { identify } from "../runtime/resourceRecord.ts";
 import { isUnitTest } from "../runtime/runMode.ts";
 import { runScript } from "../runtime/runScript.ts";
 import type { SwarmBase } from "../swarm/declareServices.ts";
@@ -57,6 +58,7 @@ export class AppService extends pulumi.ComponentResource {
     const { network, running } = args.base;
     const { group, app, replicas } = args.service;
     super(appServiceType, name, { group }, opts);
+    identify(this, { group });
 
     const engine = { ...plan.engines[0], link: plan.link };
     const resource = appServiceName(names.prefix, group);
@@ -158,7 +160,7 @@ export class AppService extends pulumi.ComponentResource {
     ];
     /** @param isBalanced whether to check the balancers instead of the app's instances. */
     const declareWait = (
-      step: string,
+      step: "trial" | "start",
       create: string,
       isBalanced: boolean,
       dependency: pulumi.Resource,
@@ -178,7 +180,11 @@ export class AppService extends pulumi.ComponentResource {
       const options = { parent: this, dependsOn: [service, dependency] };
       return runScript(
         `${name}-${step}`,
-        { create, input: secretIf(masked.length > 0, input) },
+        {
+          identity: { role: step === "trial" ? "serviceTrial" : "serviceStart" },
+          create,
+          input: secretIf(masked.length > 0, input),
+        },
         options,
       );
     };

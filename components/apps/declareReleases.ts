@@ -5,6 +5,7 @@ import type { ReleaseInput } from "../../lib/apps/release/input.ts";
 import { hasStartOrder } from "../../lib/cluster/rollout/plan.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import { type Stored, storedEngine, storedEngines } from "../../lib/docker/storedEngines.ts";
+import { releaseType } from "../../lib/naming/resourceTypes.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import type { StackEngines } from "../cluster/engines.ts";
 import { privateVolumeOf } from "../../lib/naming/volumes.ts";
@@ -59,7 +60,7 @@ export function declareReleases(
     // The output of the last run is the record of the previous release.
     const run = { create: "release", input, remembers: true, commandOptions, ...diffOf(plan) };
     const options = { ...link, dependsOn };
-    const release = new ScriptComponent("serf:cluster:Release", nameOf(name), run, options);
+    const release = new ScriptComponent(releaseType, nameOf(name), run, options);
     const containers = declared.flatMap((app) => app.containers);
     const verified = verifyRelease(release.command, containers);
     slot.report(verified);

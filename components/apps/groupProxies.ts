@@ -52,7 +52,12 @@ export class GroupProxies extends pulumi.ComponentResource {
     const image = declareAppImage(nameOf(`${proxyImage}-image`), imagePlan, engines, this);
     const checks = engines.map((engine) => {
       const input: ScriptInput<ProxyCheckInput> = { image: image.idOn(engine.name), labels };
-      const run = { create: "proxyCheck", input, environment: storedVariables(engine) };
+      const run = {
+        identity: { engine: engine.name },
+        create: "proxyCheck",
+        input,
+        environment: storedVariables(engine),
+      };
       return runScript(perEngineName(engine, nameOf("proxy-check")), run, { parent: this });
     });
     const containers: pulumi.Resource[] = [];

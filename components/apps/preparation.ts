@@ -59,7 +59,12 @@ export function declarePreparation(
     .flatMap(({ resource }) => resource ?? []);
   const command = runScript(
     preparationName(perEngineName(engine, name)),
-    { create, input, environment: storedVariables(engine) },
+    {
+      identity: { role: "preparation", engine: engine.name },
+      create,
+      input,
+      environment: storedVariables(engine),
+    },
     { parent, dependsOn: volumes, ignoreChanges: mode === "keep" ? ["create", "stdin"] : [] },
   );
   return [command];

@@ -10,7 +10,7 @@ import { checkPin, refreshTag } from "../planning/images/refreshTag.ts";
 /**
  * The apps' part of `reconcile`.
  *
- * @returns the resolved tags, by resource name without the cluster's prefix.
+ * @returns the resolved tags, by resource name.
  */
 export async function refreshTags(
   context: ImageContext,
@@ -18,7 +18,7 @@ export async function refreshTags(
   mayPull: boolean,
 ): Promise<Map<string, ResolvedTag>> {
   const lookups = imagesOnEngines(context, agents).map(async ({ groupApp, engine, wanted }) => {
-    const resource = imageResource(groupApp.group, engine.name);
+    const resource = context.nameOf(imageResource(groupApp.group, engine.name));
     const withData = runningWithData(context, groupApp, engine.name);
     const recorded =
       context.recordedApps.appImages.get(resource) ??
@@ -26,7 +26,7 @@ export async function refreshTags(
     // A new image is pulled by its resource.
     if (recorded === undefined) return [];
     const lookup = { ...wanted, recorded, mayPull };
-    const tag = await refreshTag(engine, context.nameOf(resource), lookup, withData);
+    const tag = await refreshTag(engine, resource, lookup, withData);
     return [[resource, tag] as const];
   });
   return new Map((await Promise.all(lookups)).flat());
@@ -42,7 +42,7 @@ export async function checkPinnedTags(
     const wanted = imageToPull(context, app);
     const digest = wanted?.image.split("@")[1];
     if (!wanted?.followsTag || digest === undefined) continue;
-    const resource = imageResource(app.group, app.instances[0]!.engine);
+    const resource = context.nameOf(imageResource(app.group, app.instances[0]!.engine));
     const recorded = context.recordedApps.appImages.get(resource);
     const [container] = imported.get(app.group) ?? [];
     if (recorded || !container) await checkPin(engine, wanted, recorded?.name);

@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { usedKeys } from "../../lib/cluster/preflight/retiredKeys.ts";
+import type { Role } from "../../lib/naming/identity.ts";
 import { clusterSecretsType } from "../../lib/naming/resourceTypes.ts";
 import { noKey } from "../../lib/serf/keyring.ts";
 import type { StackPlan } from "../planning/model/stackPlan.ts";
@@ -18,8 +19,8 @@ export class ClusterSecrets extends pulumi.ComponentResource {
     // Without the engine's options: another address would change the commands' environment, and so generate new secrets.
     super(clusterSecretsType, name, inputs, cluster.options);
 
-    const generate = (secretName: string, triggers: unknown[]) => {
-      const run = { create: "secrets", triggers, logging: "none" } as const;
+    const generate = (secretName: string, role: Role, triggers: unknown[]) => {
+      const run = { identity: { role }, create: "secrets", triggers, logging: "none" } as const;
       const { stdout } = runScript(`${name}-${secretName}`, run, {
         parent: this,
         additionalSecretOutputs: ["stdout"],
@@ -30,8 +31,10 @@ export class ClusterSecrets extends pulumi.ComponentResource {
       return pulumi.secret(printed.apply((text) => text ?? ""));
     };
     this.gossipKey =
-      gossipKey === undefined ? generate("gossip-key", [keyRotation]) : pulumi.secret(gossipKey);
-    this.rpcToken = generate("rpc-token", []);
+      gossipKey === undefined
+        ? generate("gossip-key", "gossipKey", [keyRotation])
+        : pulumi.secret(gossipKey);
+    this.rpcToken = generate("rpc-token", "rpcToken", []);
     // The hashes of the keys that the stack has had, for the next run.
     this.registerOutputs({ usedKeys: pulumi.secret(usedKeys(recorded)) });
   }

@@ -5,7 +5,6 @@ import { ownMounts } from "../../lib/cluster/containers/volumes.ts";
 import { imageMounts } from "../../lib/cluster/data/imageFolders.ts";
 import { workloadData } from "../../lib/cluster/data/instanceData.ts";
 import { recordLastUse } from "../../lib/cluster/data/lastUse.ts";
-import { keptVolumesId } from "../../lib/cluster/data/usedVolumes.ts";
 import { type PlannedVolume, planVolume } from "../../lib/cluster/data/volumes.ts";
 import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
 import { keepsContainer } from "../../lib/cluster/rollout/plan.ts";
@@ -13,19 +12,21 @@ import type { Mount } from "../../lib/docker/mounts.ts";
 import { labelList } from "../../lib/naming/labels.ts";
 import { appType } from "../../lib/naming/resourceTypes.ts";
 import { knownValue } from "../runtime/outputValues.ts";
+import { type GivenIdentity, identify } from "../runtime/resourceRecord.ts";
 import { isReadOnlyRun, isUnitTest } from "../runtime/runMode.ts";
 import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
 import type { StackEngines } from "./engines.ts";
 import type { Images } from "./images.ts";
 
 type VolumeArgs = Pick<PlannedVolume, "resource" | "name" | "labels"> &
-  Partial<Pick<PlannedVolume, "isAdopted">>;
+  Partial<Pick<PlannedVolume, "isAdopted">> &
+  Pick<GivenIdentity, "group">;
 
 export function declareDataVolume(
-  { resource, name, labels, isAdopted }: VolumeArgs,
+  { resource, name, labels, isAdopted, group }: VolumeArgs,
   opts: pulumi.CustomResourceOptions,
 ): docker.Volume {
-  return new docker.Volume(
+  const volume = new docker.Volume(
     resource,
     { name, labels: labelList(labels) },
     {
@@ -36,6 +37,7 @@ export function declareDataVolume(
       ignoreChanges: ["driverOpts", ...(isAdopted ? ["labels"] : [])],
     },
   );
+  return identify(volume, { role: "dataVolume", ...(group && { group }) });
 }
 
 /** The outputs of a component with volumes. A refresh drops a deleted volume from the state, but leaves its name here. */
@@ -74,9 +76,9 @@ class DataVolumes extends pulumi.ComponentResource {
 }
 
 /** The volumes of a member's workload. */
-export function volumesOf(plan: StackPlan, { id, engine, container }: PlannedMember) {
+export function volumesOf(plan: StackPlan, { id, group, engine, container }: PlannedMember) {
   const mounts = container.workload ? ownMounts(plan.names.prefix, id, container.workload) : [];
-  return mounts.map((mount) => ({ ...planVolume(plan, mount), engine }));
+  return mounts.map((mount) => ({ ...planVolume(plan, mount), group, engine }));
 }
 
 /** A member's volumes for the folders of its image. The promise has undefined if a preview does not know them. */
@@ -125,10 +127,9 @@ export function declareKeptVolumes(
   ofLayer: readonly string[],
 ): void {
   const ofWorkloads = plan.agents.joiners.flatMap((member) => volumesOf(plan, member));
-  const volumes = plan.data
-    .kept(new Set([...ofLayer, ...ofWorkloads.map(({ name }) => name)]))
-    .map((volume) => ({ ...volume, resource: plan.nameOf(volume.resource) }));
-  declareUnlessEmpty(plan, keptVolumesId, { volumes, engines });
+  const volumes = plan.data.kept(new Set([...ofLayer, ...ofWorkloads.map(({ name }) => name)]));
+  const component = declareUnlessEmpty(plan, "kept-volumes", { volumes, engines });
+  if (component) identify(component, { role: "keptVolumes" });
 }
 
 /** The end of an `up`. Nothing can run in a destroy for a container that somebody has removed before. */

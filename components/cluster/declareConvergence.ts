@@ -2,14 +2,13 @@ import * as pulumi from "@pulumi/pulumi";
 import { readyTimeouts } from "../../lib/cluster/containers/readiness.ts";
 import { plannedMembers } from "../../lib/cluster/events/members.ts";
 import { hubOf } from "../../lib/cluster/results/addressees.ts";
-import type { StoredConvergenceInput } from "../../lib/cluster/membership/convergence.ts";
 import { guestPatternsOf } from "../../lib/cluster/membership/own.ts";
 import type { Presence } from "../../lib/cluster/membership/presence.ts";
 import { type Agents, withJoiners } from "../../lib/cluster/plan/agents.ts";
 import { agentsCheck, finalCheck, hasStartOrder } from "../../lib/cluster/rollout/plan.ts";
-import { commandInputs } from "../../lib/cluster/state/recorded.ts";
 import { removedEngines, storedEngine } from "../../lib/docker/storedEngines.ts";
 import type { StackPlan } from "../planning/model/stackPlan.ts";
+import { identify } from "../runtime/resourceRecord.ts";
 import type { StackEngines } from "./engines.ts";
 import type { MemberContainer, Members } from "./clusterBase.ts";
 import { ConvergenceCheck } from "./convergenceCheck.ts";
@@ -76,6 +75,7 @@ export function declareConvergence(
     return new ConvergenceCheck(plan.nameOf(name), args, plan);
   };
   const early = first === all ? undefined : check("agents-convergence", first, agentsCheck);
+  if (early) identify(early, { role: "agentsConvergence" });
   const whole = check("convergence", all, early ? finalCheck : agentsCheck);
   const ids = containers.map(({ resource }) => resource.id);
   const events = declareEvents(plan, { ...eventRoute(plan), containers: ids }, whole);
@@ -87,8 +87,7 @@ export function declareConvergence(
 function membersOnRemovedEngines({ recorded, engines }: StackPlan): readonly string[] | undefined {
   const removed = removedEngines(recorded.engineHosts, engines).map(({ name }) => name);
   const names = [...recorded.engines].filter(([, { name }]) => removed.includes(name));
-  const [previous] = commandInputs(recorded.resources, /:Command::convergence$/);
-  if (names.length === 0) return (previous as StoredConvergenceInput | undefined)?.leaving;
+  if (names.length === 0) return recorded.convergence?.leaving;
   return names.map(([name]) => name).sort();
 }
 

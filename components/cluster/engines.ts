@@ -2,16 +2,16 @@ import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { requiredEntries } from "../../lib/cluster/neighbourTable/demand.ts";
 import type { NeighbourTableInput } from "../../lib/cluster/neighbourTable/limits.ts";
-import { engineProvider } from "../../lib/cluster/state/recorded.ts";
 import type { DissolveInput } from "../../lib/cluster/teardown/teardown.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { registryOf } from "../../lib/docker/images/registry.ts";
 import { perEngineName } from "../../lib/naming/names.ts";
-import { imageType, neighbourTableType } from "../../lib/naming/resourceTypes.ts";
+import { neighbourTableType } from "../../lib/naming/resourceTypes.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { agentsOnHost } from "../../lib/settings/groups.ts";
 import { type EngineLink, linkEngine } from "../planning/engine/engineLink.ts";
-import { runScript, ScriptComponent, toJson } from "../runtime/runScript.ts";
+import { identify } from "../runtime/resourceRecord.ts";
+import { runScript, type ScriptArgs, ScriptComponent, toJson } from "../runtime/runScript.ts";
 import type { StackPlan } from "../planning/model/stackPlan.ts";
 import type { ClusterNetwork } from "./clusterNetwork.ts";
 import type { ClusterSecrets } from "./clusterSecrets.ts";
@@ -41,8 +41,7 @@ export function declareEngines(
   const [main, ...others] = plan.engines;
   const linkTo = ({ name, address }: Engine) => {
     if (name === undefined) return plan.link;
-    const provider = `${cluster.resourcePrefix}${engineProvider}${name}`;
-    return linkEngine(cluster, address, isHidden, settings.engines, registryOf(settings), provider);
+    return linkEngine(cluster, address, isHidden, settings.engines, registryOf(settings), name);
   };
   const declare = (
     engine: Engine,
@@ -52,8 +51,10 @@ export function declareEngines(
     const needed = [...images.ready, ...dependencies];
     const args = { plan, engine, image: images.refs[0]!, secrets, needed };
     const storage = new Storage(perEngineName(engine, plan.nameOf("storage")), args, link);
+    identify(storage, { engine: engine.name });
     const members = toJson({ labels: plan.labels, volumes: storage.files.volumes });
-    const run = {
+    const run: ScriptArgs = {
+      identity: { role: "leaveAll", engine: engine.name },
       delete: "configurations dissolve",
       environment: { SERF_CONFIGURATIONS: members },
       input: dissolveInput(plan, secrets),
@@ -75,7 +76,7 @@ export function declareEngines(
   const link = linkTo(main);
   // If another engine used to be the first, this engine's pulled images stay declared. Otherwise Pulumi would remove
   // them while members still use them.
-  const hasPulled = main.name !== undefined && generations.recorded.pulledOn.has(main.name);
+  const hasPulled = plan.recorded.pulledImages.some(({ engine }) => engine === main.name);
   const pulled = hasPulled ? pullImages(plan, main, images, link) : [];
   const first = declare(main, link, [...existingNetwork, ...pulled]);
   const rest = others.map((engine) => {
@@ -99,38 +100,39 @@ function dissolveInput(
 }
 
 function pullImages(
-  { nameOf, labels, recorded }: StackPlan,
+  plan: StackPlan,
   engine: Engine,
   images: Images,
   link: EngineLink,
 ): docker.RemoteImage[] {
-  const ids = pulledImageIds(perEngineName(engine, "image"), images.refs, recorded);
+  const ids = pulledImageIds(plan, engine, images.refs);
   const { providers, ...options } = link;
   const provider = providers.docker;
   return images.refs.map((name, index) => {
-    const id = nameOf(ids[index]!);
+    const id = ids[index]!;
     // The provider would fail on an image that members still use after a revert. Through its dependency, the command is
     // dropped from the state with a lost engine.
-    const removal = declareImageRemoval(id, name, labels, { ...options, dependsOn: provider });
+    const removal = declareImageRemoval(id, name, plan.labels, { ...options, dependsOn: provider });
+    identify(removal, { role: "imageRemoval", engine: engine.name });
     const dependsOn = [...images.ready, removal];
-    return new docker.RemoteImage(
+    const image = new docker.RemoteImage(
       id,
       { name, keepLocally: true },
       { ...options, provider, dependsOn },
     );
+    return identify(image, { role: "pulledImage" });
   });
 }
 
 /** An image keeps its resource when others are added or removed, since a replaced resource takes its image with it. */
 function pulledImageIds(
-  firstId: string,
+  { nameOf, recorded }: StackPlan,
+  engine: Engine,
   refs: readonly string[],
-  { resources }: StackPlan["recorded"],
 ): string[] {
-  const pulled = resources.filter(
-    ({ type, name }) => type === imageType && name.replace(/-\d+$/, "") === firstId,
-  );
-  const kept = refs.map((ref) => pulled.find(({ outputs }) => outputs["name"] === ref)?.name);
+  const firstId = nameOf(perEngineName(engine, "image"));
+  const pulled = recorded.pulledImages.filter((image) => image.engine === engine.name);
+  const kept = refs.map((ref) => pulled.find((image) => image.ref === ref)?.resource);
   const free = refs
     .map((_, index) => (index === 0 ? firstId : `${firstId}-${index}`))
     .filter((id) => !kept.includes(id));

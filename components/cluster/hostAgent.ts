@@ -28,10 +28,10 @@ export class HostAgent extends pulumi.ComponentResource implements Members {
 
     // Pulumi does not record a command that was killed, although its agent may run. So this cleanup command is recorded
     // first.
-    const identity = pulumi.secret({ dir, name: memberName, address, port, rpcToken });
+    const agentToStop = pulumi.secret({ dir, name: memberName, address, port, rpcToken });
     const cleanup = runScript(
       `${name}-cleanup`,
-      { delete: "hostAgent stop", input: identity },
+      { identity: { role: "hostCleanup" }, delete: "hostAgent stop", input: agentToStop },
       { parent: this, deletedWith: engines[0].leaveAll },
     );
     const input: ScriptInput<HostAgentInput> = { ...agent, gossipKey, rpcToken };

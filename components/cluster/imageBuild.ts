@@ -83,6 +83,7 @@ function clientBuild(
     (value, index) => [secretVariable(index), pulumi.secret(orUnknown(value))] as const,
   );
   return {
+    identity: { role: "imageBuild" },
     create: "imageBuild",
     input: { ...input, workloadImageId },
     environment: variables && Object.fromEntries(variables),
@@ -96,5 +97,6 @@ export function declareImageRemoval(
   opts: pulumi.CustomResourceOptions,
 ): pulumi.Resource {
   const input: ImageRemovalInput = { image, labels };
-  return runScript(`${name}-removal`, { delete: "imageRemoval", input, triggers: [image] }, opts);
+  const run = { delete: "imageRemoval", input, triggers: [image] };
+  return runScript(`${name}-removal`, { ...run, identity: { role: "imageRemoval" } }, opts);
 }

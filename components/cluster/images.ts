@@ -4,6 +4,7 @@ import { workloadData } from "../../lib/cluster/data/instanceData.ts";
 import { workloadCheckInputs } from "../../lib/cluster/imageChecks/inputs.ts";
 import { imageOnEngines, specOf } from "../../lib/cluster/plan/agents.ts";
 import { handlerCheckOf } from "../../lib/cluster/plan/handlers.ts";
+import { select } from "../../lib/cluster/state/resources.ts";
 import { registryImageName, registryOf } from "../../lib/docker/images/registry.ts";
 import { serfImageType, workloadImageType } from "../../lib/naming/resourceTypes.ts";
 import {
@@ -17,6 +18,7 @@ import {
 } from "../../lib/serf/image.ts";
 import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
 import { baseImageResource } from "../planning/images/workloadImages.ts";
+import { identify } from "../runtime/resourceRecord.ts";
 import { type BuiltImage, MemberImage } from "./memberImage.ts";
 import { PushedImage } from "./pushedImage.ts";
 import { declareTemplateCheck } from "./templateCheck.ts";
@@ -120,13 +122,12 @@ function declareWorkloadImages(
       handlerCheck: check && { ...check, ...trial },
       container: isChanged ? container : undefined,
       data: new Map(members.map(({ name }) => [name, data.get(name)!])),
-      recorded: recorded.resources.find(({ urn }) =>
-        urn.endsWith(`${workloadImageType}::${group}-workload`),
-      )?.outputs,
+      recorded: select(recorded.resources, { type: workloadImageType, group })[0]?.outputs,
     };
     // Only the first engine builds, so the resources are not named after it.
     const engine = { ...plan.engines[0], name: undefined, link: plan.link };
     const image = new WorkloadImage(nameOf(`${group}-workload`), args, engine);
+    identify(image, { group });
     declareTemplateCheck(plan, group, image);
     return [group, image];
   });

@@ -5,6 +5,7 @@ import { leaveInputOf } from "../../lib/cluster/rollout/leaveOrder.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import { storedVariables } from "../../lib/docker/storedEngines.ts";
 import { leaveResourceName } from "../../lib/naming/names.ts";
+import { joinersType } from "../../lib/naming/resourceTypes.ts";
 import { setAdvice } from "../../lib/output/advice.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { UserError } from "../../lib/system/errors.ts";
@@ -44,7 +45,7 @@ export class Joiners extends pulumi.ComponentResource implements Members {
     const joinAddress = chooseJoinAddress(args);
     const addresses = joiners.map(({ name, address }) => ({ name, ip: address }));
     const inputs = { joiners: addresses, joinAddress };
-    super("serf:cluster:Joiners", plan.nameOf(name), inputs, optionsOf(name, base, opts));
+    super(joinersType, plan.nameOf(name), inputs, optionsOf(name, base, opts));
 
     const config = { part: "joiners", groups: joinerGroups, joinAddress } as const;
     const configs = new Map(
@@ -93,7 +94,8 @@ function declareLeave(base: ClusterBase, joiner: PlannedMember, index: number, p
   const input = leaveInputOf(base.plan, joiner, index);
   if (input === undefined) return undefined;
   const environment = storedVariables(engineNamed(base.engines, joiner.engine));
-  const run = { delete: "converge leave", input, environment };
+  const identity = { role: "leave", group: joiner.group, engine: joiner.engine } as const;
+  const run = { identity, delete: "converge leave", input, environment };
   return runScript(leaveResourceName(joiner.id), run, orderOf(base, joiner, { parent }));
 }
 

@@ -41,7 +41,8 @@ export function declarePreparation(
   // It may stop the member, or the container that has its volumes or ports.
   const input = plan.change.slotOf(joiner.name).ready.then(() => preparation);
   const environment = storedVariables(engine);
-  const run = { create: "memberPreparation", input, foldsInput: true, environment };
+  const identity = { role: "preparation", group: joiner.group, engine: joiner.engine } as const;
+  const run = { identity, create: "memberPreparation", input, foldsInput: true, environment };
   const volumes = dataVolumes.map(({ name }) => base.volumes.get(name)!);
   const upstream = plan.groupContainers.on(engine, joiner.container.workload?.after ?? []);
   const dependsOn = [config, ...volumes, promised(upstream)];

@@ -43,7 +43,11 @@ export class Protection extends pulumi.ComponentResource {
 
 /** Declares the last step of a destroy, which removes what a killed `up` has created but not recorded. */
 export function declareCleanup(plan: StackPlan): pulumi.Resource {
-  const run = { delete: "cleanup", input: teardownInput(plan) };
+  const run = {
+    identity: { role: "cleanup" },
+    delete: "cleanup",
+    input: teardownInput(plan),
+  } as const;
   const transforms = plan.link.transforms ?? [];
   return runScript(plan.nameOf("cleanup"), run, { ...plan.cluster.options, transforms });
 }

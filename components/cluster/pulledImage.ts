@@ -52,7 +52,12 @@ export function declarePulledImage(
     ...(login && { [loginVariable]: pulumi.secret(JSON.stringify(login)) }),
   };
   const hasEnvironment = Object.keys(environment).length > 0;
-  const run = { create: "imagePull", input, ...(hasEnvironment && { environment }) };
+  const run = {
+    identity: { engine: engine.name },
+    create: "imagePull",
+    input,
+    ...(hasEnvironment && { environment }),
+  };
   const puller = runScript(`${resourceName}-pull`, run, { parent });
   const knownTriggers = triggers.length > 0 ? [...triggers] : undefined;
   // If another resource provides the image name, the tag may or may not have moved; a saved plan must allow both.

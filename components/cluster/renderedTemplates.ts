@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { TemplatesInput } from "../../lib/cluster/templates/apply.ts";
 import { storedEngines } from "../../lib/docker/storedEngines.ts";
+import { identify } from "../runtime/resourceRecord.ts";
 import { ScriptComponent, type ScriptInput } from "../runtime/runScript.ts";
 import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
 import type { Members } from "./clusterBase.ts";
@@ -32,11 +33,12 @@ export function declareRenderedTemplates(
     };
     const name = nameOf(`${group}-templates`);
     const run = { create: "templates await", input, foldsInput: true };
-    return new ScriptComponent(
+    const component = new ScriptComponent(
       "serf:cluster:RenderedTemplates",
       name,
       run,
       optionsAfter(plan, formed),
     );
+    return identify(component, { group });
   });
 }

@@ -123,10 +123,15 @@ export class Storage extends pulumi.ComponentResource {
         join: address.apply((known) => withJoinAddress(group, known).join),
       }));
       const run = scriptFor(part, configs, storedVariables(engine));
-      return runScript(perEngineName(engine, name), run, {
-        parent,
-        dependsOn: [...dependsOn, first],
-      });
+      const identity = { role: "configuration", engine: engine.name } as const;
+      return runScript(
+        perEngineName(engine, name),
+        { ...run, identity },
+        {
+          parent,
+          dependsOn: [...dependsOn, first],
+        },
+      );
     };
     this.registerOutputs({ generation });
   }

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { specOf } from "../../lib/cluster/plan/agents.ts";
-import { commandInputs } from "../../lib/cluster/state/recorded.ts";
+import { commandInputs } from "../../lib/cluster/state/commands.ts";
 import {
   previewTemplateErrors,
   type TemplateCheckInput,
@@ -25,11 +25,7 @@ export function declareTemplateCheck(plan: StackPlan, group: string, image: Work
   const { edition } = agents.seedConfig;
   const check = templateCheckOf(`groups.${group}.workload`, workload!, labels, edition);
   if (check === undefined) return;
-  const id = `${group}-workload-templates`;
-  const [passed] = commandInputs(
-    recorded.resources,
-    new RegExp(`::${id}$`),
-  ) as TemplateCheckInput[];
+  const [passed] = commandInputs(recorded.resources, "templateCheck", { group });
   const keepsMembers = agents.joiners.some(
     (member) =>
       member.group === group && recorded.specs.get(member.name) === specOf(member.container),
@@ -40,8 +36,13 @@ export function declareTemplateCheck(plan: StackPlan, group: string, image: Work
   const dependsOn = checkInPreview(plan, passed, group, { image: image.ref, ...check }).then(
     () => [],
   );
-  const run = { create: "templates check", input, foldsInput: true };
-  runScript(nameOf(id), run, { parent: image, dependsOn });
+  const run = {
+    identity: { role: "templateCheck" },
+    create: "templates check",
+    input,
+    foldsInput: true,
+  } as const;
+  runScript(nameOf(`${group}-workload-templates`), run, { parent: image, dependsOn });
 }
 
 /** A preview runs no command. */

@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
+import { clusterType } from "../../lib/naming/resourceTypes.ts";
 import { SerfCluster } from "./serfCluster.ts";
-import { clusterType } from "../../lib/cluster/state/ownResources.ts";
 import { packageFolder } from "../../lib/pulumi/packageFolder.ts";
 
 const readJson = (path: string): unknown =>

@@ -1,9 +1,9 @@
 import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
+import { resourcesOfCluster } from "../../lib/cluster/state/resources.ts";
 import { maxDepth, nestingError } from "../../lib/system/json.ts";
-import { namePart } from "../../lib/naming/names.ts";
+import { clusterLabel, namePart } from "../../lib/naming/names.ts";
 import { containerType, unknownString } from "../../lib/naming/resourceTypes.ts";
-import { clusterLabel, ownResources } from "../../lib/cluster/state/ownResources.ts";
 import { deployedEngine } from "../../lib/cluster/state/recorded.ts";
 import { configurationOf, secretArguments, inputAt } from "../../lib/settings/arguments.ts";
 import type { App } from "../../lib/settings/apps/app.ts";
@@ -33,6 +33,7 @@ export async function programCluster(
   args: ProgramArgs,
 ): Promise<Cluster> {
   const part = namePart(name);
+  const label = clusterLabel(pulumi.getStack(), name);
   const resources = await readResources();
   // Two clusters with the same name would remove each other's members.
   if (claim(`the name ${part}`, name) !== undefined) {
@@ -65,12 +66,12 @@ export async function programCluster(
   // These arguments take precedence over Pulumi's options, which a cluster may have inherited.
   const isNamed =
     Boolean(configured["dockerHost"]) || readConfigured(configured).engines.length > 0;
-  const deployed = deployedEngine(ownResources(resources, name, part));
+  const deployed = deployedEngine(resourcesOfCluster(resources, label));
   const values = { ...(isNamed ? {} : await programEngine(inherited, deployed)), ...configured };
   const provider = isNamed ? undefined : inherited;
   return {
     project: namePart(pulumi.getProject()),
-    stack: clusterLabel(pulumi.getStack(), name),
+    stack: label,
     resourcePrefix: `${name}-`,
     mayHaveProcess: false,
     options: {
@@ -82,7 +83,7 @@ export async function programCluster(
     provider,
     ...(provider && (await clientSettings(provider))),
     isProtected: isProtected(resource),
-    ownResources: (all) => ownResources(all, name, part),
+    ownResources: (all) => resourcesOfCluster(all, label),
     gossipKey: args.gossipKey === undefined ? undefined : pulumi.output(args.gossipKey),
     configuration: { values, isSecret: (key) => secretArguments.includes(key), fileErrors },
     engines: selectEngines(values),

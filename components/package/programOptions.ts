@@ -1,8 +1,8 @@
 /** Rejects the resource options that would harm a cluster in another program. docs/teams/component.md lists all options. */
 import * as pulumi from "@pulumi/pulumi";
 import { namePart } from "../../lib/naming/names.ts";
-import { nameFromUrn, type RecordedResource } from "../../lib/naming/resourceTypes.ts";
-import { clustersIn } from "../../lib/cluster/state/ownResources.ts";
+import { clusterType, type RecordedResource } from "../../lib/naming/resourceTypes.ts";
+import { partsOf } from "../../lib/naming/urn.ts";
 import { valueOf } from "../runtime/outputValues.ts";
 import { aliasesOf } from "../runtime/pulumiInternals.ts";
 
@@ -30,22 +30,22 @@ export async function refuseMoved(
   name: string,
   resources: readonly RecordedResource[],
 ): Promise<void> {
-  const recordedUrns = clustersIn(resources);
+  const recordedUrns = resources.filter(({ type }) => type === clusterType).map(({ urn }) => urn);
   const urn = (await valueOf(resource.urn)) as string;
   if (recordedUrns.includes(urn)) return;
   const aliases = await aliasesOf(resource);
   const renamed = recordedUrns.find(
-    (recordedUrn) => aliases.includes(recordedUrn) && nameFromUrn(recordedUrn) !== name,
+    (recordedUrn) => aliases.includes(recordedUrn) && partsOf(recordedUrn).name !== name,
   );
   if (renamed !== undefined) {
-    const previousName = nameFromUrn(renamed);
+    const previousName = partsOf(renamed).name;
     throw new pulumi.RunError(
       `it was called ${previousName} when it was brought up, and everything that it has on the engine still has that name. ` +
         `Call it ${previousName} again, or run \`pulumi destroy\` first.`,
     );
   }
   const moved = recordedUrns.find(
-    (recordedUrn) => namePart(nameFromUrn(recordedUrn)) === namePart(name),
+    (recordedUrn) => namePart(partsOf(recordedUrn).name) === namePart(name),
   );
   if (moved !== undefined && !aliases.includes(moved)) {
     throw new pulumi.RunError(

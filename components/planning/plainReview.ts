@@ -1,12 +1,8 @@
 /** Prints the review's verdict in a plain preview, and so before `pulumi up` asks. */
 import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
-import {
-  nameFromUrn,
-  type Outputs,
-  unknownString,
-  withName,
-} from "../../lib/naming/resourceTypes.ts";
+import type { Identities } from "../../lib/naming/identity.ts";
+import { type Outputs, unknownString } from "../../lib/naming/resourceTypes.ts";
 import { matchesUrn, type PulumiCommand } from "../../lib/pulumi/pulumiCommand.ts";
 import { changedSettings, isReviewed, recordedFacts } from "../../lib/review/facts.ts";
 import { shortReview } from "../../lib/review/markdown.ts";
@@ -27,22 +23,23 @@ export class PlainReview {
   }
 
   /** Call it when everything is declared. */
-  async print({ cluster, recorded, settings }: StackPlan): Promise<void> {
+  async print({ cluster, recorded, settings }: StackPlan, identities: Identities): Promise<void> {
     if (!pulumi.runtime.isDryRun() || isReviewed() || isRefreshOrDestroy() || isUnitTest()) return;
     // Pulumi's answer does not show whether it updates a service.
     if (settings.swarm === "services") return;
     const previewed: PreviewedResource[] = [];
     // One by one, since resources may be declared meanwhile.
-    for (const declared of this.#declared.values()) previewed.push(await answerFor(declared));
+    for (const declared of this.#declared.values())
+      previewed.push(await answerFor(declared, identities));
     const facts = recordedFacts(recorded);
-    const steps = observedSteps(cluster.ownResources(previewed) as PreviewedResource[], {
+    const steps = observedSteps(previewed, {
       recorded: recorded.resources,
       settings: changedSettings({ facts }),
       retainData: settings.retainData,
     });
     const command = pulumiCommand();
     const review = shortReview(
-      { steps: steps.flatMap((step) => asTargeted(step, command, cluster)), facts },
+      { steps: steps.flatMap((step) => asTargeted(step, command)), facts },
       { maxUnavailable: settings.maxUnavailable },
     );
     if (review === undefined) return;
@@ -58,19 +55,17 @@ export class PlainReview {
 }
 
 /** Pulumi's answers show the replacements that it leaves out, but not the creations and deletions. */
-function asTargeted(
-  step: PreviewStep,
-  { targets, excluded = [] }: PulumiCommand,
-  { resourcePrefix }: Cluster,
-): PreviewStep[] {
-  const urn = withName(step.urn, resourcePrefix + nameFromUrn(step.urn));
-  const matches = (pattern: string) => matchesUrn(pattern, urn);
+function asTargeted(step: PreviewStep, { targets, excluded = [] }: PulumiCommand): PreviewStep[] {
+  const matches = (pattern: string) => matchesUrn(pattern, step.urn);
   if ((targets?.some(matches) ?? true) && !excluded.some(matches)) return [step];
   return step.op === "create" ? [] : [{ ...step, op: "same" }];
 }
 
-async function answerFor(declared: pulumi.ResourceTransformationArgs): Promise<PreviewedResource> {
-  const { resource, type, props } = declared;
+async function answerFor(
+  declared: pulumi.ResourceTransformationArgs,
+  identities: Identities,
+): Promise<PreviewedResource> {
+  const { resource, type, name, props } = declared;
   const urn = (await knownValue(resource.urn))!;
   const text = JSON.stringify(await partlyKnownValue(pulumi.output(props)), (_, value: unknown) =>
     pulumi.isUnknown(value) ? unknownString : value,
@@ -78,5 +73,5 @@ async function answerFor(declared: pulumi.ResourceTransformationArgs): Promise<P
   const inputs = JSON.parse(text) as Outputs;
   const isNew = pulumi.CustomResource.isInstance(resource) && !(await isKnown(resource.id));
   const runs = local.Command.isInstance(resource) && !(await isKnown(resource.stdout));
-  return { urn, type, inputs, outputs: inputs, isNew, runs };
+  return { urn, type, name, identity: identities[urn], inputs, outputs: inputs, isNew, runs };
 }

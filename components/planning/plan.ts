@@ -74,7 +74,7 @@ export async function planStack<Plan, Chosen extends Topology>(
   checkPassphrase();
   const { engines } = cluster;
   const recorded = await readClusterState(cluster);
-  await checkReplacements(cluster);
+  await checkReplacements(cluster, recorded);
 
   const source = await loadSettings(cluster, recorded);
   const settings = await reserveAddresses(engines[0], source, recordedOwner(cluster, recorded));
@@ -181,11 +181,11 @@ function completePlan(
   lastUses: readonly LastUse[],
   lock: UpLock,
 ): StackPlan {
-  const { cluster, settings, nameOf, owner, recorded } = wanted;
+  const { cluster, settings, owner, recorded } = wanted;
   const generations = new Generations(
     recorded,
     observed,
-    plannedGenerations(savedPlan(), recorded, nameOf),
+    plannedGenerations(savedPlan(), recorded),
   );
   return {
     ...wanted,
@@ -199,7 +199,7 @@ function completePlan(
       ports: [settings.gossipPort, ...(settings.hostAgent ? [settings.rpcPort] : [])],
       ...(Object.keys(settings.autoPorts).length > 0 && { autoPorts: settings.autoPorts }),
     },
-    recordedCommands: new Set([...recorded.commands].map(nameOf)),
+    recordedCommands: recorded.commands,
     change: new Change({ ...wanted, generations }, lock, cluster.userTasks),
     groupContainers: new GroupContainers(),
   };

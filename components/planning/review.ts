@@ -1,7 +1,7 @@
 /** What the program contributes to a review. */
 import * as pulumi from "@pulumi/pulumi";
-import type { Secrets } from "../../lib/cluster/configuration/configurations.ts";
-import { commandInputs } from "../../lib/cluster/state/recorded.ts";
+import { commandInputs } from "../../lib/cluster/state/commands.ts";
+import { storageType } from "../../lib/naming/resourceTypes.ts";
 import { recordFact } from "../../lib/review/facts.ts";
 import {
   hiddenValue,
@@ -32,7 +32,7 @@ export function recordFacts(plan: StackPlan): void {
   const changes = before && after && settingChanges(before, after);
   if (recorded.hasResources) recordFact(recorded, { kind: "settings", changes });
 
-  const [keys] = commandInputs(recorded.resources, /:Command::storage$/) as Secrets[];
+  const [keys] = commandInputs(recorded.resources, storageType);
   if (settings.encryptGossip !== (keys?.gossipKey !== noKey))
     recordFact(recorded, {
       kind: "encryption",

@@ -51,7 +51,7 @@ export interface Cluster {
     /** Validation errors about the configuration as a whole, as sentences. */
     readonly fileErrors: readonly string[];
   };
-  /** Selects the cluster's resources from the Pulumi stack, and strips the prefix from their names. */
+  /** Selects the cluster's resources from the Pulumi stack. */
   readonly ownResources: (resources: readonly RecordedResource[]) => readonly RecordedResource[];
   readonly engines: Engines;
   /** The other resources of the program. Default: the rollout does not wait for them. */

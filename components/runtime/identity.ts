@@ -57,7 +57,7 @@ export async function readClusterState(cluster: Cluster): Promise<RecordedState>
   const recorded = readRecordedState(cluster.ownResources(await readResources()));
   const refusal = cluster.projectId === undefined ? undefined : otherProjectError(recorded);
   if (refusal !== undefined) throw new pulumi.RunError(refusal);
-  rememberRuns(recorded.resources, cluster.resourcePrefix);
+  rememberRuns(recorded.resources);
   const { project = cluster.project, stack = cluster.stack } = recorded;
   if (project === cluster.project && stack === cluster.stack) return recorded;
   if (cluster.resourcePrefix !== "") {

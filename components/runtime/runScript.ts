@@ -2,9 +2,12 @@ import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import { scriptCommand } from "../../lib/pulumi/packageFolder.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
+import { type GivenIdentity, identify } from "./resourceRecord.ts";
 import { previousInputOf, showNotes } from "./scriptNotes.ts";
 
 export interface ScriptArgs {
+  /** Default: that of its parent. */
+  readonly identity?: GivenIdentity;
   /** The helper script to run on create and update: a file in `programs` without its extension, then any arguments. */
   readonly create?: pulumi.Input<string | undefined>;
   /** The helper script to run on delete, in the same form. */
@@ -43,6 +46,7 @@ export function runScript(
     foldsInput,
     environment,
     remembers = false,
+    identity = {},
     ...more
   } = args;
   const command = new local.Command(
@@ -71,7 +75,7 @@ export function runScript(
     },
   );
   if (create !== undefined && args.logging === undefined) showNotes(name, command);
-  return command;
+  return identify(command, identity);
 }
 
 /** A preview does not print an unknown value, and a saved plan accepts any value in its place. */

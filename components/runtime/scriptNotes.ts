@@ -5,20 +5,15 @@
 import type { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import { isDeepStrictEqual } from "node:util";
-import {
-  commandType,
-  nameFromUrn,
-  type Outputs,
-  type RecordedResource,
-} from "../../lib/naming/resourceTypes.ts";
+import type { StateResource } from "../../lib/cluster/state/resources.ts";
+import { commandType, type Outputs } from "../../lib/naming/resourceTypes.ts";
 
 /** The outputs of the commands before this `up`, by the names of their resources. */
 const previousRuns = new Map<string, Outputs>();
 
-/** @param resourcePrefix has been stripped from the names of the resources. */
-export function rememberRuns(resources: readonly RecordedResource[], resourcePrefix: string): void {
-  for (const { type, urn, outputs = {} } of resources) {
-    if (type === commandType) previousRuns.set(`${resourcePrefix}${nameFromUrn(urn)}`, outputs);
+export function rememberRuns(resources: readonly StateResource[]): void {
+  for (const { type, name, outputs, identity } of resources) {
+    if (type === commandType && identity !== undefined) previousRuns.set(name, outputs);
   }
 }
 

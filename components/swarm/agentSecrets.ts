@@ -4,6 +4,7 @@ import { rpcConfigFile, taskFile } from "../../lib/cluster/swarm/description.ts"
 import type { Labels } from "../../lib/naming/labels.ts";
 import { keyringPath, rpcConfig, tokenPath } from "../../lib/serf/config.ts";
 import { keyringFile } from "../../lib/serf/keyring.ts";
+import type { GivenIdentity } from "../runtime/resourceRecord.ts";
 import { declareSecret, type SecretFile } from "./files.ts";
 
 export interface AgentSecretsArgs {
@@ -24,13 +25,18 @@ export class AgentSecrets extends pulumi.ComponentResource {
     const { gossipKey, rpcToken, labels } = args;
     super("serf:swarm:Secrets", name, {}, opts);
 
-    const file = (id: string, path: string, content: pulumi.Output<string>): SecretFile => ({
-      ...declareSecret(`${name}-${id}`, content, labels, this),
+    const file = (
+      id: string,
+      path: string,
+      content: pulumi.Output<string>,
+      identity?: GivenIdentity,
+    ): SecretFile => ({
+      ...declareSecret(`${name}-${id}`, content, labels, this, identity),
       ...taskFile(basename(path)),
     });
     const keyring = gossipKey.apply((key) => keyringFile([key]));
     this.files = [
-      file("keyring", keyringPath, keyring),
+      file("keyring", keyringPath, keyring, { role: "keyring" }),
       file("rpc-config", rpcConfigFile, rpcToken.apply(rpcConfig)),
       file("rpc-token", tokenPath, rpcToken),
     ];

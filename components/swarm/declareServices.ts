@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { SwarmFormationResult, SwarmTasksInput } from "../../lib/cluster/swarm/convergence.ts";
 import type { PlannedService } from "../../lib/cluster/swarm/plan.ts";
+import { keyRotationType } from "../../lib/naming/resourceTypes.ts";
 import { rpcPort } from "../../lib/serf/config.ts";
 import { imageRef } from "../../lib/serf/image.ts";
 import { compareNames } from "../../lib/serf/members.ts";
@@ -16,6 +17,7 @@ import {
   seedOutput,
   type StackOutputs,
 } from "../runtime/outputs.ts";
+import { identify } from "../runtime/resourceRecord.ts";
 import { ScriptComponent, type ScriptInput, toJson } from "../runtime/runScript.ts";
 import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
 import { ownershipId } from "../../lib/naming/names.ts";
@@ -68,12 +70,7 @@ export function declareServices(
     environment: { SERF_LABELS: toJson(labels) },
     input: gossipKey,
   };
-  const rotation = new ScriptComponent(
-    "serf:swarm:KeyRotation",
-    nameOf("key-rotation"),
-    rotate,
-    link,
-  );
+  const rotation = new ScriptComponent(keyRotationType, nameOf("key-rotation"), rotate, link);
   const keys = new AgentSecrets(
     nameOf("swarm-secrets"),
     { gossipKey, rpcToken, labels },
@@ -90,10 +87,10 @@ export function declareServices(
       image: images.pushed.get(ref)!.reference,
       network: network.id,
       secrets: [...keys.files, ...(needs.secrets ?? [])],
-      auth: serviceAuth(plan, group),
+      auth: serviceAuth(plan, nameOf(group)),
     };
     const options = optionsAfter(plan, network.ready, keys, login, ...(needs.dependsOn ?? []));
-    return new AgentService(nameOf(group), args, options);
+    return identify(new AgentService(nameOf(group), args, options), { group });
   };
   const first = services.filter(({ role }) => role !== "joiner").map((service) => declare(service));
   const running = declareRunningTasks(plan, first);

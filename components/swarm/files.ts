@@ -5,6 +5,7 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { labelList, type Labels } from "../../lib/naming/labels.ts";
+import { type GivenIdentity, identify } from "../runtime/resourceRecord.ts";
 
 export type SecretFile = docker.types.input.ServiceTaskSpecContainerSpecSecret;
 
@@ -15,10 +16,11 @@ export function declareSecret(
   text: pulumi.Input<string>,
   labels: Labels,
   parent: pulumi.Resource,
+  identity: GivenIdentity = {},
 ): SwarmSecret {
   const data = pulumi.output(text).apply((content) => Buffer.from(content).toString("base64"));
   const args = { data: pulumi.secret(data), labels: labelList(labels) };
-  const secret = new docker.Secret(name, args, { parent });
+  const secret = identify(new docker.Secret(name, args, { parent }), identity);
   return { secretId: secret.id, secretName: secret.name };
 }
 

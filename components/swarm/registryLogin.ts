@@ -46,7 +46,8 @@ function isRecorded({ settings, recorded }: StackPlan, resource: string): boolea
 export function declareLogin(plan: StackPlan): pulumi.Resource | undefined {
   const { cluster, link, labels, nameOf, settings } = plan;
   const { user: username, password = "", address } = registryOf(settings);
-  if (username === undefined || cluster.provider || isRecorded(plan, "seed")) return undefined;
+  if (username === undefined || cluster.provider || isRecorded(plan, nameOf("seed")))
+    return undefined;
   const input: SwarmLoginInput = { labels, login: { address, username, password } };
   const run = { create: "swarmLogin", input: pulumi.secret(input) };
   return new ScriptComponent("serf:swarm:RegistryLogin", nameOf("registry-login"), run, link);

@@ -1,10 +1,13 @@
 /** What apps had after the last `up`, as the state describes it. */
 import { recordedUploads, recordedVariables } from "../cluster/containers/userContainer.ts";
 import { recordedData, recordedVolumes } from "../cluster/containers/volumes.ts";
-import { commandInputs } from "../cluster/state/recorded.ts";
+import { inputOf } from "../cluster/state/commands.ts";
+import { select, type StateResource } from "../cluster/state/resources.ts";
 import { type RecordedImage, recordedImage } from "../docker/images/tags.ts";
 import type { Mount } from "../docker/mounts.ts";
+import type { Role } from "../naming/identity.ts";
 import {
+  appRole,
   generationLabel,
   groupLabel,
   labelsIn,
@@ -19,9 +22,8 @@ import {
   containerType,
   imageType,
   listIn,
-  nameFromUrn,
   type Outputs,
-  type RecordedResource,
+  releaseType,
   serviceType,
 } from "../naming/resourceTypes.ts";
 import { type InstanceTraces, instanceTraces } from "../migrations/earlyInstances.ts";
@@ -35,11 +37,6 @@ import type { ServiceTraffic } from "./serviceTraffic.ts";
 export function releaseName(workloads: readonly string[]): string {
   return workloads.length === 0 ? "release" : ["release.after", ...workloads].join(".");
 }
-
-const releaseNames = /^release($|\.after\.)/;
-
-const serviceStart = new RegExp(`${appServiceType}\\$${commandType}::.*-start$`);
-const serviceWait = new RegExp(`${appServiceType}\\$${commandType}::.*-(trial|start)$`);
 
 export interface RecordedApps {
   /** The apps' containers, by the member beside which they run. */
@@ -62,19 +59,17 @@ export interface RecordedApps {
   readonly serviceWaits: readonly ServiceTraffic[];
 }
 
-export function recordedApps(resources: readonly RecordedResource[]): RecordedApps {
-  /** Reads the children of app components, whose type is part of the URN. */
-  const readAppResources = <T>(wanted: string, read: (outputs: Outputs) => T) =>
-    new Map(
-      resources
-        .filter(
-          ({ urn, type }) =>
-            type === wanted &&
-            [appType, appServiceType].some((parent) => urn.includes(`${parent}$`)),
-        )
-        .map(({ urn, outputs = {} }) => [nameFromUrn(urn), read(outputs)]),
+export function recordedApps(resources: readonly StateResource[]): RecordedApps {
+  const byName = <T>(found: readonly StateResource[], read: (outputs: Outputs) => T) =>
+    new Map(found.map(({ name, outputs }) => [name, read(outputs)]));
+  const waits = (role: Role) =>
+    select(resources, { type: commandType, role }).flatMap(
+      (command) => (inputOf(command) as ServiceTraffic | undefined) ?? [],
     );
-  const containers = resources.flatMap(({ type, outputs = {} }) =>
+  const images = ([appType, appServiceType] as const).flatMap((role) =>
+    select(resources, { type: imageType, role }),
+  );
+  const containers = resources.flatMap(({ type, outputs }) =>
     type === containerType ? [recordedInstance(outputs)] : [],
   );
   const byLabel = (label: string, instances: readonly RecordedInstance[]) =>
@@ -86,11 +81,10 @@ export function recordedApps(resources: readonly RecordedResource[]): RecordedAp
   const releaseContainers = containers.filter(
     ({ labels }) => labels.get(roleLabel) === releaseRole,
   );
-  const oldestFirst = resources
-    .filter(({ urn, type }) => type === commandType && releaseNames.test(nameFromUrn(urn)))
-    .map(({ outputs = {} }) => ({
-      input: releaseInputIn(outputs["stdin"]),
-      record: readRecord(outputs["stdout"]),
+  const oldestFirst = select(resources, { type: commandType, role: releaseType })
+    .map((command) => ({
+      input: (inputOf(command) ?? {}) as Partial<ReleaseInput>,
+      record: readRecord(command.outputs["stdout"]),
     }))
     .sort((a, b) => (a.record.serial ?? 0) - (b.record.serial ?? 0));
   const latest = oldestFirst.at(-1);
@@ -100,24 +94,20 @@ export function recordedApps(resources: readonly RecordedResource[]): RecordedAp
   return {
     apps: byLabel(memberLabel, containers),
     migrations: byLabel(groupLabel, releaseContainers),
-    appArguments: readAppResources(serviceType, ({ taskSpec }) => {
-      const task = taskSpec as { readonly containerSpec?: { readonly args?: readonly string[] } };
-      return task.containerSpec?.args ?? [];
-    }),
-    appImages: readAppResources(imageType, recordedImage),
+    appArguments: byName(
+      select(resources, { type: serviceType, role: appRole }),
+      ({ taskSpec }) => {
+        const task = taskSpec as { readonly containerSpec?: { readonly args?: readonly string[] } };
+        return task.containerSpec?.args ?? [];
+      },
+    ),
+    appImages: byName(images, recordedImage),
     releaseRecord: latest?.record ?? readRecord(undefined),
     releasedContainers: new Map(released.map(({ member, container }) => [member, container])),
     routedGroups: httpRoutes(latest?.input.balancing?.apps ?? []).map(({ app }) => app.group),
-    appServices: (commandInputs(resources, serviceStart) as ServiceTraffic[]).flatMap(
-      ({ services }) => services,
-    ),
-    serviceWaits: commandInputs(resources, serviceWait) as ServiceTraffic[],
+    appServices: waits("serviceStart").flatMap(({ services }) => services),
+    serviceWaits: [...waits("serviceTrial"), ...waits("serviceStart")],
   };
-}
-
-/** @param input the release's input. It may be a secret, which commands that read the state cannot decrypt. */
-function releaseInputIn(input: unknown): Partial<ReleaseInput> {
-  return (typeof input === "string" ? JSON.parse(input) : {}) as Partial<ReleaseInput>;
 }
 
 export interface RecordedInstance extends InstanceTraces {

@@ -18,6 +18,11 @@ export function namePart(text: string): string {
     .replace(/^-|-$/g, "");
 }
 
+/** The value of the stack label for a cluster that is a component of a Pulumi program. */
+export function clusterLabel(stack: string, cluster: string): string {
+  return `${namePart(stack)}-${namePart(cluster)}`;
+}
+
 // The resource names of the ownership record and of the job scheduler.
 export const ownershipId = "lease";
 export const schedulerId = "clock";
@@ -82,6 +87,11 @@ export function joinerName(prefix: string, group: string, index: number): string
 /** The name of a joiner's resource, for example `web-2`. */
 export function joinerId(group: string, index: number): string {
   return `${group}-${index}`;
+}
+
+/** The resource name of an app's container, given that of the member beside which it runs. */
+export function instanceResource(member: string): string {
+  return `${member}-app`;
 }
 
 /** The resource name of a group's proxy. A group that moves to another network briefly has two proxies. */

@@ -19,16 +19,22 @@ export const commandType = "command:local:Command";
 export const appType = "serf:cluster:App";
 export const appServiceType = "serf:swarm:AppService";
 export const balancerImageType = "serf:cluster:BalancerImage";
+/** A cluster that is a component of another Pulumi program. */
+export const clusterType = "serf:index:SerfCluster";
 export const clusterSecretsType = "serf:cluster:ClusterSecrets";
 export const convergenceType = "serf:cluster:Convergence";
 export const formationType = "serf:swarm:Formation";
 export const hostAgentType = "serf:cluster:HostAgent";
 export const hostContainerType = "serf:cluster:HostContainer";
+export const joinersType = "serf:cluster:Joiners";
+export const keyRotationType = "serf:swarm:KeyRotation";
 export const memberEventsType = "serf:cluster:MemberEvents";
 export const neighbourTableType = "serf:cluster:NeighbourTable";
 export const noticeType = "serf:cluster:Notice";
 export const ownershipType = "serf:cluster:Lease";
 export const protectionType = "serf:cluster:Protection";
+export const releaseType = "serf:cluster:Release";
+export const resourceRecordType = "serf:cluster:ResourceRecord";
 export const seedType = "serf:cluster:Seed";
 export const serfImageType = "serf:cluster:SerfImage";
 export const storageType = "serf:cluster:Storage";
@@ -59,15 +65,6 @@ export type Outputs = Readonly<Record<string, unknown>>;
 /** Empty if the value is no list. Commands read the state without its passphrase, so a secret list is a single string to them. */
 export function listIn(value: unknown): Outputs[] {
   return Array.isArray(value) ? (value as Outputs[]) : [];
-}
-
-export function nameFromUrn(urn: string): string {
-  return urn.split("::").at(-1)!;
-}
-
-/** The URN with another name. A cluster in another program reads its own URNs without its prefix, but Pulumi's options have it. */
-export function withName(urn: string, name: string): string {
-  return `${urn.slice(0, -nameFromUrn(urn).length)}${name}`;
 }
 
 /** The outputs of the container with this Docker name; empty if the state has none. */

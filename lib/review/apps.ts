@@ -13,6 +13,7 @@ import {
   schedulerRole,
   stopFirstLabel,
 } from "../naming/labels.ts";
+import { instanceResource } from "../naming/names.ts";
 import { containerType, serviceType } from "../naming/resourceTypes.ts";
 import { balancerGroup } from "../settings/apps/groups.ts";
 import { abandonedDataWarnings, mountsIn, unusedDataNote } from "./data.ts";
@@ -24,10 +25,11 @@ import {
   inputsOf,
   isHidden,
   labelsOf,
-  previousLabelsOf,
-  partsOf,
+  nameOf,
   type Preview,
   type PreviewStep,
+  previousLabelsOf,
+  typeOf,
 } from "./preview.ts";
 import { memberCountOf } from "./services.ts";
 
@@ -61,10 +63,13 @@ const actionPhrases = [
 export function stepsSinceRelease(preview: Preview): PreviewStep[] {
   const { steps = [] } = preview;
   const unreleased = new Map(
-    factsOf(preview, "unreleased").map(({ instance, released }) => [instance, released]),
+    factsOf(preview, "unreleased").map(({ instance, released }) => [
+      instanceResource(instance),
+      released,
+    ]),
   );
   const isUnreleased = (step: PreviewStep) =>
-    partsOf(step.urn).type === containerType && unreleased.has(instanceOf(step));
+    typeOf(step) === containerType && unreleased.has(nameOf(step));
   const groups = new Set(steps.filter(isUnreleased).map((step) => labelsOf(step).get(groupLabel)));
   return steps.map((step) => {
     const action = actionOf(step);
@@ -74,16 +79,11 @@ export function stepsSinceRelease(preview: Preview): PreviewStep[] {
       return { ...step, op: "replace" };
     }
     if (!isUnreleased(step)) return step;
-    const id = unreleased.get(instanceOf(step));
+    const id = unreleased.get(nameOf(step));
     const serving = steps.find(({ oldState }) => id !== undefined && oldState?.id === id);
     const { oldState = step.oldState } = serving ?? {};
     return { ...step, op: id === undefined ? "create" : "replace", ...(oldState && { oldState }) };
   });
-}
-
-/** For example `web-1` for the container `web-1-app`. */
-function instanceOf({ urn }: PreviewStep): string {
-  return /^(.*)-app$/.exec(partsOf(urn).name)?.[1] ?? "";
 }
 
 export function appReviewNotes(steps: readonly PreviewStep[]): string[] {
@@ -150,7 +150,7 @@ function supportNotes(changes: readonly InstanceChange[]): string[] {
 /** Names the volumes of each app that is removed, since it may have been renamed in a way that cannot be recognized. */
 function unusedDataNotes(steps: readonly PreviewStep[]): string[] {
   const instances = steps.filter(
-    (step) => partsOf(step.urn).type === containerType && labelsOf(step).get(roleLabel) === appRole,
+    (step) => typeOf(step) === containerType && labelsOf(step).get(roleLabel) === appRole,
   );
   const byGroup = Map.groupBy(instances, (step) => groupOf(step, labelsOf(step)));
   return [...byGroup]
@@ -201,7 +201,7 @@ function balancerNotes(changes: readonly InstanceChange[]): string[] {
 
 /** What a step does to a container, or to the tasks of a service. */
 function instancesIn(step: PreviewStep): InstanceChange[] {
-  if (![containerType, serviceType].includes(partsOf(step.urn).type)) return [];
+  if (![containerType, serviceType].includes(typeOf(step))) return [];
   const states = [step.oldState?.inputs, step.newState && inputsOf(step)];
   const labels = labelsOf(step);
   const [from, to] = [previousLabelsOf(step).get(appLabel), labels.get(appLabel)];

@@ -17,9 +17,9 @@ import {
   dockerNameOf,
   inputsOf,
   isHidden,
-  partsOf,
   type Preview,
   type PreviewStep,
+  typeOf,
 } from "./preview.ts";
 
 interface Change {
@@ -56,7 +56,7 @@ export function cautionsOf(preview: Preview): string[] {
 
 /** A step of a container, or of the host agent's process. */
 function changeOf(step: PreviewStep): Change[] {
-  const { type } = partsOf(step.urn);
+  const type = typeOf(step);
   if (![containerType, hostAgentType].includes(type) || !actionOf(step)) return [];
   const after = step.newState ? inputsOf(step) : {};
   const before = step.op === "same" ? after : (step.oldState?.inputs ?? {});

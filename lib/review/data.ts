@@ -10,7 +10,7 @@ import {
   workloadLabel,
 } from "../naming/labels.ts";
 import { containerType } from "../naming/resourceTypes.ts";
-import { groupOf, inputsOf, isHidden, partsOf, type PreviewStep } from "./preview.ts";
+import { groupOf, inputsOf, isHidden, type PreviewStep, typeOf } from "./preview.ts";
 
 /** The volumes with the data of an app's or a workload's container. */
 export function mountsIn(state: PreviewStep["oldState"]): Mount[] {
@@ -50,8 +50,8 @@ export function unusedDataNote(
 
 /** Warns of folders whose data stays behind in another volume or on another Docker engine. */
 export function abandonedDataWarnings(step: PreviewStep): string[] {
-  const { urn, op, oldState } = step;
-  if (partsOf(urn).type !== containerType || op !== "replace") return [];
+  const { op, oldState } = step;
+  if (typeOf(step) !== containerType || op !== "replace") return [];
   const before = labelsIn(oldState?.inputs?.["labels"]);
   const labels = labelsIn(inputsOf(step)["labels"]);
   const isWorkload = before.has(workloadLabel) && labels.has(workloadLabel);

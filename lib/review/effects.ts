@@ -3,7 +3,7 @@ import { summarizeNames } from "../serf/members.ts";
 import { rollingEvents } from "./events.ts";
 import { changedSettings } from "./facts.ts";
 import { changedScripts } from "./members.ts";
-import { isUsersResource, partsOf, type Preview, type PreviewStep } from "./preview.ts";
+import { isUsersResource, nameOf, type Preview, type PreviewStep, typeOf } from "./preview.ts";
 import type { ProgramChange } from "./programs.ts";
 import type { Summary } from "./verdict.ts";
 
@@ -53,9 +53,7 @@ export function verdictOf(
   if (effects.length === 0 && !members.hasChanges) {
     if (settings.length + changed.length === 0) return nothingChanges;
     const [noun, names] =
-      settings.length > 0
-        ? ["The setting", settings]
-        : ["The resource", changed.map(({ urn }) => partsOf(urn).name)];
+      settings.length > 0 ? ["The setting", settings] : ["The resource", changed.map(nameOf)];
     effects.push(...names.map((name): Effect => [noun, name, "changes"]));
   }
   const sentences = sentencesOf(effects);
@@ -67,8 +65,9 @@ export function verdictOf(
 }
 
 /** Every preview repeats a read, and an offline one gives the providers another address. */
-function isChange({ op, urn }: PreviewStep): boolean {
-  return op !== "same" && op !== "read" && !partsOf(urn).type.startsWith("pulumi:");
+function isChange(step: PreviewStep): boolean {
+  const { op } = step;
+  return op !== "same" && op !== "read" && !typeOf(step).startsWith("pulumi:");
 }
 
 /** The balancer applies most of these settings without being replaced. */
@@ -89,7 +88,8 @@ function programEffects(program: ProgramChange, settings: readonly string[]): Ef
   return isReconfigured ? [...scaled, ...effect("is reconfigured")] : scaled;
 }
 
-function resourceEffect({ op, urn }: PreviewStep): Effect[] {
+function resourceEffect(step: PreviewStep): Effect[] {
+  const { op } = step;
   // Both halves of a replacement have a step of their own.
   if (op === "create-replacement" || op === "delete-replaced") return [];
   const predicates: Readonly<Record<string, Predicate>> = {
@@ -97,7 +97,7 @@ function resourceEffect({ op, urn }: PreviewStep): Effect[] {
     replace: "is replaced",
     delete: "is deleted",
   };
-  return [["Your own resource", partsOf(urn).name, predicates[op] ?? "changes"]];
+  return [["Your own resource", nameOf(step), predicates[op] ?? "changes"]];
 }
 
 function sentencesOf(effects: readonly Effect[]): string[] {

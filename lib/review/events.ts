@@ -3,15 +3,13 @@ import { isDeepStrictEqual } from "node:util";
 import { configurationsIn } from "../cluster/configuration/configurationVariables.ts";
 import { memberEventsType, type Outputs } from "../naming/resourceTypes.ts";
 import type { GroupEvent } from "../serf/config.ts";
-import { actionOf, inputsOf, partsOf, type PreviewStep } from "./preview.ts";
+import { actionOf, inputsOf, type PreviewStep, typeOf } from "./preview.ts";
 
 type NamedPayload = Pick<GroupEvent, "name" | "payload">;
 
 /** The names of the declared events that are new, or have other payloads, since the last `up` that has succeeded. */
 export function changedEvents(steps: readonly PreviewStep[]): string[] {
-  const step = steps.find(
-    (step) => partsOf(step.urn).type === memberEventsType && actionOf(step) !== "same",
-  );
+  const step = steps.find((step) => typeOf(step) === memberEventsType && actionOf(step) !== "same");
   const eventsIn = (inputs: Outputs = {}) => (inputs["events"] ?? []) as NamedPayload[];
   return differingNames(eventsIn(step?.oldState?.inputs), eventsIn(step?.newState?.inputs));
 }

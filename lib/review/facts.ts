@@ -5,11 +5,14 @@
 import { appendFileSync } from "node:fs";
 import type { Edit } from "../cluster/containers/edits.ts";
 import type { Graph } from "../cluster/rollout/graph.ts";
+import type { Identities } from "../naming/identity.ts";
 import type { SettingChange } from "./settings.ts";
 
 export const factsVariable = "SERF_REVIEW_FACTS";
 
 interface Facts {
+  /** What the resources of a cluster are. A preview does not show the outputs that record this. */
+  readonly identities: { readonly identities: Identities };
   /** A running member that has drifted, and is recreated for that. */
   readonly recreated: { readonly member: string; readonly reasons: readonly Edit[] };
   /** An instance, such as `web-1`, whose container is in the state but was not released. */

@@ -9,18 +9,19 @@ import { cautionsOf } from "./cautions.ts";
 import { nothingChanges, verdictOf } from "./effects.ts";
 import { changedSettings, factsOf } from "./facts.ts";
 import {
-  policySentences,
-  refusal,
   type Action,
-  type Preview,
   actionOf,
-  changedProperties,
-  isResource,
-  partsOf,
-  type PreviewStep,
-  warningsOf,
-  changesResource,
   atMost,
+  changedProperties,
+  changesResource,
+  isResource,
+  nameOf,
+  policySentences,
+  type Preview,
+  type PreviewStep,
+  refusal,
+  typeOf,
+  warningsOf,
 } from "./preview.ts";
 import { programChanges, removedDataWarnings } from "./programs.ts";
 import { serviceSummary } from "./services.ts";
@@ -182,7 +183,7 @@ function countsOf(steps: readonly PreviewStep[]): string {
 function linesOf(steps: readonly PreviewStep[]): string[] {
   return steps.filter(changesResource).flatMap((step) => {
     const action = actionOf(step)!;
-    const { type, name } = partsOf(step.urn);
+    const [type, name] = [typeOf(step), nameOf(step)];
     const head = `${actions[action][1]} ${action} ${type.replace(/^.*:/, "")} ${name}`;
     if (action === "create" || action === "delete") return [head];
     return [

@@ -17,11 +17,12 @@ import {
   actionOf,
   changedProperties,
   dockerNameOf,
+  hasRole,
   inputsOf,
   isHidden,
   labelsOf,
-  partsOf,
   type PreviewStep,
+  typeOf,
 } from "./preview.ts";
 import { lifecycleInputs, otherReason, reasonsOf } from "./reasons.ts";
 import type { SettingChange } from "./settings.ts";
@@ -60,7 +61,7 @@ export function memberChanges(
   settings: readonly SettingChange[],
 ): MemberChange[] {
   const reloaded = reloadedGroups(steps);
-  const startStep = steps.find(({ urn }) => urn.endsWith(`${hostAgentType}$${commandType}::host`));
+  const startStep = steps.find((step) => hasRole(step, commandType, hostAgentType));
   const isProcessChanged = startStep === undefined || actionOf(startStep) !== "same";
   const scripts = changedScripts(steps);
   const found = steps.flatMap((step) => {
@@ -93,7 +94,7 @@ function withHostMoves(changes: readonly MemberChange[]): MemberChange[] {
 }
 
 function memberChange(step: PreviewStep, reloaded: ReloadedGroups): FoundChange | undefined {
-  if (partsOf(step.urn).type !== containerType) return undefined;
+  if (typeOf(step) !== containerType) return undefined;
   const labels = labelsOf(step);
   const role = agentRoles.find((agentRole) => agentRole === labels.get(roleLabel));
   if (role === undefined) return undefined;
@@ -178,7 +179,7 @@ const reloadableInputs = ["tags", "agent", "join", "isFirst", "labels", "timeout
  * of the command that starts the process shows whether anything changes.
  */
 function hostProcessChange(step: PreviewStep, isProcessChanged: boolean): FoundChange | undefined {
-  if (partsOf(step.urn).type !== hostAgentType) return undefined;
+  if (typeOf(step) !== hostAgentType) return undefined;
   const before = step.oldState?.inputs ?? {};
   const differing = differingKeys(before, step.newState?.inputs ?? before);
   const isChanged = isProcessChanged && actionOf(step) === "update" && differing.length > 0;

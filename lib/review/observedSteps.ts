@@ -1,23 +1,13 @@
 /** The steps of a preview, for the program. Pulumi does not tell it those, but its answer for each resource shows the step. */
 import { isDeepStrictEqual } from "node:util";
-import { clusterType } from "../cluster/state/ownResources.ts";
+import { commandInputs } from "../cluster/state/commands.ts";
+import type { StateResource } from "../cluster/state/resources.ts";
 import { groupLabel } from "../naming/labels.ts";
-import {
-  appType,
-  commandType,
-  hostAgentType,
-  labelIn,
-  memberEventsType,
-  type Outputs,
-  type RecordedResource,
-} from "../naming/resourceTypes.ts";
-import { isUsersResource, partsOf, type PreviewStep } from "./preview.ts";
+import { hostAgentType, labelIn, memberEventsType, type Outputs } from "../naming/resourceTypes.ts";
+import type { PreviewStep } from "./preview.ts";
 import type { SettingChange } from "./settings.ts";
 
-/** The types of a `SerfCluster` and its parents, in the URN of a child. */
-const clusterParents = new RegExp(`(?<=::)((?!::).)*${clusterType}\\$`);
-
-export interface PreviewedResource extends RecordedResource {
+export interface PreviewedResource extends StateResource {
   readonly inputs: Outputs;
   /** The preview knows no ID for a resource that is created or replaced. */
   readonly isNew: boolean;
@@ -27,7 +17,7 @@ export interface PreviewedResource extends RecordedResource {
 
 interface Stack {
   /** A program can read only their outputs, which stand for the previous inputs. */
-  readonly recorded: readonly RecordedResource[];
+  readonly recorded: readonly StateResource[];
   readonly settings: readonly SettingChange[];
   readonly retainData: boolean;
 }
@@ -37,37 +27,41 @@ export function observedSteps(
   stack: Stack,
 ): PreviewStep[] {
   // Without the parents, which an alias may change.
-  const keyOf = ({ urn }: RecordedResource) => JSON.stringify(partsOf(urn));
-  const recorded = new Map(stack.recorded.map((resource) => [keyOf(resource), resource]));
-  const declared = new Set(previewed.map(keyOf));
-  const deleted = stack.recorded
+  const keyOf = ({ type, name }: StateResource) => `${type} ${name}`;
+  const isOfCluster = ({ identity }: StateResource) => identity !== undefined;
+  const [before, after] = [stack.recorded.filter(isOfCluster), previewed.filter(isOfCluster)];
+  const recorded = new Map(before.map((resource) => [keyOf(resource), resource]));
+  const declared = new Set(after.map(keyOf));
+  const deleted = before
     .filter((resource) => !declared.has(keyOf(resource)))
-    .map((old) => ({ op: "delete", urn: old.urn, oldState: oldStateOf(old, {}, stack) }));
-  const others = previewed.map((resource): PreviewStep => {
-    const { urn, type, inputs, isNew, runs } = resource;
+    .map((old) => ({
+      op: "delete",
+      urn: old.urn,
+      identity: old.identity,
+      oldState: oldStateOf(old, {}, stack),
+    }));
+  const others = after.map((resource): PreviewStep => {
+    const { urn, identity, type, inputs, isNew, runs } = resource;
     const [old, newState] = [recorded.get(keyOf(resource)), { type, inputs }];
-    if (old === undefined) return { op: "create", urn, newState };
+    if (old === undefined) return { op: "create", urn, identity, newState };
     const oldState = oldStateOf(old, inputs, stack);
     const diffReasons = Object.keys(inputs).filter(
       (key) => !isDeepStrictEqual(inputs[key], oldState.inputs[key]),
     );
-    const isUpdated = runs || commandOf(resource, previewed)?.runs;
-    if (!isNew && !isUpdated) return { op: "same", urn, oldState, newState };
-    return { op: isNew ? "replace" : "update", urn, oldState, newState, diffReasons };
+    const isUpdated =
+      runs ||
+      (isScripted(type) && after.some((child) => child.identity?.role === type && child.runs));
+    if (!isNew && !isUpdated) return { op: "same", urn, identity, oldState, newState };
+    return { op: isNew ? "replace" : "update", urn, identity, oldState, newState, diffReasons };
   });
-  return [...others, ...deleted].filter(isOfCluster);
+  return [...others, ...deleted];
 }
 
-/** A user's resource may also have a `SerfCluster` as its parent. */
-function isOfCluster({ op, urn }: PreviewStep): boolean {
-  return !isUsersResource({ op, urn: urn.replace(clusterParents, "") });
-}
-
-function oldStateOf(resource: RecordedResource, wanted: Outputs, stack: Stack) {
-  const { urn, type, outputs = {} } = resource;
-  const retainOnDelete = stack.retainData || urn.includes(`${appType}$`);
-  const stdin = commandOf(resource, stack.recorded)?.outputs?.["stdin"];
-  const inputs = { ...(typeof stdin === "string" ? (JSON.parse(stdin) as Outputs) : outputs) };
+function oldStateOf(resource: StateResource, wanted: Outputs, stack: Stack) {
+  const { identity, type, outputs } = resource;
+  const retainOnDelete = stack.retainData || identity?.role === "dataVolume";
+  const [input = outputs] = isScripted(type) ? commandInputs(stack.recorded, type) : [];
+  const inputs: Record<string, unknown> = { ...input };
   // The host agent's command gets the keys besides.
   delete inputs["gossipKey"];
   delete inputs["rpcToken"];
@@ -81,12 +75,6 @@ function oldStateOf(resource: RecordedResource, wanted: Outputs, stack: Stack) {
 }
 
 /** A review reads the inputs of these two components. Pulumi's answer shows no change of a component, but its command has the same. */
-function commandOf<T extends RecordedResource>(
-  { urn, type }: RecordedResource,
-  resources: readonly T[],
-): T | undefined {
-  if (type !== hostAgentType && type !== memberEventsType) return undefined;
-  return resources.find((other) =>
-    other.urn.endsWith(`${type}$${commandType}::${partsOf(urn).name}`),
-  );
+function isScripted(type: string): type is typeof hostAgentType | typeof memberEventsType {
+  return type === hostAgentType || type === memberEventsType;
 }

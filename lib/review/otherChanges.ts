@@ -1,15 +1,22 @@
 /** What an `up` would change besides the gossip key. */
-import { commandType, secretType, serviceType } from "../naming/resourceTypes.ts";
+import { identityOf } from "../cluster/state/resources.ts";
+import {
+  commandType,
+  keyRotationType,
+  secretType,
+  serviceType,
+  storageType,
+} from "../naming/resourceTypes.ts";
 import { stepsSinceRelease } from "./apps.ts";
 import { changedSettings } from "./facts.ts";
 import { changedScripts, memberChanges } from "./members.ts";
 import {
   changedPaths,
-  isUsersResource,
-  partsOf,
+  changesResource,
+  hasRole,
   type Preview,
   type PreviewStep,
-  changesResource,
+  typeOf,
 } from "./preview.ts";
 
 const keySettings = ["gossipKey", "keyRotation"];
@@ -29,19 +36,19 @@ export function hasOtherChanges(preview: Preview): boolean {
 }
 
 /** These commands are the first to get a new key, or the key that the members should have. */
-function writesKey({ urn }: PreviewStep): boolean {
-  return /serf:\w+:(Storage|KeyRotation)\$command:/.test(urn);
+function writesKey(step: PreviewStep): boolean {
+  return hasRole(step, commandType, storageType) || hasRole(step, commandType, keyRotationType);
 }
 
 /** Where a service differs if it gets another secret. The provider then also reports the host name, `sysctl` and the labels. */
 const secretPaths = /^(labels\b|taskSpec\.containerSpec\.(secrets\b|hostname$|sysctl$))/;
 
 function followsKey(step: PreviewStep): boolean {
-  if (isUsersResource(step)) return false;
-  const { type, name } = partsOf(step.urn);
+  const [type, role] = [typeOf(step), identityOf(step)?.role];
+  if (role === undefined) return false;
   const isUpdate = step.op === "update";
-  if (type === commandType) return isUpdate || name === "secrets-gossip-key";
-  if (type === secretType) return name === "swarm-secrets-keyring";
+  if (type === commandType) return isUpdate || role === "gossipKey";
+  if (type === secretType) return role === "keyring";
   return (
     type === serviceType && isUpdate && changedPaths(step).every((path) => secretPaths.test(path))
   );

@@ -1,15 +1,20 @@
 /** The inputs of a review: Pulumi's preview output, the pull request and the policy violations. */
 import { readFileSync } from "node:fs";
+import { identityOf } from "../cluster/state/resources.ts";
+import type { ResourceIdentity, Role } from "../naming/identity.ts";
 import { groupLabel, labelsIn } from "../naming/labels.ts";
+import { partsOf } from "../naming/urn.ts";
 import { compareNames, summarizeNames } from "../serf/members.ts";
 import { type RecordedResource, unknownString, type Outputs } from "../naming/resourceTypes.ts";
 import { parseJson } from "../system/json.ts";
 import { onOneLine } from "../output/printable.ts";
-import type { Fact } from "./facts.ts";
+import { type Fact, factsOf } from "./facts.ts";
 
 export interface PreviewStep {
   readonly op: string;
   readonly urn: string;
+  /** Not from Pulumi, but from the program. Read it with `identityOf`. */
+  readonly identity?: ResourceIdentity | undefined;
   readonly oldState?: Omit<RecordedResource, "urn">;
   readonly newState?: Omit<RecordedResource, "urn">;
   readonly detailedDiff?: Readonly<Record<string, unknown>> | null;
@@ -52,7 +57,7 @@ export function inputsOf({ oldState, newState }: PreviewStep): Outputs {
 /** The name of a resource on the Docker engine, or else in Pulumi. */
 export function dockerNameOf(step: PreviewStep): string {
   const { name } = inputsOf(step);
-  return typeof name === "string" && !isHidden(name) ? name : partsOf(step.urn).name;
+  return typeof name === "string" && !isHidden(name) ? name : nameOf(step);
 }
 
 /** The labels in {@link inputsOf}. */
@@ -91,10 +96,27 @@ export function actionOf({ op }: PreviewStep): Action | undefined {
   return actions.find((action) => action === op);
 }
 
-/** The type without its parents, and the name. */
-export function partsOf(urn: string): { readonly type: string; readonly name: string } {
-  const [path = "", name = ""] = urn.split("::").slice(2);
-  return { type: path.split("$").at(-1) ?? "", name };
+export function typeOf({ urn }: PreviewStep): string {
+  return partsOf(urn).type;
+}
+
+/** The name of a resource in Pulumi. */
+export function nameOf({ urn }: PreviewStep): string {
+  return partsOf(urn).name;
+}
+
+/** Whether a step is that of a cluster's resource with this type and role. */
+export function hasRole(step: PreviewStep, type: string, role: Role): boolean {
+  return typeOf(step) === type && identityOf(step)?.role === role;
+}
+
+/** Gives each step the identity that the program has reported for it. */
+export function withFacts(preview: Preview, facts: readonly Fact[]): Preview {
+  const identities = new Map(
+    factsOf({ facts }, "identities").flatMap(({ identities }) => Object.entries(identities)),
+  );
+  const steps = preview.steps?.map((step) => ({ ...step, identity: identities.get(step.urn) }));
+  return { ...preview, ...(steps && { steps }), facts };
 }
 
 export function changedProperties({ detailedDiff, diffReasons }: PreviewStep): string[] {
@@ -114,22 +136,17 @@ function isProperty(path: string): boolean {
 }
 
 /** Components are left out, because they change with their children. */
-export function isResource({ urn }: PreviewStep): boolean {
-  return !/^(pulumi|serf):/.test(partsOf(urn).type);
+export function isResource(step: PreviewStep): boolean {
+  return !/^(pulumi|serf):/.test(typeOf(step));
 }
 
 export function changesResource(step: PreviewStep): boolean {
   return isResource(step) && (actionOf(step) ?? "same") !== "same";
 }
 
-/** The only resources of a cluster that belong to none of its components. */
-const looseResource =
-  /::(command:local:Command::(cleanup|departure(-.+)?|image-.+-removal)|[^:]+:[^:]+:RemoteImage::image-.+)$/;
-
-/** Whether a user has added the resource to `index.ts`. The program cannot tell, because it does not see deleted ones. */
+/** Whether a user has added the resource to `index.ts`. */
 export function isUsersResource(step: PreviewStep): boolean {
-  const isInComponent = /(::|\$)serf:\w+:\w+\$/.test(step.urn);
-  return isResource(step) && !isInComponent && !looseResource.test(step.urn);
+  return isResource(step) && identityOf(step) === undefined;
 }
 
 /** The errors of a failed preview, or else its other output, without the `error:` prefix. */
@@ -223,7 +240,7 @@ export function policySentences(violations: readonly PolicyViolation[]): string[
 }
 
 /** The group of a container or a service, or else the name of its resource. */
-export function groupOf({ urn }: PreviewStep, labels: ReadonlyMap<string, string>): string {
+export function groupOf(step: PreviewStep, labels: ReadonlyMap<string, string>): string {
   const group = labels.get(groupLabel);
-  return group === undefined || isHidden(group) ? partsOf(urn).name : group;
+  return group === undefined || isHidden(group) ? (identityOf(step)?.group ?? nameOf(step)) : group;
 }

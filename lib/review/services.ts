@@ -1,15 +1,16 @@
 /** What a preview does to the services of a stack whose members are run by Swarm. */
+import { identityOf } from "../cluster/state/resources.ts";
 import { appRole, roleLabel } from "../naming/labels.ts";
 import { compareNames } from "../serf/members.ts";
-import { serviceType } from "../naming/resourceTypes.ts";
+import { keyRotationType, serviceType } from "../naming/resourceTypes.ts";
 import {
   actionOf,
   changedPaths,
   dockerNameOf,
   inputsOf,
   labelsOf,
-  partsOf,
   type PreviewStep,
+  typeOf,
 } from "./preview.ts";
 import { lifecycleInputs, otherReason, reasonsOf } from "./reasons.ts";
 import type { SettingChange } from "./settings.ts";
@@ -50,9 +51,8 @@ function serviceChange(
   settings: readonly SettingChange[],
 ): ServiceChange | undefined {
   const action = actionOf(step);
-  // A service's resource is named after its group.
-  const { type, name: group } = partsOf(step.urn);
-  if (type !== serviceType || action === undefined) return undefined;
+  const group = identityOf(step)?.group;
+  if (typeOf(step) !== serviceType || group === undefined || action === undefined) return undefined;
   const after = step.newState && inputsOf(step);
   const before = action === "same" ? after : step.oldState?.inputs;
   if (labelsOf(step).get(roleLabel) === appRole) return undefined;
@@ -112,7 +112,7 @@ export function serviceSummary(
       ? []
       : [[name, members, describeChange(change), reasons.join(", ")]];
   });
-  const rotates = steps.some((step) => receivesNewKeys(step, "key-rotation"));
+  const rotates = steps.some((step) => receivesNewKeys(step, keyRotationType));
   return {
     verdict: serviceVerdict(changes),
     hasChanges: rows.length > 0,

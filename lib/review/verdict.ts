@@ -1,5 +1,6 @@
 /** The summary at the top of a review, most severe first, and its wording for members in containers. */
-import { commandType, networkType, volumeType } from "../naming/resourceTypes.ts";
+import type { Role } from "../naming/identity.ts";
+import { commandType, networkType, storageType, volumeType } from "../naming/resourceTypes.ts";
 import { changedSettings, factsOf } from "./facts.ts";
 import { type MemberChange, memberChanges } from "./members.ts";
 import { rolloutCautions, rolloutSteps } from "./rollout.ts";
@@ -7,10 +8,11 @@ import {
   actionOf,
   changedProperties,
   dockerNameOf,
+  hasRole,
   isUsersResource,
-  partsOf,
   type Preview,
   type PreviewStep,
+  typeOf,
 } from "./preview.ts";
 import { workloadSummary } from "./workloads.ts";
 
@@ -75,8 +77,8 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
     factsOf(preview, "encryption").length === 0 &&
     steps.some(
       (step) =>
-        receivesNewKeys(step, "storage") ||
-        (isCommand(step, "secrets-gossip-key") && actionOf(step) === "replace"),
+        receivesNewKeys(step, storageType) ||
+        (hasRole(step, commandType, "gossipKey") && actionOf(step) === "replace"),
     );
   const downtime = downtimeOf(changes, rollout);
   const emptied = factsOf(preview, "emptied").map(({ group }) => group);
@@ -155,7 +157,7 @@ function downtimeWarnings(
 }
 
 function replacesNetwork(step: PreviewStep): boolean {
-  const isOfCluster = partsOf(step.urn).type === networkType && !isUsersResource(step);
+  const isOfCluster = typeOf(step) === networkType && !isUsersResource(step);
   return isOfCluster && actionOf(step) === "replace";
 }
 
@@ -165,23 +167,18 @@ export function dataLossWarnings(step: PreviewStep): string[] {
   const name = dockerNameOf({ op: step.op, urn, ...(oldState && { oldState }) });
   if (replacesNetwork(step)) return [`The network ${name} is replaced, and every member with it.`];
   const isGone = ["delete", "replace"].includes(actionOf(step) ?? "");
-  if (!isGone || partsOf(urn).type !== volumeType || oldState?.retainOnDelete) return [];
+  if (!isGone || typeOf(step) !== volumeType || oldState?.retainOnDelete) return [];
   if (isUsersResource(step)) return [`The volume ${name} is deleted, with its data.`];
-  const isAppVolume = urn.includes("serf:cluster:App$");
+  const isAppVolume = hasRole(step, volumeType, "dataVolume");
   if (!isAppVolume && !name.endsWith("-data")) return [];
   const dataOwner = isAppVolume ? "of an app" : "that the agents keep";
   return [`The volume ${name} is deleted, with the data ${dataOwner}.`];
 }
 
-function isCommand({ urn }: PreviewStep, wanted: string): boolean {
-  const { type, name } = partsOf(urn);
-  return type === commandType && name === wanted;
-}
-
-/** Whether the named command runs again with different keys, which it reads from standard input. */
-export function receivesNewKeys(step: PreviewStep, name: string): boolean {
+/** Whether a command with this role runs again with different keys, which it reads from standard input. */
+export function receivesNewKeys(step: PreviewStep, role: Role): boolean {
   return (
-    isCommand(step, name) &&
+    hasRole(step, commandType, role) &&
     actionOf(step) === "update" &&
     changedProperties(step).includes("stdin")
   );

@@ -6,19 +6,20 @@ import { isEarlierImage, upgradeNote } from "../serf/image.ts";
 import { getsWorkloadVolumes, mountsIn, unusedDataNote } from "./data.ts";
 import {
   actionOf,
+  hasRole,
   isHidden,
   labelsOf,
-  partsOf,
-  previousLabelsOf,
   type PreviewStep,
+  previousLabelsOf,
+  typeOf,
 } from "./preview.ts";
 
 export function upgradeNotes(steps: readonly PreviewStep[]): string[] {
   const hadEarlierImage = steps.some(
-    ({ urn, oldState }) => partsOf(urn).type === serfImageType && isEarlierImage(oldState?.outputs),
+    (step) => typeOf(step) === serfImageType && isEarlierImage(step.oldState?.outputs),
   );
   const replacesImage = steps.some(
-    (step) => step.urn.includes(`${serfImageType}$${imageType}::`) && actionOf(step) === "replace",
+    (step) => hasRole(step, imageType, serfImageType) && actionOf(step) === "replace",
   );
   return hadEarlierImage && replacesImage ? [upgradeNote] : [];
 }
@@ -38,7 +39,7 @@ export function workloadSummary(
   emptied: readonly string[] = [],
 ) {
   const running = steps
-    .filter((step) => partsOf(step.urn).type === containerType && actionOf(step))
+    .filter((step) => typeOf(step) === containerType && actionOf(step))
     .filter((step) => previousLabelsOf(step).has(workloadLabel));
   const byGroup = Map.groupBy(running, (step) => previousLabelsOf(step).get(groupLabel)!);
   const [warnings, notes] = [[] as string[], [] as string[]];

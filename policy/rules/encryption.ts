@@ -9,10 +9,11 @@ import {
 } from "../../lib/naming/resourceTypes.ts";
 import { parseJson } from "../../lib/system/json.ts";
 import {
-  containerSpecIn,
-  isAgent,
-  inputDependsOn,
   belongsToApp,
+  containerSpecIn,
+  inputDependsOn,
+  isAgent,
+  isInComponent,
   jsonIn,
   listIn,
   mapIn,
@@ -35,9 +36,11 @@ export const encryption: StackRule = {
         mapIn(inputs["environment"])["SERF_CONFIGURATIONS"] !== undefined &&
         inputs["create"] !== undefined,
     );
-    const hostCommandUrnPart = `${hostAgentType}$${commandType}::`;
     const starters = resources.filter(
-      ({ urn, inputs }) => urn.includes(hostCommandUrnPart) && inputs["create"] !== undefined,
+      (resource) =>
+        resource.type === commandType &&
+        isInComponent(resource, hostAgentType) &&
+        resource.inputs["create"] !== undefined,
     );
     const hasContainers = resources.some(
       ({ type, inputs }) => type === containerType && isAgent(inputs),
@@ -87,7 +90,7 @@ function keyProblems(
   const value = resource.inputs[input];
   const turnedOff = `${input} has no gossipKey: encryptGossip must be true, but is false.`;
   if (value === unknownValue) {
-    const generated = resources.filter((other) => other.urn.includes(`${clusterSecretsType}$`));
+    const generated = resources.filter((other) => isInComponent(other, clusterSecretsType));
     if (!inputDependsOn(resource, input, generated))
       return [`${input} is not known, and is not made from the cluster's secrets.`];
     // The RPC token of a new stack is generated in any case, and hides the key next to it.

@@ -7,13 +7,18 @@ import {
   workloadLabel,
 } from "../../lib/naming/labels.ts";
 import {
+  appServiceType,
+  appType,
   commandType,
   containerType,
   imageType,
+  joinersType,
   networkType,
   serviceType,
   volumeType,
+  workloadImageType,
 } from "../../lib/naming/resourceTypes.ts";
+import { partsOf } from "../../lib/naming/urn.ts";
 import { isMap, parseJson } from "../../lib/system/json.ts";
 
 /** A resource as the program declares it. */
@@ -107,14 +112,22 @@ export function containerRule(rule: ContainerRule): ResourceRule {
   };
 }
 
+/** Whether a component of one of these types has declared the resource. A policy has no state to look that up in. */
+export function isInComponent(
+  { urn }: Pick<Declared, "urn">,
+  ...types: readonly string[]
+): boolean {
+  return partsOf(urn).parentTypes.some((type) => types.includes(type));
+}
+
 /**
  * Users decide how their apps and workloads run: ordinary images expect to start as root and write to their root file
  * system. The rules treat a workload's image, and the container of its member, as those of an app.
  */
 export function belongsToApp({ urn, inputs }: Pick<Declared, "urn" | "inputs">): boolean {
   const hasWorkload =
-    urn.includes("serf:cluster:Joiners$") && declaredLabels(inputs).has(workloadLabel);
-  return hasWorkload || /serf:(cluster:App|cluster:WorkloadImage|swarm:AppService)\$/.test(urn);
+    isInComponent({ urn }, joinersType) && declaredLabels(inputs).has(workloadLabel);
+  return hasWorkload || isInComponent({ urn }, appType, workloadImageType, appServiceType);
 }
 
 /** Whether the resource is the command that builds an image with the docker client. */
@@ -176,7 +189,7 @@ export const labels: ResourceRule = {
   name: "labelled",
   description: `Everything on an engine has the labels ${projectLabel} and ${stackLabel}.`,
   check: ({ type, urn, inputs, ignoredChanges }) => {
-    const [stack = "", project = ""] = urn.replace(/^urn:pulumi:/, "").split("::");
+    const { stack, project } = partsOf(urn);
     const isBuilt = type === imageType && inputs["build"] !== undefined;
     // A volume that outlives its stack is used as it is.
     const isKept = ignoredChanges.includes("labels");

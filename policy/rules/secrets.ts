@@ -1,4 +1,5 @@
 /** Forbids secrets that anyone who can inspect containers, services or processes could read. */
+import { isComponentType } from "../../lib/naming/identity.ts";
 import { roleLabel, schedulerRole, stateLabel } from "../../lib/naming/labels.ts";
 import {
   commandType,
@@ -7,6 +8,7 @@ import {
   serviceConfigType,
   serviceType,
 } from "../../lib/naming/resourceTypes.ts";
+import { partsOf } from "../../lib/naming/urn.ts";
 import {
   containerSpecIn,
   type Declared,
@@ -87,7 +89,7 @@ function isUserFile(resource: Declared, property: string): boolean {
 
 /** Whether an output is a helper script's plain input, which is marked as secret only to shorten diffs. */
 function isFoldedInput({ type, urn, secretInputs }: Declared, output: string): boolean {
-  const isHelperScript = type === commandType && /serf:cluster:\w+\$command:/.test(urn);
+  const isHelperScript = type === commandType && partsOf(urn).parentTypes.some(isComponentType);
   return isHelperScript && output === "stdin" && !secretInputs.includes("stdin");
 }
 

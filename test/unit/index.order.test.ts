@@ -3,8 +3,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { MockMonitor } from "@pulumi/pulumi/runtime/mocks.js";
 import { afterEach, expect, test, vi } from "vitest";
 import { watch } from "../../lib/cluster/rollout/watch.ts";
+import { partsOf } from "../../lib/naming/urn.ts";
 import { pause } from "../../lib/system/run.ts";
-import { nameFromUrn } from "../../lib/naming/resourceTypes.ts";
 import { FakeEngine } from "./support/fakeEngine.ts";
 import { type Declared, labelsIn, ofType, stateOf, told, types } from "./support/mocks.ts";
 import { addMember, deploy, type Deployment, deployWatched, names } from "./support/program.ts";
@@ -216,7 +216,10 @@ async function graphOf(deployment: Deployment) {
       .map((request) => [
         request.getName(),
         {
-          dependsOn: request.getDependenciesList().map(nameFromUrn).sort(),
+          dependsOn: request
+            .getDependenciesList()
+            .map((urn) => partsOf(urn).name)
+            .sort(),
           deletedWith: request.getDeletedwith().split("::").at(-1),
         },
       ]),

@@ -8,9 +8,11 @@ import { stackCluster } from "../../components/runtime/cluster.ts";
 import { knownValue } from "../../components/runtime/outputValues.ts";
 import { checkReplacements } from "../../components/planning/checks/preflight.ts";
 import { replacementError } from "../../lib/cluster/preflight/replacements.ts";
-import { clusterType, ownResources } from "../../lib/cluster/state/ownResources.ts";
+import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
+import { resourcesOfCluster, stateResources } from "../../lib/cluster/state/resources.ts";
 import { labelList } from "../../lib/naming/labels.ts";
 import {
+  clusterType,
   type RecordedResource,
   registryImageType,
   tagType,
@@ -89,7 +91,8 @@ async function deployedState(): Promise<RecordedResource[]> {
   return (await resourcesOf({})).map(({ urn, type, outputs }) => ({ urn, type, outputs }));
 }
 
-const isRefused = (resource: RecordedResource) => replacementError([resource]) !== undefined;
+const isRefused = (resource: RecordedResource) =>
+  replacementError(stateResources([resource])) !== undefined;
 
 /** Whether the old resource's deletion takes nothing away that the replacement does not bring back. */
 function isSafe({ type, name, outputs, opts }: Resource): boolean {
@@ -165,16 +168,17 @@ describe("a cluster in another program", () => {
   const check = (pattern: string) => {
     commandLine.replaced = [pattern];
     const program = () =>
-      checkReplacements({
-        ...stackCluster(),
-        ownResources: (all) => ownResources(all, "app", "app"),
-        provider: new docker.Provider("mine"),
-      });
+      checkReplacements(
+        { ...stackCluster(), provider: new docker.Provider("mine") },
+        readRecordedState(resourcesOfCluster(state, "test-app")),
+      );
     return declare(program, { state });
   };
 
   test("refuses its own resources, and not those of another cluster", async () => {
-    await expect(check("**::app-departure")).rejects.toThrow("- departure: a step of the destroy");
+    await expect(check("**::app-departure")).rejects.toThrow(
+      "- app-departure: a step of the destroy",
+    );
     await expect(check("**::app-b-departure")).resolves.toBeDefined();
   });
 
@@ -191,10 +195,11 @@ test("what a user has added to index.ts can be replaced", () => {
     [types.provider, "mine", {}],
     [types.command, "mine", { delete: "./deregister" }],
   ]);
-  expect(replacementError(added)).toBeUndefined();
+  expect(replacementError(stateResources(added))).toBeUndefined();
 });
 
 test("an instance that Pulumi would start beside the old one is refused", () => {
   const outputs = { labels: labelList({ "serf.role": "app" }), start: true };
-  expect(replacementError(stateOf([[types.container, "db-1-app", outputs]]))).toContain("db-1-app");
+  const state = stateOf([[types.container, "db-1-app", outputs]]);
+  expect(replacementError(stateResources(state))).toContain("db-1-app");
 });

@@ -5,7 +5,7 @@
  * Source: `validateSteps` in https://github.com/pulumi/pulumi/blob/v3.281.0/pkg/resource/deploy/step_generator.go
  */
 import * as pulumi from "@pulumi/pulumi";
-import { nameFromUrn } from "../../../lib/naming/resourceTypes.ts";
+import { partsOf } from "../../../lib/naming/urn.ts";
 import { matchesUrn } from "../../../lib/pulumi/pulumiCommand.ts";
 import { type Cluster, withTransformation } from "../../runtime/cluster.ts";
 import { readResources } from "../../runtime/identity.ts";
@@ -22,7 +22,7 @@ export async function withExclusionCheck(cluster: Cluster): Promise<Cluster> {
   const check = (urn: string) => {
     if (recorded.has(urn) || !excluded.some((pattern) => matchesUrn(pattern, urn))) return;
     throw runError(
-      `--exclude matches ${nameFromUrn(urn)}, which does not exist yet, but other resources depend on it. Add ` +
+      `--exclude matches ${partsOf(urn).name}, which does not exist yet, but other resources depend on it. Add ` +
         "`--exclude-dependents` to leave those out too.",
     );
   };
@@ -31,7 +31,9 @@ export async function withExclusionCheck(cluster: Cluster): Promise<Cluster> {
   if (parent) check(urns.get(parent)!);
   return withTransformation(cluster, ({ resource, type, name, opts }) => {
     // A resource gets its URN only from Pulumi, which is too late.
-    const types = [urns.get(opts.parent)?.split("::")[2], type].filter(Boolean).join("$");
+    const above = urns.get(opts.parent);
+    const parents = above === undefined ? [] : [...partsOf(above).parentTypes, partsOf(above).type];
+    const types = [...parents, type].join("$");
     const urn = `urn:pulumi:${pulumi.getStack()}::${pulumi.getProject()}::${types}::${name}`;
     urns.set(resource, urn);
     // Pulumi never leaves a provider out.

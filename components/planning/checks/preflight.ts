@@ -8,8 +8,8 @@ import { firstContactWarnings } from "../../../lib/cluster/preflight/firstContac
 import { replacementError } from "../../../lib/cluster/preflight/replacements.ts";
 import { describePreflightErrors } from "../../../lib/cluster/preflight/singleEngine.ts";
 import type { DesiredStack } from "../../../lib/cluster/desiredStack.ts";
-import { clusterType } from "../../../lib/cluster/state/ownResources.ts";
-import { engineProvider } from "../../../lib/cluster/state/recorded.ts";
+import { providerOf, type RecordedState } from "../../../lib/cluster/state/recorded.ts";
+import { select } from "../../../lib/cluster/state/resources.ts";
 import { clientError } from "../../../lib/docker/client.ts";
 import { answerTime, type Engine, pingEngine } from "../../../lib/docker/engine.ts";
 import { removedEngines, storedEngine } from "../../../lib/docker/storedEngines.ts";
@@ -18,11 +18,10 @@ import { emptyPassphraseError } from "../../../lib/pulumi/emptyPassphrase.ts";
 import { withoutProject } from "../../../lib/pulumi/organization.ts";
 import { printable } from "../../../lib/output/printable.ts";
 import { matchesUrn } from "../../../lib/pulumi/pulumiCommand.ts";
-import { dockerProviderType } from "../../../lib/naming/resourceTypes.ts";
+import { commandType } from "../../../lib/naming/resourceTypes.ts";
 import { newKey } from "../../../lib/serf/keyring.ts";
 import { shellQuote } from "../../../lib/system/shellQuote.ts";
 import type { Cluster } from "../../runtime/cluster.ts";
-import { readResources } from "../../runtime/identity.ts";
 import type { Layer } from "../model/layer.ts";
 import type { WantedStack } from "../model/stackPlan.ts";
 import { knownValue } from "../../runtime/outputValues.ts";
@@ -43,19 +42,17 @@ export function checkPassphrase(): void {
 }
 
 /** Refuses a `--replace` that would damage the cluster. No resource option forbids a replacement but allows a destroy. */
-export async function checkReplacements({ ownResources, provider }: Cluster): Promise<void> {
+export async function checkReplacements(
+  { provider }: Cluster,
+  { resources }: RecordedState,
+): Promise<void> {
   const { replaced } = pulumiCommand();
   if (replaced.length === 0 || isRefreshOrDestroy()) return;
   const isReplaced = (urn: string) => replaced.some((pattern) => matchesUrn(pattern, urn));
-  const resources = await readResources();
-  // `ownResources` shortens the URNs, and needs the other clusters to tell their resources from this one's.
-  const own = ownResources(
-    resources.filter(({ urn, type }) => isReplaced(urn) || type === clusterType),
-  );
   const providerUrn = provider && (await knownValue(provider.urn));
-  const isDeployed = ownResources(resources).length > 0;
+  const isDeployed = resources.length > 0;
   const error = replacementError(
-    own,
+    resources.filter(({ urn }) => isReplaced(urn)),
     isDeployed && providerUrn !== undefined && isReplaced(providerUrn) ? providerUrn : undefined,
   );
   if (error !== undefined) throw new pulumi.RunError(error);
@@ -69,7 +66,7 @@ export function checkUpgrade({ settings, recorded, agents }: DesiredStack): void
 
 /** Refuses what the docker client or the engines cannot do at all. It runs before `reconcile`, which needs both. */
 export async function checkEngines(wanted: WantedStack, layer: Layer<unknown>): Promise<void> {
-  const { cluster, builder, settings, engines, agents, recorded } = wanted;
+  const { builder, settings, engines, agents, recorded } = wanted;
   if (!isRefreshOrDestroy()) {
     const usesClient =
       builder === "client" ||
@@ -85,7 +82,7 @@ export async function checkEngines(wanted: WantedStack, layer: Layer<unknown>): 
     warn(warnings);
   }
   const removals = removedEngines(recorded.engineHosts, engines).map((engine) =>
-    engineRemovalErrors(engine, cluster),
+    engineRemovalErrors(engine, recorded),
   );
   refuse((await Promise.all(removals)).flat());
 }
@@ -101,7 +98,7 @@ export async function checkKeysAndPeers(
 ): Promise<void> {
   if (isRefreshOrDestroy()) return;
   const { cluster, settings, recorded } = wanted;
-  const generator = recorded.resources.find(({ name }) => name === "secrets-gossip-key");
+  const generator = select(recorded.resources, { type: commandType, role: "gossipKey" }).at(0);
   const { triggers = [], stdout } = (generator?.outputs ?? {}) as {
     triggers?: unknown[];
     stdout?: string;
@@ -125,14 +122,16 @@ export function warn(warnings: readonly string[]): void {
   for (const warning of warnings) void pulumi.log.warn(printable(warning));
 }
 
-async function engineRemovalErrors(engine: Engine, { resourcePrefix }: Cluster): Promise<string[]> {
+async function engineRemovalErrors(
+  engine: Engine,
+  { resources }: RecordedState,
+): Promise<string[]> {
   try {
     await pingEngine(engine, answerTime);
     return [];
   } catch (error) {
     const { name, host } = storedEngine(engine)!;
-    const resource = `${dockerProviderType}::${resourcePrefix}${engineProvider}${name}`;
-    const { urn: provider } = (await readResources()).find(({ urn }) => urn.endsWith(resource))!;
+    const provider = providerOf(resources, name)!.urn;
     // The URN of a resource with a parent has a dollar sign.
     const argument = provider.includes("$") ? shellQuote(provider) : provider;
     return [

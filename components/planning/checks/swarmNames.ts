@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { select, stateResources } from "../../../lib/cluster/state/resources.ts";
 import { nameLengthErrors, type SwarmObject } from "../../../lib/cluster/swarm/nameLimits.ts";
 import { readResources } from "../../runtime/identity.ts";
 import { refuse } from "./preflight.ts";
@@ -17,8 +18,8 @@ export async function checkSwarmNames(objects: readonly SwarmObject[]): Promise<
   };
   if (isRefreshOrDestroy() || nameLengthErrors(objects, context).length === 0) return;
   // An existing resource keeps its name when the naming pattern changes.
-  const existing = await readResources();
+  const existing = stateResources(await readResources());
   const isNew = ({ type, resource }: SwarmObject) =>
-    !existing.some(({ urn }) => urn.endsWith(`${type}::${resource}`));
+    !select(existing, { type }).some(({ name }) => name === resource);
   refuse(nameLengthErrors(objects.filter(isNew), context));
 }

@@ -2,7 +2,7 @@ import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { isDeepStrictEqual } from "node:util";
 import { offlineEngine } from "../../../lib/cluster/preflight/offline.ts";
-import { defaultProvider, type RecordedState } from "../../../lib/cluster/state/recorded.ts";
+import type { RecordedState } from "../../../lib/cluster/state/recorded.ts";
 import type { Engine } from "../../../lib/docker/engine.ts";
 import { defaultHost, engineEnvironment, type EngineHost } from "../../../lib/docker/host.ts";
 import type { Registry } from "../../../lib/docker/images/registry.ts";
@@ -11,6 +11,7 @@ import { commandType } from "../../../lib/naming/resourceTypes.ts";
 import type { ImageBuilder } from "../../../lib/serf/image.ts";
 import type { ClusterSettings } from "../../../lib/settings/types.ts";
 import type { Cluster } from "../../runtime/cluster.ts";
+import { identify } from "../../runtime/resourceRecord.ts";
 import { isUnitTest } from "../../runtime/runMode.ts";
 
 export interface EngineLink {
@@ -73,8 +74,8 @@ export function canNameEngineOffline({
  * @param isOffline whether this is an offline preview, whose provider must not point to a real engine.
  * @param engines if there are several, their addresses are always in the configuration.
  * @param registry the registry from which the engine pulls images. Default: none.
- * @param provider the provider's resource name. Multi-engine stacks do not use default providers, because a member that
- *   moves to another engine must be replaced.
+ * @param engine its name, if the stack has several. Those do not use default providers, because a member that moves to
+ *   another engine must be replaced.
  */
 export function linkEngine(
   { resourcePrefix, options }: Cluster,
@@ -82,12 +83,15 @@ export function linkEngine(
   isOffline: boolean,
   engines: ClusterSettings["engines"] = [],
   registry?: Registry,
-  // The prefix comes second: the name has to begin as that of a default provider.
-  provider = defaultProvider.replace("-", `-${resourcePrefix}`),
+  engine?: string,
 ): EngineLink {
   const named = isOffline ? { host: offlineEngine } : chosen;
   const args = { ...(named && providerArgs(named)), ...(registry && loginArgs(registry)) };
-  const link = { ...options, providers: { docker: new docker.Provider(provider, args, options) } };
+  // A name that begins with `default` makes Pulumi leave the provider out of a preview's changes.
+  const name =
+    engine === undefined ? `default-${resourcePrefix}engine` : `${resourcePrefix}engine-${engine}`;
+  const provider = identify(new docker.Provider(name, args, options), { role: "provider", engine });
+  const link = { ...options, providers: { docker: provider } };
   // How this machine reaches the engine is not part of the configuration.
   const isHidden = isOffline && engines.length === 0;
   const environment = chosen && engineEnvironment(chosen);

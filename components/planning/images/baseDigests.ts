@@ -1,8 +1,8 @@
 /** `build.pull`: the digests of the base images count towards a built image's name, so a moved tag is a new version. */
 import * as pulumi from "@pulumi/pulumi";
-import { commandInputs, type RecordedState } from "../../../lib/cluster/state/recorded.ts";
+import { commandInputs } from "../../../lib/cluster/state/commands.ts";
+import type { RecordedState } from "../../../lib/cluster/state/recorded.ts";
 import type { Engine } from "../../../lib/docker/engine.ts";
-import type { ImageBuild } from "../../../lib/docker/images/build.ts";
 import type { ImageSource } from "../../../lib/docker/images/buildContext.ts";
 import { dockerfileOf } from "../../../lib/docker/images/builder.ts";
 import { taggedBases } from "../../../lib/docker/images/dockerfile.ts";
@@ -23,7 +23,7 @@ export async function withBaseDigests(
   // Groups with the same build get the same answer, and so the same version.
   const answers = new Map<string, string | undefined>();
   const basesOf = async (build: ImageSource, setting: string) => {
-    const builds = commandInputs(resources, /::[^:]*-build$/) as ImageBuild[];
+    const builds = commandInputs(resources, "imageBuild");
     const deployed = builds.find((other) => other.setting === setting)?.bases ?? {};
     const bases: Record<string, string> = {};
     for (const image of taggedBases(readText(dockerfileOf(build)) ?? "", build.args)) {

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { dataMountsIn } from "../../../lib/cluster/data/groupVolumes.ts";
 import { lastImage } from "../../../lib/cluster/data/lastUse.ts";
 import type { RecordedState } from "../../../lib/cluster/state/recorded.ts";
+import { select } from "../../../lib/cluster/state/resources.ts";
 import type { UsedImage } from "../../../lib/docker/images/runningImage.ts";
 import {
   planWorkloadImage,
@@ -18,7 +19,6 @@ import {
   containerType,
   imageType,
   labelIn,
-  workloadImageType,
 } from "../../../lib/naming/resourceTypes.ts";
 import type { Program } from "../../../lib/settings/program/program.ts";
 import { readImageFolders } from "../checks/dataChecks.ts";
@@ -62,7 +62,7 @@ async function planPull(
   );
   const hasWorkload = members.some(({ outputs }) => labelIn(outputs, workloadLabel));
   const last = hasWorkload ? undefined : lastImage(input.lastUses, group, image);
-  const ofState = findRecordedImage(input.recorded, group);
+  const ofState = findRecordedImage(input, group);
   const recorded = last ? { ...last, triggers: ofState?.triggers ?? [] } : ofState;
   await checkPin(isReachable ? input.engines[0] : undefined, { ...pull, login }, recorded?.name);
   const isSameName = isReachable && image === recorded?.name;
@@ -94,12 +94,12 @@ async function hasData(
  * The image that a workload has. After a refresh or a saved plan its resource may have a later image of the same tag, so
  * the build has the last word, if it has printed the image.
  */
-function findRecordedImage({ resources }: RecordedState, group: string): RecordedImage | undefined {
-  const outputsOf = (wanted: string, resource: string) =>
-    resources.find(
-      ({ type, urn, name }) =>
-        type === wanted && urn.includes(`${workloadImageType}$`) && name === resource,
-    )?.outputs;
+function findRecordedImage(
+  { recorded: { resources }, nameOf }: LayerInput,
+  group: string,
+): RecordedImage | undefined {
+  const outputsOf = (type: string, resource: string) =>
+    select(resources, { type, group }).find(({ name }) => name === nameOf(resource))?.outputs;
   const pulled = outputsOf(imageType, baseImageResource(group));
   const recorded = pulled && recordedImage(pulled);
   const printed = outputsOf(commandType, `${group}-workload-build`)?.["stdout"];

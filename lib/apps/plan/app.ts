@@ -6,7 +6,7 @@ import type { Dependency } from "../../cluster/containers/dependencies.ts";
 import type { PlacedMember } from "../../cluster/plan/members.ts";
 import type { Mount } from "../../docker/mounts.ts";
 import { groupLabel, type Labels, originLabels } from "../../naming/labels.ts";
-import { preparationName } from "../../naming/names.ts";
+import { instanceResource, preparationName } from "../../naming/names.ts";
 import type { App } from "../../settings/apps/app.ts";
 import type { InstanceFolders } from "../../cluster/data/imageFolders.ts";
 import type { RecordedInstance } from "../recorded.ts";
@@ -110,7 +110,7 @@ function planInstance(
   const others = appDependencies(context, groupApp, instance);
   const recorded = context.recordedApps.apps.get(member);
   return {
-    resource: `${id}-app`,
+    resource: instanceResource(id),
     hostname: id,
     engine,
     spec: instanceSpec(groupApp, id, recorded, others),

@@ -32,7 +32,7 @@ export interface AppContext extends ImageContext, BuildContext {
   readonly appState: AppState;
   readonly data: StackData;
   readonly ownership: OwnershipRecord;
-  /** The tags of pulled images as `reconcile` resolved them, by resource name without the cluster's prefix. */
+  /** The tags of pulled images as `reconcile` resolved them, by resource name. */
   readonly tags: ReadonlyMap<string, ResolvedTag>;
   /** The content of the saved plan that is being applied; undefined without one. */
   readonly savedPlan: unknown;

@@ -69,7 +69,7 @@ export function planAppImage(context: AppContext, source: AppSource): AppImagePl
   const { ref, image, setting, login } = wanted;
   const { recordedApps, tags, generations } = context;
   const tagOn = (engine: string | undefined): TagOnEngine => {
-    const resource = imageResource(group, engine);
+    const resource = context.nameOf(imageResource(group, engine));
     const recorded = recordedApps.appImages.get(resource)?.triggers ?? [];
     const running = runningWithData(context, source, engine);
     const tag = tags.get(resource) ?? { triggers: recorded, ...(running && { selected: running }) };

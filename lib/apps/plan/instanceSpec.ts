@@ -18,6 +18,7 @@ import {
   scratchLabel,
   specLabel,
 } from "../../naming/labels.ts";
+import { instanceResource } from "../../naming/names.ts";
 import { containsUnknown, orUnknown, unknownString } from "../../naming/resourceTypes.ts";
 import type { App } from "../../settings/apps/app.ts";
 import { scratchFolders } from "../../settings/program/volumes.ts";
@@ -129,7 +130,7 @@ export function instanceGeneration(
 ): string {
   const recorded = context.recordedApps.apps.get(name);
   const observed = context.appState.instanceGeneration(name);
-  return containerGeneration(context, app, `${id}-app`, recorded, observed);
+  return containerGeneration(context, app, instanceResource(id), recorded, observed);
 }
 
 /** The state's container of an instance, if it has the settings and the engine that are declared now. */

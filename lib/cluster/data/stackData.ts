@@ -10,16 +10,11 @@ import {
   stateLabel,
   workloadLabel,
 } from "../../naming/labels.ts";
-import {
-  appType,
-  containerType,
-  nameFromUrn,
-  type Outputs,
-  type RecordedResource,
-  volumeType,
-} from "../../naming/resourceTypes.ts";
+import { containerType, type Outputs, volumeType } from "../../naming/resourceTypes.ts";
 import { anonymousVolumesOf } from "../../migrations/anonymousVolumes.ts";
 import { recordedData, recordedVolumes } from "../containers/volumes.ts";
+import { commandInputs } from "../state/commands.ts";
+import { select, type StateResource } from "../state/resources.ts";
 import {
   dataMountsOf,
   type GroupVolume,
@@ -29,14 +24,15 @@ import {
   type StackGroups,
 } from "./groupVolumes.ts";
 import type { LastUse } from "./lastUse.ts";
-import { deletedVolumes, preparationsIn, storedVolumes, usedVolumes } from "./usedVolumes.ts";
+import { deletedVolumes, storedVolumes, usedVolumes } from "./usedVolumes.ts";
 
 interface RecordedVolume {
-  /** The name of its resource, without the cluster's prefix. */
+  /** The name of its resource. */
   readonly resource: string;
   /** Its name on the engine. */
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
+  readonly group: string | undefined;
 }
 
 /** The container that last had the data of a member, or of the app instance beside it. */
@@ -68,23 +64,22 @@ export class StackData {
   /** @param inventory undefined if the engines were not inspected. */
   constructor(
     stack: StackGroups,
-    resources: readonly RecordedResource[],
+    resources: readonly StateResource[],
     inventory: Inventory | undefined,
     lastUses: readonly LastUse[],
   ) {
     const labelsOf = ({ labels }: Outputs) => Object.fromEntries(labelsIn(labels));
     this.#inventory = inventory;
     this.#volumes = new Map(
-      resources
-        .filter(({ urn, type }) => type === volumeType && urn.includes(`${appType}$`))
-        .map(({ urn, outputs = {} }) => {
-          const name = String(outputs["name"]);
-          return [name, { resource: nameFromUrn(urn), name, labels: labelsOf(outputs) }];
-        }),
+      select(resources, { type: volumeType, role: "dataVolume" }).map((volume) => {
+        const name = String(volume.outputs["name"]);
+        const { group } = volume.identity!;
+        return [name, { resource: volume.name, name, labels: labelsOf(volume.outputs), group }];
+      }),
     );
     this.#containers = resources
       .filter(({ type }) => type === containerType)
-      .map(({ outputs = {} }) => ({
+      .map(({ outputs }) => ({
         name: String(outputs["name"]),
         labels: labelsOf(outputs),
         volumes: Object.fromEntries(recordedVolumes(outputs)),
@@ -94,7 +89,9 @@ export class StackData {
     this.foreign = inventory?.foreign.stackVolumes ?? [];
     const deleted = inventory ? deletedVolumes(resources, inventory) : [];
     this.deleted = deleted.map(({ name }) => name);
-    this.spentEntries = preparationsIn(resources).flatMap(({ spentEntries = [] }) => spentEntries);
+    this.spentEntries = commandInputs(resources, "preparation").flatMap(
+      ({ spentEntries = [] }) => spentEntries,
+    );
     const created = this.stored.filter(({ labels }) => stateLabel in labels);
     const uses = [
       ...usedVolumes(resources).map((use) => ({ ...use, recency: Infinity })),

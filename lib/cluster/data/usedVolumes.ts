@@ -4,21 +4,14 @@
  */
 import type { Inventory } from "../../docker/found.ts";
 import { isAnonymous } from "../../docker/mounts.ts";
+import type { Role } from "../../naming/identity.ts";
 import { engineLabel, imageFolderLabel, labelsIn, pathLabel } from "../../naming/labels.ts";
-import {
-  appType,
-  containerType,
-  type RecordedResource,
-  volumeType,
-} from "../../naming/resourceTypes.ts";
-import type { LabelledVolume } from "../../naming/volumes.ts";
+import { appType, containerType, volumeType } from "../../naming/resourceTypes.ts";
 import type { PreparationRecord } from "../containers/volumes.ts";
-import { commandInputs } from "../state/recorded.ts";
+import { commandInputs } from "../state/commands.ts";
+import { select, type StateResource } from "../state/resources.ts";
 import type { Entries } from "./detachedVolumes.ts";
 import { dataMountsIn, isInstance, type KnownVolume } from "./groupVolumes.ts";
-
-/** The component with the volumes that nothing uses any more. */
-export const keptVolumesId = "kept-volumes";
 
 export interface UsedVolume {
   readonly name: string;
@@ -41,34 +34,23 @@ export function preparationRecord(
   return { ...(engineName && { engineName }), ...(keys.length > 0 && { spentEntries }) };
 }
 
-interface Preparation extends PreparationRecord {
-  readonly data?: readonly LabelledVolume[];
-  readonly volumes?: readonly (LabelledVolume | string)[];
-}
-
-export function preparationsIn(resources: readonly RecordedResource[]): Preparation[] {
-  return commandInputs(resources, /:Command::.*-preparation$/) as Preparation[];
-}
-
-export function usedVolumes(all: readonly RecordedResource[]): UsedVolume[] {
-  const resources = all.filter((resource) => !resource.delete);
-  const outputsOf = (wanted: string) =>
-    resources
-      .filter(({ type, urn }) => type === wanted && !urn.endsWith(keptVolumesId))
-      .map(({ outputs = {} }) => outputs);
+export function usedVolumes(resources: readonly StateResource[]): UsedVolume[] {
+  const outputsOf = (type: string, role?: Role) =>
+    select(resources, { type, role }).map(({ outputs }) => outputs);
   // A volume that a targeted `up` has skipped has no name there.
-  const declared = outputsOf(appType)
+  const declared = outputsOf(appType, appType)
     .flatMap(({ volumes = [] }) => volumes as unknown[])
     .filter((name) => typeof name === "string");
-  const prepared = preparationsIn(resources).flatMap(({ data = [], volumes = [], engineName }) =>
-    [...data, ...volumes]
-      .filter((volume) => typeof volume !== "string")
-      .map(({ name, labels }) => ({
-        name,
-        path: labels[pathLabel] ?? labels[imageFolderLabel],
-        isOfImage: imageFolderLabel in labels,
-        engineName,
-      })),
+  const prepared = commandInputs(resources, "preparation").flatMap(
+    ({ data = [], volumes = [], engineName }) =>
+      [...data, ...volumes]
+        .filter((volume) => typeof volume !== "string")
+        .map(({ name, labels }) => ({
+          name,
+          path: labels[pathLabel] ?? labels[imageFolderLabel],
+          isOfImage: imageFolderLabel in labels,
+          engineName,
+        })),
   );
   const recorded = new Set(outputsOf(volumeType).map(({ name }) => name));
   const mounted = outputsOf(containerType).flatMap((container) => {
@@ -85,7 +67,7 @@ export function usedVolumes(all: readonly RecordedResource[]): UsedVolume[] {
 
 /** The {@link usedVolumes} that somebody has removed. A copy on an engine that the group has left does not count. */
 export function deletedVolumes(
-  resources: readonly RecordedResource[],
+  resources: readonly StateResource[],
   inventory: Inventory,
 ): UsedVolume[] {
   const stored = storedVolumes(inventory);

@@ -196,12 +196,11 @@ export class Generations {
 export function plannedGenerations(
   plan: unknown,
   { resources }: RecordedState,
-  nameOf: (resource: string) => string,
 ): Map<string, string> {
   const containers = resources.filter(({ type }) => type === containerType);
   return new Map(
     containers.flatMap(({ name, outputs }) => {
-      const generation = String(plannedLabel(plan, nameOf(name), generationLabel));
+      const generation = String(plannedLabel(plan, name, generationLabel));
       return /^\d+$/.test(generation) ? [[String(outputs["name"]), generation] as const] : [];
     }),
   );

@@ -11,13 +11,8 @@ import {
   owns,
   roleLabel,
 } from "../../naming/labels.ts";
-import {
-  appServiceType,
-  labelIn,
-  type RecordedResource,
-  serviceType,
-} from "../../naming/resourceTypes.ts";
-import { commandInputs } from "../state/recorded.ts";
+import { commandType, serviceType } from "../../naming/resourceTypes.ts";
+import { select, type StateResource } from "../state/resources.ts";
 import { type DockerObjects, selectObjects } from "./leftovers.ts";
 
 export interface StackObjects {
@@ -41,7 +36,7 @@ export function findUnrecorded(
   owner: Owner,
   { engines, inventory, services }: StackObjects,
   isDestroy: boolean,
-  resources: readonly RecordedResource[],
+  resources: readonly StateResource[],
 ): DockerObjects {
   const { containers, networks, volumes } = inventory;
   const recordedServices = services.filter(({ id }) => owner.recorded.has(id));
@@ -72,11 +67,10 @@ export function findUnrecorded(
 }
 
 /** A refresh may drop an app's service from the state, but not the commands that have waited for it. */
-function groupsWithService(resources: readonly RecordedResource[]): (string | undefined)[] {
-  const services = resources.filter(({ type }) => type === serviceType);
-  const waits = commandInputs(resources, new RegExp(appServiceType)) as { group?: string }[];
-  return [
-    ...services.map(({ outputs = {} }) => labelIn(outputs, groupLabel)),
-    ...waits.map(({ group }) => group),
-  ];
+function groupsWithService(resources: readonly StateResource[]): (string | undefined)[] {
+  const services = select(resources, { type: serviceType });
+  const waits = (["serviceTrial", "serviceStart"] as const).flatMap((role) =>
+    select(resources, { type: commandType, role }),
+  );
+  return [...services, ...waits].map(({ identity }) => identity?.group);
 }

@@ -1,4 +1,5 @@
 /** Finds the resources that Pulumi's option `--replace` must leave alone. */
+import { partsOf } from "../../naming/urn.ts";
 import { destroyCommand } from "../../output/advice.ts";
 import { whyInstanceStays } from "../../migrations/earlyInstances.ts";
 import {
@@ -6,13 +7,11 @@ import {
   containerType,
   dockerProviderType,
   imageType,
-  nameFromUrn,
   networkType,
-  type RecordedResource,
   volumeType,
 } from "../../naming/resourceTypes.ts";
 import { summarizeNames } from "../../serf/members.ts";
-import { defaultProvider, engineProvider } from "../state/recorded.ts";
+import type { StateResource } from "../state/resources.ts";
 
 /** The command line of a helper script, in a clone or in the installed package; see `scriptCommand`. */
 const helperScript = /\bprograms\/|serf-cluster\/run/;
@@ -23,12 +22,11 @@ const memberRemoval = /\b(hostAgent(\.ts)? stop|converge(\.ts)? leave)$/;
 const providerReason = "all Docker objects, including the volumes, belong to their provider";
 
 /** Why a replacement would damage the cluster; undefined if it is safe, or if the user has added the resource. */
-function whyIrreplaceable({ urn, type, outputs = {} }: RecordedResource): string | undefined {
-  const name = nameFromUrn(urn);
-  const isInComponent = /(::|\$)serf:\w+:\w+\$/.test(urn);
+function whyIrreplaceable({ identity, type, outputs }: StateResource): string | undefined {
+  if (identity === undefined) return undefined;
   switch (type) {
     case commandType: {
-      if (name === "secrets-rpc-token") return "the running agents accept only their RPC token";
+      if (identity.role === "rpcToken") return "the running agents accept only their RPC token";
       const { delete: line } = outputs;
       const isTeardown =
         typeof line === "string" && helperScript.test(line) && !memberRemoval.test(line);
@@ -36,20 +34,16 @@ function whyIrreplaceable({ urn, type, outputs = {} }: RecordedResource): string
     }
     case volumeType:
     case networkType:
-      return isInComponent
-        ? "networks and volumes are in use, and a new volume is empty"
-        : undefined;
+      return "networks and volumes are in use, and a new volume is empty";
     case imageType:
       // The provider removes such an image by its name, which the replacement has too.
-      return !outputs["keepLocally"] && (isInComponent || name.startsWith("image-"))
-        ? "an image would be removed while containers use it"
-        : undefined;
+      return outputs["keepLocally"]
+        ? undefined
+        : "an image would be removed while containers use it";
     case containerType:
       return whyInstanceStays(outputs);
     case dockerProviderType:
-      return name === defaultProvider || name.startsWith(engineProvider)
-        ? providerReason
-        : undefined;
+      return providerReason;
     default:
       return undefined;
   }
@@ -61,7 +55,7 @@ function whyIrreplaceable({ urn, type, outputs = {} }: RecordedResource): string
  * @param provider the URN of the provider that another program has given the cluster, if that is replaced too.
  */
 export function replacementError(
-  replaced: readonly RecordedResource[],
+  replaced: readonly StateResource[],
   provider?: string,
 ): string | undefined {
   const refused = replaced.flatMap((resource) => {
@@ -71,7 +65,8 @@ export function replacementError(
   if (provider !== undefined) refused.push({ urn: provider, reason: providerReason });
   if (refused.length === 0) return undefined;
   const lines = [...Map.groupBy(refused, ({ reason }) => reason)].map(
-    ([reason, all]) => `  - ${summarizeNames(all.map(({ urn }) => nameFromUrn(urn)))}: ${reason}\n`,
+    ([reason, all]) =>
+      `  - ${summarizeNames(all.map(({ urn }) => partsOf(urn).name))}: ${reason}\n`,
   );
   return (
     `--replace matches resources that cannot be replaced in a running cluster:\n${lines.sort().join("")}` +

@@ -2,14 +2,13 @@
 import { createHash } from "node:crypto";
 import { runningAgentContainers } from "../../docker/found.ts";
 import { byUsage, setAdvice } from "../../output/advice.ts";
-import { isMap, parseJson } from "../../system/json.ts";
-import { perEngineName } from "../../naming/names.ts";
-import { clusterSecretsType, commandType } from "../../naming/resourceTypes.ts";
+import { clusterSecretsType, keyRotationType, storageType } from "../../naming/resourceTypes.ts";
 import { noKey, setKeyCommand } from "../../serf/keyring.ts";
 import type { DesiredStack } from "../desiredStack.ts";
 import { readLeadingView } from "../membership/agentView.ts";
 import { probeKeys } from "../membership/failedMembers.ts";
 import type { ObservedCluster } from "../observe/observedCluster.ts";
+import { commandInputs } from "../state/commands.ts";
 import type { RecordedState } from "../state/recorded.ts";
 import { listKeysCommand } from "../keys/keyChange.ts";
 import { listedKeyHashes } from "../../migrations/retiredKeysFile.ts";
@@ -18,25 +17,23 @@ type KeyedStack = Pick<DesiredStack, "settings" | "recorded" | "engines">;
 
 const fingerprintOf = (key: string): string => createHash("sha256").update(key).digest("hex");
 
-/** The keys that the commands which rotate them have completed, by the command's name. */
-function deployedKeys({ resources }: RecordedState): Map<string, string> {
-  const commands = resources.filter(
-    ({ type, name }) => type === commandType && /^(storage(-.+)?|key-rotation)$/.test(name),
+/**
+ * The keys that the commands which rotate them have completed.
+ *
+ * @param engine default: those of all engines.
+ */
+function deployedKeys({ resources }: RecordedState, engine?: string): string[] {
+  const written = commandInputs(resources, storageType, { engine }).map(
+    ({ gossipKey }) => gossipKey,
   );
-  return new Map(
-    commands.flatMap(({ name, outputs }) => {
-      const input = parseJson(String(outputs["stdin"]));
-      const key = isMap(input) ? input["gossipKey"] : input;
-      return typeof key === "string" && key !== noKey ? [[name, key] as const] : [];
-    }),
-  );
+  return [...written, ...commandInputs(resources, keyRotationType)].filter((key) => key !== noKey);
 }
 
 /** The hashes of all keys that the stack has had. They depend on the state alone, so that a saved plan applies. */
 export function usedKeys(recorded: RecordedState): string[] {
   const { outputs } = recorded.resources.find(({ type }) => type === clusterSecretsType) ?? {};
   const earlier = (outputs?.["usedKeys"] ?? []) as readonly string[];
-  return [...new Set([...earlier, ...[...deployedKeys(recorded).values()].map(fingerprintOf)])];
+  return [...new Set([...earlier, ...deployedKeys(recorded).map(fingerprintOf)])];
 }
 
 /** A key stays the present one until its rotation is complete, so that an interrupted rotation can be taken back. */
@@ -45,10 +42,9 @@ function isRetired(
   { recorded, engines }: KeyedStack,
   listed: readonly string[],
 ): boolean {
-  const deployed = deployedKeys(recorded);
   // The first engine rotates the key. The others only write it afterwards.
-  const rotated = deployed.get(perEngineName(engines[0], "storage"));
-  const present = rotated === undefined ? [...deployed.values()] : [rotated];
+  const rotated = deployedKeys(recorded, engines[0].name);
+  const present = rotated.length > 0 ? rotated : deployedKeys(recorded);
   const hashes = [...usedKeys(recorded), ...listed];
   return !present.includes(key) && hashes.includes(fingerprintOf(key));
 }

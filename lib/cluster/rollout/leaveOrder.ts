@@ -11,7 +11,7 @@ import type { Dependency } from "../containers/dependencies.ts";
 import { defaultMinUptime } from "../containers/readiness.ts";
 import { dataMountsIn } from "../data/groupVolumes.ts";
 import type { DesiredStack } from "../desiredStack.ts";
-import { commandInputs } from "../state/recorded.ts";
+import { commandInputs } from "../state/commands.ts";
 import { type Handover, type LeavingMember, permitsOf, settingOf } from "./graph.ts";
 import type { PlannedMember } from "../plan/agents.ts";
 
@@ -70,8 +70,7 @@ export function leavingMembers(
   { settings, recorded, extension }: Pick<DesiredStack, "settings" | "recorded" | "extension">,
   declared: ReadonlySet<string>,
 ): LeavingMember[] {
-  const commands = new RegExp(`:Command::${leaveResourceName(".+")}$`);
-  const stored = commandInputs(recorded.resources, commands) as LeaveInput[];
+  const stored = commandInputs(recorded.resources, "leave") as LeaveInput[];
   const joiners = recorded.resources
     .filter(
       ({ type, outputs }) => type === containerType && labelIn(outputs, roleLabel) === "joiner",

@@ -1,7 +1,7 @@
 /** Builds the graph of a change from the members that the program has declared. */
 import { UserError } from "../../system/errors.ts";
 import { specLabel } from "../../naming/labels.ts";
-import { recordedContainer, withName } from "../../naming/resourceTypes.ts";
+import { recordedContainer } from "../../naming/resourceTypes.ts";
 import { matchesUrn, mayBeTargeted, type PulumiCommand } from "../../pulumi/pulumiCommand.ts";
 import { runningHostAgent } from "../../serf/process.ts";
 import { startArguments } from "../../serf/start.ts";
@@ -215,8 +215,7 @@ function planMember(
   // The program gets only the outputs of the recorded resources.
   const resource = found && recorded.resources.find(({ outputs }) => outputs["id"] === found.id);
   const isNamedIn = (patterns: readonly string[] = []) =>
-    resource !== undefined &&
-    patterns.some((pattern) => matchesUrn(pattern, withName(resource.urn, id)));
+    resource !== undefined && patterns.some((pattern) => matchesUrn(pattern, resource.urn));
   return {
     name,
     isNew: isNew && displaces.length === 0,

@@ -2,58 +2,56 @@
  * The part of `RecordedState` that comes from the resources' inputs: what the last `up` declared, which `npm run drift`
  * compares with the observed state. Pulumi gives only the commands those inputs, not the program.
  */
-import { parseJson } from "../../system/json.ts";
+import type { Role } from "../../naming/identity.ts";
 import { isAgentRole, releaseRole, roleLabel } from "../../naming/labels.ts";
-import { perEngineName } from "../../naming/names.ts";
 import {
   clusterSecretsType,
   commandType,
   containerType,
+  convergenceType,
   hostAgentType,
   imageType,
   labelIn,
   networkType,
-  type RecordedResource,
+  storageType,
   volumeType,
 } from "../../naming/resourceTypes.ts";
 import type { ExpectedMember } from "../../serf/members.ts";
 import { endpointTag, roleTag } from "../../serf/tags.ts";
 import type { ExpectedContainer } from "../containers/edits.ts";
 import type { HostAgentInput } from "../hostAgent/hostAgent.ts";
-import type { ConfigurationsInput, Secrets } from "../configuration/configurations.ts";
+import type { ConfigurationsInput } from "../configuration/configurations.ts";
 import { configurationsIn } from "../configuration/configurationVariables.ts";
-import type { StoredConvergenceInput } from "../membership/convergence.ts";
-import { decodeSecret } from "./secrets.ts";
+import { commandInputs } from "./commands.ts";
+import { select, type StateResource } from "./resources.ts";
 
 export type DeclaredState = Readonly<ReturnType<typeof declaredIn>>;
 
 /** @param resources with their inputs, and their secrets in plain text. */
-export function declaredIn(resources: readonly RecordedResource[]) {
+export function declaredIn(resources: readonly StateResource[]) {
   const resourcesOfType = (type: string) =>
     resources
-      .filter((resource) => resource.type === type && resource.inputs !== undefined)
-      // What a failed `up` has replaced is no longer declared, and the next one deletes it.
-      .filter((resource) => !resource.delete)
+      .filter((resource) => resource.type === type)
       .map(({ id = "", inputs = {} }) => ({ id, inputs, name: String(inputs["name"]) }));
   const componentInputs = (wanted: string) => resources.find(({ type }) => type === wanted)?.inputs;
-  const commandInputs = (name: string) =>
-    resources.find(({ urn }) => urn.endsWith(`${commandType}::${name}`))?.inputs ?? {};
-  const stdinOf = (name: string) => parseIfString(decodeSecret(commandInputs(name)["stdin"]));
-  const configurations = (name: string) =>
-    configurationsIn(commandInputs(name)["environment"]) as ConfigurationsInput | undefined;
   const containers = resourcesOfType(containerType).map((container) => ({
     ...container,
     role: labelIn(container.inputs, roleLabel),
   }));
-  const convergence = stdinOf("convergence") as StoredConvergenceInput | undefined;
+  const convergence = commandInputs(resources, convergenceType).at(0);
   // All Docker engines have the same files, so only those of the first are compared.
-  const [firstEngine] = convergence?.engines ?? [];
-  const storageConfig = configurations(perEngineName({ name: firstEngine?.name }, "storage"));
-  const groupConfigs = ["storage", "joiners", "host-config", "hosts-config"].flatMap(
-    (name) => configurations(perEngineName({ name: firstEngine?.name }, name))?.groupConfigs ?? [],
+  const engine = convergence?.engines?.[0]?.name;
+  const writtenBy = (role: Role) =>
+    select(resources, { type: commandType, role, engine }).flatMap(
+      ({ inputs }) =>
+        (configurationsIn(inputs?.["environment"]) as ConfigurationsInput | undefined) ?? [],
+    );
+  const storageConfig = writtenBy(storageType).at(0);
+  const groupConfigs = [storageConfig, ...writtenBy("configuration")].flatMap(
+    (written) => written?.groupConfigs ?? [],
   );
   const tags = new Map(groupConfigs.map(({ group, tags }) => [group, tags]));
-  const hostProcess = stdinOf("host") as HostAgentInput | undefined;
+  const hostProcess = commandInputs(resources, hostAgentType).at(0);
   if (hostProcess !== undefined) tags.set("host", hostProcess.tags);
   return {
     /** Excludes the containers that ran an app's `release` command: they have exited and may be gone. */
@@ -89,7 +87,7 @@ export function declaredIn(resources: readonly RecordedResource[]) {
     storage: storageConfig && {
       ...storageConfig,
       groupConfigs,
-      ...(stdinOf(perEngineName({ name: firstEngine?.name }, "storage")) as Secrets),
+      ...commandInputs(resources, storageType, { engine })[0]!,
     },
   };
 }
@@ -110,8 +108,4 @@ function withWrittenTags(
   // An advertised member gets that tag as an argument.
   const hasEndpoint = member.memberName !== undefined && endpoint !== undefined;
   return { ...member, tags: { ...(hasEndpoint && { [endpointTag]: endpoint }), ...tags } };
-}
-
-function parseIfString(text: unknown): unknown {
-  return typeof text === "string" ? parseJson(text) : undefined;
 }

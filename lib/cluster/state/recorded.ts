@@ -1,7 +1,6 @@
 /** Reads a stack's state, for the Pulumi program and for the CLI commands. */
 import type { types } from "@pulumi/docker";
 import { defaultHost, type EngineHost, type NamedEngine } from "../../docker/host.ts";
-import type { ImageBuild } from "../../docker/images/build.ts";
 import {
   backendLabel,
   engineLabel,
@@ -15,16 +14,16 @@ import {
   stackLabel,
   stateLabel,
 } from "../../naming/labels.ts";
-import { perEngineName } from "../../naming/names.ts";
 import {
   commandType,
   containerType,
+  convergenceType,
   dockerProviderType,
+  formationType,
   hostAgentType,
   hostContainerType,
   imageType,
   labelIn,
-  nameFromUrn,
   neighbourTableType,
   networkType,
   type Outputs,
@@ -37,72 +36,61 @@ import {
   volumeType,
 } from "../../naming/resourceTypes.ts";
 import type { FallbackImages, ImageBuilder } from "../../serf/image.ts";
-import type { ExpectedMember } from "../../serf/members.ts";
 import type { HostAgentKind } from "../../settings/types.ts";
-import { isMap, parseJson } from "../../system/json.ts";
-import type { SwarmFormationInput } from "../swarm/convergence.ts";
 import { addressesIn, allocationIn, type Container } from "./addresses.ts";
+import { commandInputs } from "./commands.ts";
 import { declaredIn } from "./declared.ts";
-import { decodeSecret } from "./secrets.ts";
-
-/** The name prefix of a provider in a stack with several Docker engines; the engine's name follows. */
-export const engineProvider = "engine-";
-
-/**
- * The name of the provider for a stack's only or first Docker engine. The prefix makes Pulumi treat it as a default
- * provider, so that a preview does not list it among the changes.
- */
-export const defaultProvider = "default-engine";
+import { select, type StateResource, stateResources } from "./resources.ts";
 
 /** What a stack's state records. The state is empty if the stack has not been deployed yet. */
 export type RecordedState = Readonly<ReturnType<typeof readRecordedState>>;
 
 export function readRecordedState(allResources: readonly RecordedResource[]) {
-  // Pulumi hides resources that are pending deletion from a program.
-  const resources = allResources.filter((resource) => !resource.delete).map(namedResource);
-  const ofType = (type: string) =>
-    resources.filter((resource) => resource.type === type).map(({ outputs }) => outputs);
-  const hasType = (type: string) => ofType(type).length > 0;
-  const componentOutput = (type: string, output: string) => {
-    const value = ofType(type)[0]?.[output];
-    return typeof value === "string" ? value : undefined;
+  const resources = stateResources(allResources);
+  const ofType: OfType = (type) => select(resources, { type }).map(({ outputs }) => outputs);
+  const owner = ownerIn(resources);
+  const [convergence] = commandInputs(resources, convergenceType);
+  return {
+    ...owner,
+    ...enginesIn(resources),
+    ...containersIn(ofType(containerType)),
+    ...generationsIn(resources, ofType, owner.identity),
+    ...componentsIn(ofType),
+    /** Whether the state has more resources than Pulumi keeps for an empty stack. */
+    hasResources: allResources.some(({ type }) => /^(docker|command):/.test(type)),
+    declared: declaredIn(resources.filter(({ inputs }) => inputs !== undefined)),
+    /** The Docker IDs of all deployed objects; see {@link idsIn}. */
+    ids: new Set(allResources.flatMap(idsIn)),
+    /** All of the cluster's resources, from which layers read what they recorded. */
+    resources,
+    /** The names of the command resources. */
+    commands: new Set(select(resources, { type: commandType }).map(({ name }) => name)),
+    allocation: allocationIn(ofType),
+    /** The input of the last convergence check that has passed. */
+    convergence,
+    /** The tags that the last `up` declared, by member name. */
+    tags: new Map(convergence?.expected.map(({ name, tags }) => [name, tags])),
+    /** The input of the convergence check for Swarm services; undefined if the members are not services. */
+    formation: commandInputs(resources, formationType).at(0),
+    /** The registry credentials that are set on services, by resource name. */
+    logins: new Map(
+      select(resources, { type: serviceType }).map(({ name, outputs }) => [name, outputs["auth"]]),
+    ),
   };
-  /** Generations by Docker name. Empty for an object without a generation, which was imported or predates the stack. */
-  const generations = (type: string, isOurs: (outputs: Outputs) => boolean = () => true) =>
-    byName(ofType(type), (outputs) => (isOurs(outputs) && generationOf(outputs)) || "");
-  // The commands of an engine named `build` match too.
-  const builtImages = (commandInputs(resources, /:Command::.*-build$/) as ImageBuild[])
-    .filter((input) => "context" in input)
-    .map(({ image, labels }) => [image, labels[generationLabel] ?? ""] as const);
+}
+
+/** Returns the outputs of the resources of a type. */
+type OfType = (type: string) => Outputs[];
+
+function ownerIn(resources: readonly StateResource[]) {
   // A data volume may come from an earlier state and keep its labels. The volume with the ownership record never does.
-  const currentResources = resources.filter(
+  const current = resources.filter(
     ({ type, outputs }) => type !== volumeType || labelIn(outputs, ownerLabel) !== undefined,
   );
   const findLabel = (label: string) =>
-    currentResources.map(({ outputs }) => labelIn(outputs, label)).find(Boolean);
+    current.map(({ outputs }) => labelIn(outputs, label)).find(Boolean);
   const stack = findLabel(stackLabel);
-  const provider = resources.find(({ name }) => name === defaultProvider);
-  const identity = stack === undefined ? provider?.id : findLabel(stateLabel);
-  const engineHost = provider && hostIn(provider.outputs);
-  const engineHosts = resources.flatMap(engineIn);
-  const hasPulled = (engine: NamedEngine) =>
-    resources.some(
-      // A group's image may have the same name, but is part of a component.
-      ({ type, name, urn }) =>
-        type === imageType &&
-        name === perEngineName(engine, "image") &&
-        !urn.includes(serfImageType),
-    );
-  const containers: readonly (Container & Outputs)[] = ofType(containerType);
-  const [{ expected = [] } = {}] = commandInputs(resources, /:Command::convergence$/) as {
-    readonly expected?: readonly ExpectedMember[];
-  }[];
-  const hostContainer = hasType(hostContainerType) ? "container" : undefined;
-  const hostAgentIn: HostAgentKind | undefined = hasType(hostAgentType) ? "process" : hostContainer;
-  const fallbacks: FallbackImages = {
-    builderImage: componentOutput(serfImageType, "standInBuilder"),
-    runtimeImage: componentOutput(serfImageType, "standInRuntime"),
-  };
+  const provider = providerOf(resources, undefined);
   return {
     /** The names of the project and the stack when it was deployed; undefined if nothing is deployed. */
     project: findLabel(projectLabel),
@@ -111,38 +99,31 @@ export function readRecordedState(allResources: readonly RecordedResource[]) {
      * The state identity in the labels of the deployed objects. If nothing is deployed, the provider's ID, which a
      * Pulumi program cannot read from its state.
      */
-    identity,
+    identity: stack === undefined ? provider?.id : findLabel(stateLabel),
     /** Whether the state has the provider whose ID is its identity. */
     hasProvider: provider !== undefined,
-    /** Whether the state has more resources than Pulumi keeps for an empty stack. */
-    hasResources: allResources.some(({ type }) => /^(docker|command):/.test(type)),
-    hasServices: hasType(swarmOwnershipType),
-    declared: declaredIn(allResources),
-    /** The Docker IDs of all deployed objects; see {@link idsIn}. */
-    ids: new Set(allResources.flatMap(idsIn)),
-    /** All of the cluster's resources, with their secrets decoded, from which layers read what they recorded. */
-    resources,
-    /** The names of the command resources. */
-    commands: new Set(resources.flatMap(({ type, name }) => (type === commandType ? name : []))),
-    containers: generations(containerType),
-    /** By container name. */
-    containerIds: byName(containers, ({ id }) => id as string | undefined),
-    /** The names under which the containers' agents are members, by container name. */
-    memberNames: byName(
-      containers,
-      (container) => labelIn(container, memberNameLabel) ?? String(container["name"]),
-    ),
-    /** The hashes of the containers' descriptions, by container name. */
-    specs: byName(containers, (container) => labelIn(container, specLabel)),
-    networks: generations(networkType),
-    /** Volumes from an earlier state have an empty generation. */
-    volumes: generations(
-      volumeType,
-      (outputs) => (labelIn(outputs, stateLabel) ?? identity) === identity,
-    ),
-    /** By name and tag. A refresh drops a missing image, but not the command that built it, which must run again. */
-    images: new Map([...builtImages, ...generations(imageType)]),
-    addresses: addressesIn(containers),
+    owner: findLabel(ownerLabel),
+    backend: findLabel(backendLabel),
+  };
+}
+
+/** @param engine undefined for the provider that every stack has, for its only or first Docker engine. */
+export function providerOf(
+  resources: readonly StateResource[],
+  engine: string | undefined,
+): StateResource | undefined {
+  const providers = select(resources, { type: dockerProviderType, role: "provider" });
+  return providers.find(({ identity }) => identity!.engine === engine);
+}
+
+function enginesIn(resources: readonly StateResource[]) {
+  const provider = providerOf(resources, undefined);
+  const engineHost = provider && hostIn(provider.outputs);
+  const engineHosts = select(resources, { type: dockerProviderType, role: "provider" }).flatMap(
+    engineIn,
+  );
+  const containers = select(resources, { type: containerType }).map(({ outputs }) => outputs);
+  return {
     /** The containers' Docker engines, by container name. The engine of a single-engine stack has no name. */
     engines: byName(containers, (container): Partial<NamedEngine> => {
       const name = labelIn(container, engineLabel);
@@ -153,30 +134,78 @@ export function readRecordedState(allResources: readonly RecordedResource[]) {
     engineHost,
     /** The Docker engines that have objects of the stack, if the stack has several. */
     engineHosts,
-    /** The names of the engines that pulled the stack's image: all but the first. */
-    pulledOn: new Set(engineHosts.filter(hasPulled).map(({ name }) => name)),
-    allocation: allocationIn(ofType),
-    owner: findLabel(ownerLabel),
-    backend: findLabel(backendLabel),
-    /** The tags that the last `up` declared, by member name. */
-    tags: new Map(expected.map(({ name, tags }) => [name, tags])),
-    /** The generations of components. `cluster` covers the configurations and keys that the members share. */
-    cluster: componentOutput(storageType, "generation"),
-    hostProcess: componentOutput(hostAgentType, "generation"),
-    neighbourTable: componentOutput(neighbourTableType, "generation"),
-    /** The input of the convergence check for Swarm services; undefined if the members are not services. */
-    formation: commandInputs(resources, /:Command::formation$/)[0] as
-      SwarmFormationInput | undefined,
-    /** The registry credentials that are set on services, by resource name. */
-    logins: new Map(
-      resources
-        .filter(({ type, outputs }) => type === serviceType && outputs["auth"])
-        .map(({ name, outputs }) => [name, outputs["auth"]]),
+    /** The members' images on all engines but the first, which has built them. */
+    pulledImages: select(resources, { type: imageType, role: "pulledImage" }).map(
+      ({ name, identity, outputs }) => ({
+        resource: name,
+        engine: identity!.engine,
+        ref: outputs["name"],
+      }),
     ),
+  };
+}
+
+/** All by container name. */
+function containersIn(containers: readonly (Container & Outputs)[]) {
+  return {
+    containerIds: byName(containers, ({ id }) => id as string | undefined),
+    /** The names under which the containers' agents are members. */
+    memberNames: byName(
+      containers,
+      (container) => labelIn(container, memberNameLabel) ?? String(container["name"]),
+    ),
+    /** The hashes of the containers' descriptions. */
+    specs: byName(containers, (container) => labelIn(container, specLabel)),
+    addresses: addressesIn(containers),
+  };
+}
+
+/** By Docker name. Empty for an object without a generation, which was imported or predates the stack. */
+function generationsIn(
+  resources: readonly StateResource[],
+  ofType: OfType,
+  identity: string | undefined,
+) {
+  const generations = (type: string, isOurs: (outputs: Outputs) => boolean = () => true) =>
+    byName(ofType(type), (outputs) => (isOurs(outputs) && generationOf(outputs)) || "");
+  const builtImages = commandInputs(resources, "imageBuild").map(
+    ({ image, labels }) => [image, labels[generationLabel] ?? ""] as const,
+  );
+  return {
+    containers: generations(containerType),
+    networks: generations(networkType),
+    /** Volumes from an earlier state have an empty generation. */
+    volumes: generations(
+      volumeType,
+      (outputs) => (labelIn(outputs, stateLabel) ?? identity) === identity,
+    ),
+    /** By name and tag. A refresh drops a missing image, but not the command that built it, which must run again. */
+    images: new Map([...builtImages, ...generations(imageType)]),
+  };
+}
+
+function componentsIn(ofType: OfType) {
+  const hasType = (type: string) => ofType(type).length > 0;
+  const outputOf = (type: string, output: string) => {
+    const value = ofType(type)[0]?.[output];
+    return typeof value === "string" ? value : undefined;
+  };
+  const hostContainer = hasType(hostContainerType) ? "container" : undefined;
+  const hostAgentIn: HostAgentKind | undefined = hasType(hostAgentType) ? "process" : hostContainer;
+  const fallbacks: FallbackImages = {
+    builderImage: outputOf(serfImageType, "standInBuilder"),
+    runtimeImage: outputOf(serfImageType, "standInRuntime"),
+  };
+  return {
+    hasServices: hasType(swarmOwnershipType),
+    /** The generations of components. `cluster` covers the configurations and keys that the members share. */
+    cluster: outputOf(storageType, "generation"),
+    hostProcess: outputOf(hostAgentType, "generation"),
+    neighbourTable: outputOf(neighbourTableType, "generation"),
     /** `host:port` at which the host reaches the seed. */
-    endpoint: componentOutput(seedType, "endpoint"),
+    endpoint: outputOf(seedType, "endpoint"),
     hostAgentIn,
-    builder: componentOutput(serfImageType, "builder") as ImageBuilder | undefined,
+    builder: outputOf(serfImageType, "builder") as ImageBuilder | undefined,
     /** The fallback base images, if the image was built on a host that cannot reach a registry. */
     fallbacks,
   };
@@ -188,15 +217,6 @@ export function deployedEngine(resources: readonly RecordedResource[]): EngineHo
   return hasResources ? engineHost : undefined;
 }
 
-/** The JSON input of each command whose URN matches. A command that the user has added may have any other input. */
-export function commandInputs(resources: readonly RecordedResource[], command: RegExp): unknown[] {
-  return resources
-    .flatMap(({ urn, outputs: { stdin } = {} }) =>
-      command.test(urn) && typeof stdin === "string" ? [parseJson(stdin)] : [],
-    )
-    .filter(isMap);
-}
-
 /** The owner of a state's objects, under the name that the stack had when it was deployed. */
 export function recordedOwner(
   { project, stack }: { readonly project: string; readonly stack: string },
@@ -206,27 +226,10 @@ export function recordedOwner(
   return { labels, recorded: recorded.ids };
 }
 
-interface NamedResource extends RecordedResource {
-  readonly outputs: Outputs;
-  readonly name: string;
-}
-
-function namedResource(resource: RecordedResource): NamedResource {
-  const entries = Object.entries(resource.outputs ?? {}).map(([key, value]) => [
-    key,
-    decodeSecret(value),
-  ]);
-  // The provider does not read every property of an imported resource; the state has null for the rest.
-  const knownEntries = entries.filter(([, value]) => value !== null);
-  const outputs = Object.fromEntries(knownEntries) as Outputs;
-  return { ...resource, outputs, name: nameFromUrn(resource.urn) };
-}
-
 /** A provider is in the state as long as a resource of its engine is. */
-function engineIn({ type, name, outputs }: NamedResource): NamedEngine[] {
-  const isOfEngine = type === dockerProviderType && name.startsWith(engineProvider);
-  if (!isOfEngine || !outputs["host"]) return [];
-  return [{ name: name.slice(engineProvider.length), ...hostIn(outputs) }];
+function engineIn({ identity, outputs }: StateResource): NamedEngine[] {
+  const name = identity!.engine;
+  return name === undefined || !outputs["host"] ? [] : [{ name, ...hostIn(outputs) }];
 }
 
 /** The state omits the host if it is Docker's default. */

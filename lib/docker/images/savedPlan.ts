@@ -2,6 +2,8 @@
  * What a saved plan says about containers and images. Tags may have moved since it was reviewed, and the settings
  * that other resources provide were not known then. A member that crashes may have been up or down at that moment.
  */
+import { isComponentType } from "../../naming/identity.ts";
+import { partsOf, type UrnParts } from "../../naming/urn.ts";
 import { tryReadFile } from "../../system/optionalFiles.ts";
 import { containerType, imageType, unknownString } from "../../naming/resourceTypes.ts";
 import { isMap, parseJson } from "../../system/json.ts";
@@ -63,8 +65,9 @@ export function plannedLabel(plan: unknown, resource: string, label: string): un
 /** Undefined if the plan does not have the resource. */
 function inputDiffOf(plan: unknown, type: string, resource: string): InputDiff | undefined {
   const plans = isMap(plan) && isMap(plan["resourcePlans"]) ? plan["resourcePlans"] : {};
-  const [, found] =
-    Object.entries(plans).find(([urn]) => urn.endsWith(`$${type}::${resource}`)) ?? [];
+  const isWanted = (parts: UrnParts) =>
+    parts.type === type && parts.name === resource && parts.parentTypes.some(isComponentType);
+  const [, found] = Object.entries(plans).find(([urn]) => isWanted(partsOf(urn))) ?? [];
   if (!isMap(found) || !isMap(found["goal"])) return undefined;
   return found["goal"]["inputDiff"] ?? {};
 }

@@ -6,6 +6,7 @@ import {
   type AgentContainer,
   describeContainer,
 } from "../../../lib/cluster/containers/description.ts";
+import { urnOf } from "./urns.ts";
 
 export const volumes = { config: "serf-test-config", data: "serf-test-data" };
 const limits = { memory: 128, cpus: 1 };
@@ -28,7 +29,7 @@ export const joiner: AgentContainer = {
 };
 
 const resource = (type: string, name: string, other: object): RecordedResource => ({
-  urn: `urn:pulumi:test::serf::parent$${type}::${name}`,
+  urn: urnOf(type, name),
   type,
   ...other,
 });

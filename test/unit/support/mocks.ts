@@ -1,10 +1,13 @@
 import * as pulumi from "@pulumi/pulumi";
 import { MockMonitor } from "@pulumi/pulumi/runtime/mocks.js";
 import { afterAll } from "vitest";
+import { decodeSecret } from "../../../lib/cluster/state/secrets.ts";
+import { partsOf } from "../../../lib/naming/urn.ts";
 import { skipPromiseStacks } from "../../../lib/pulumi/sdkPatches.mjs";
-import type { RecordedResource } from "../../../lib/naming/resourceTypes.ts";
+import type { Outputs, RecordedResource } from "../../../lib/naming/resourceTypes.ts";
 import type { ConfigurationsInput } from "../../../lib/cluster/configuration/configurations.ts";
 import { configurationsIn as readVariables } from "../../../lib/cluster/configuration/configurationVariables.ts";
+import { urnOf } from "./urns.ts";
 
 // Vitest translates each stack with source maps, which would be half of the time of the tests that declare a whole stack.
 skipPromiseStacks();
@@ -16,6 +19,16 @@ afterAll(() => pulumi.runtime.setAllConfig({}));
 Object.assign(MockMonitor.prototype, {
   registerResourceHook: (_: unknown, done: (error: null, response: object) => void) =>
     done(null, {}),
+});
+
+// The SDK's mocks put only the nearest parent into a URN, and that even if it is the stack.
+Object.assign(MockMonitor.prototype, {
+  newUrn(parent: string, type: string, name: string): string {
+    const { parentTypes, type: parentType } = partsOf(parent);
+    const above =
+      parent && parentType !== "pulumi:pulumi:Stack" ? [...parentTypes, parentType] : [];
+    return `urn:pulumi:${pulumi.getStack()}::${pulumi.getProject()}::${[...above, type].join("$")}::${name}`;
+  },
 });
 
 /** A resource as the program declared it. */
@@ -85,6 +98,9 @@ export interface Mode {
   readonly outputsOf?: (resource: Declared) => { readonly id?: string } | undefined;
 }
 
+/** By the resources of a finished run. */
+const monitors = new WeakMap<readonly Declared[], MockMonitor>();
+
 /** The call with which a program reads its own stack's state from Pulumi. */
 const stateCall = "pulumi:pulumi:readStackResourceOutputs";
 
@@ -142,7 +158,7 @@ export async function declare<T>(
     preview,
     "organization",
   );
-  hideMocks();
+  const monitor = hideMocks();
   pulumi.runtime.setAllConfig(
     {
       ...Object.fromEntries(
@@ -157,6 +173,7 @@ export async function declare<T>(
   );
   const read = reader(await program());
   await pulumi.runtime.disconnect();
+  monitors.set(declared, monitor);
   return { declared, returned: read() };
 }
 
@@ -164,7 +181,7 @@ export async function declare<T>(
  * The program recognizes the mocks of a user's unit test, and then uses neither an engine nor a state. These mocks stand
  * for a real deployment; test/unit/components/package/program.test.ts has those of a user.
  */
-function hideMocks(): void {
+function hideMocks(): MockMonitor {
   const monitor = pulumi.runtime.getMonitor() as unknown as Record<string, unknown>;
   const hidden = new MockMonitor(monitor["mocks"] as pulumi.runtime.Mocks);
   for (const name of Object.getOwnPropertyNames(MockMonitor.prototype)) {
@@ -174,6 +191,7 @@ function hideMocks(): void {
   delete monitor["mocks"];
   // What a real monitor has as a gRPC client.
   monitor["getChannel"] = undefined;
+  return hidden;
 }
 
 /** Returns a function that resolves the outputs in a value, after all resources are registered. */
@@ -215,15 +233,33 @@ export function ofType(declared: readonly Declared[], type: string): Record<stri
   );
 }
 
-/** A state as Pulumi returns it to a program. */
+/** A state from before the record of identities, as Pulumi returns it to a program. */
 export function stateOf(
   resources: readonly (readonly [type: string, name: string, outputs: object])[],
 ): RecordedResource[] {
   return resources.map(([type, name, outputs]) => ({
-    urn: `urn:pulumi:test::serf::${type}::${name}`,
+    urn: urnOf(type, name),
     type,
     outputs: outputs as Record<string, unknown>,
   }));
+}
+
+/** The state that a finished run of {@link declare} leaves, with the outputs of its components. */
+export function stateAfter(declared: readonly Declared[]): RecordedResource[] {
+  const registered = [...monitors.get(declared)!.resources.values()];
+  return registered.map(({ urn, id, state }) => {
+    // The mocks keep a component's outputs as they were sent.
+    const sent = state as { readonly toJavaScript?: () => Outputs } | undefined;
+    const outputs = Object.entries(sent?.toJavaScript?.() ?? sent ?? {});
+    return {
+      urn,
+      type: partsOf(urn).type,
+      outputs: {
+        ...(id && { id }),
+        ...Object.fromEntries(outputs.map(([key, value]) => [key, decodeSecret(value)])),
+      },
+    };
+  });
 }
 
 /** The standard input of a command's program. */

@@ -1,5 +1,6 @@
 import { beforeAll, expect, test } from "vitest";
 import { replacementError } from "../../../../lib/cluster/preflight/replacements.ts";
+import { stateResources } from "../../../../lib/cluster/state/resources.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import {
   containersOf,
@@ -72,7 +73,9 @@ async function expectWorking(): Promise<void> {
 }
 
 async function replaceable(): Promise<ExportedResource[]> {
-  return (await pulumi.resources()).filter((resource) => !replacementError([resource]));
+  const all = await pulumi.resources();
+  const refused = stateResources(all).filter((resource) => replacementError([resource]));
+  return all.filter(({ urn }) => !refused.some((resource) => resource.urn === urn));
 }
 
 test("a harmful replacement is refused, even without a preview", async () => {

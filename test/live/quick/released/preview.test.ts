@@ -1,7 +1,7 @@
 import { afterAll, test } from "vitest";
 import { textReview } from "../../../../lib/review/markdown.ts";
 import { memberChanges } from "../../../../lib/review/members.ts";
-import { changedPaths, partsOf, type Preview } from "../../../../lib/review/preview.ts";
+import { changedPaths, nameOf, type Preview } from "../../../../lib/review/preview.ts";
 import { imageLayout } from "../../../../lib/serf/image.ts";
 import { Offline } from "./offline.ts";
 import { readRecorded, recordedStacks } from "./recorded.ts";
@@ -62,9 +62,7 @@ afterAll(() => Promise.all([before030.project.remove(), since030.project.remove(
 /** What a preview does to each resource, such as `replace joiner-1 (memory)`; `same` without the resource. */
 function changesOf({ steps = [] }: Preview): string[] {
   return steps.map((step) =>
-    step.op === "same"
-      ? step.op
-      : `${step.op} ${partsOf(step.urn).name} (${changedPaths(step).join(", ")})`,
+    step.op === "same" ? step.op : `${step.op} ${nameOf(step)} (${changedPaths(step).join(", ")})`,
   );
 }
 

@@ -1,8 +1,10 @@
 import { expect, test } from "vitest";
 import { recordedApps, recordedInstance } from "../../../../lib/apps/recorded.ts";
+import { stateResources } from "../../../../lib/cluster/state/resources.ts";
 import { pullTriggers, recordedImage } from "../../../../lib/docker/images/tags.ts";
 import { commandType } from "../../../../lib/naming/resourceTypes.ts";
 import { isUnchangedLegacy } from "../../../../lib/migrations/earlyInstances.ts";
+import { urnOf } from "../../support/urns.ts";
 
 const outputs = {
   id: "c794",
@@ -69,7 +71,9 @@ test("what is encrypted in a state is not read", () => {
     ciphertext: "x",
   };
   const outputs = { id: "1", labels: [{ label: "serf.member", value: "web-1" }], uploads: secret };
-  const { apps } = recordedApps([{ urn, type: "docker:index/container:Container", outputs }]);
+  const { apps } = recordedApps(
+    stateResources([{ urn, type: "docker:index/container:Container", outputs }]),
+  );
   expect(apps.get("web-1")).toMatchObject({ container: "1", files: new Map() });
 });
 
@@ -82,15 +86,17 @@ test("of several releases, the newest counts for the record and for each member"
     const stdin = JSON.stringify({ apps: [{ instances }] });
     const stdout = JSON.stringify({ serial, versions: [] });
     return {
-      urn: `urn:pulumi:test::serf::${commandType}::${name}`,
+      urn: urnOf(commandType, name),
       type: commandType,
       outputs: { stdin, stdout },
     };
   };
-  const { releaseRecord, releasedContainers } = recordedApps([
-    release("release.after.api", 3, { "web-1": "new" }),
-    release("release", 2, { "web-1": "old", "db-1": "db" }),
-  ]);
+  const { releaseRecord, releasedContainers } = recordedApps(
+    stateResources([
+      release("release.after.api", 3, { "web-1": "new" }),
+      release("release", 2, { "web-1": "old", "db-1": "db" }),
+    ]),
+  );
   expect(releaseRecord.serial).toBe(3);
   expect(Object.fromEntries(releasedContainers)).toEqual({ "web-1": "new", "db-1": "db" });
 });

@@ -10,7 +10,7 @@ import { noState } from "../../../../cli/stack/state.ts";
 import { backendToRecord } from "../../../../components/runtime/identity.ts";
 import { removeUnrecordedObjects } from "../../../../components/planning/reconcile.ts";
 import { takenNames } from "../../../../lib/cluster/preflight/takenNames.ts";
-import { defaultProvider, readRecordedState } from "../../../../lib/cluster/state/recorded.ts";
+import { readRecordedState } from "../../../../lib/cluster/state/recorded.ts";
 import { EngineError, type EngineRequest } from "../../../../lib/docker/api.ts";
 import type { Engine } from "../../../../lib/docker/engine.ts";
 import { readInventories } from "../../../../lib/docker/inventory.ts";
@@ -20,6 +20,7 @@ import type { RecordedResource } from "../../../../lib/naming/resourceTypes.ts";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
 import { onlyEngine } from "../engines.ts";
 import { planInput } from "../planInput.ts";
+import { urnOf } from "../urns.ts";
 import type { EngineModel, Kind, Thing } from "./engineModel.ts";
 
 // The user running the tests may have a stack of the same name, whose agent must keep running.
@@ -219,7 +220,7 @@ export class Clone {
 
   #owner({ resources }: State): Owner {
     const { stack: named, identity, ids } = readRecordedState(resources);
-    const provider = resources.find(({ urn }) => urn.endsWith(defaultProvider))?.id;
+    const provider = resources.find(({ urn }) => urn.endsWith("default-engine"))?.id;
     const isFormer = this.isFormer || (named !== undefined && identity === undefined);
     const state = isFormer ? undefined : (identity ?? provider);
     return { labels: labelsOf("serf", stack, state), recorded: ids };
@@ -228,8 +229,11 @@ export class Clone {
   #recordProvider({ resources }: State): void {
     if (resources.length > 0) return;
     const type = "pulumi:providers:docker";
-    resources.push({ urn: `${type}::${defaultProvider}`, type, id: randomUUID() });
-    resources.push({ urn: "serf:cluster:Protection::protection", type: "serf:cluster:Protection" });
+    resources.push({ urn: urnOf(type, "default-engine"), type, id: randomUUID() });
+    resources.push({
+      urn: urnOf("serf:cluster:Protection", "protection"),
+      type: "serf:cluster:Protection",
+    });
   }
 
   /** In the order in which Pulumi creates them. */
@@ -278,7 +282,7 @@ export class Clone {
       (object) => object.kind === kind && object.name === name,
     )!;
     const outputs = { ...inputs, id, labels: labelList(found.labels) };
-    return { urn: `${type}::${name}`, type, id, inputs, outputs };
+    return { urn: urnOf(type, name), type, id, inputs, outputs };
   }
 
   #delete(state: State, { urn, type, id = "", retainOnDelete }: RecordedResource): void {

@@ -6,6 +6,7 @@ import { instanceData } from "../../../../lib/cluster/data/instanceData.ts";
 import { readLastUses, recordLastUse } from "../../../../lib/cluster/data/lastUse.ts";
 import { StackData } from "../../../../lib/cluster/data/stackData.ts";
 import { preparationRecord } from "../../../../lib/cluster/data/usedVolumes.ts";
+import { stateResources } from "../../../../lib/cluster/state/resources.ts";
 import { readInventories } from "../../../../lib/docker/inventory.ts";
 import { labelList } from "../../../../lib/naming/labels.ts";
 import {
@@ -19,6 +20,7 @@ import { imageVolume } from "../../../../lib/naming/volumes.ts";
 import { scratchFolders } from "../../../../lib/settings/program/volumes.ts";
 import { labels as stackLabels } from "../cluster.ts";
 import { FakeEngine } from "../fakeEngine.ts";
+import { urnOf } from "../urns.ts";
 
 export const imageFolder = "/data";
 
@@ -39,7 +41,7 @@ export interface Run {
 const prefix = "serf-test";
 
 const resource = (type: string, name: string, outputs: object): RecordedResource => ({
-  urn: `${appType}$${type}::${name}`,
+  urn: urnOf(type, name),
   type,
   outputs: { ...outputs },
 });
@@ -91,7 +93,7 @@ export class DataModel {
       ...this.#state.filter(({ type }) => type === volumeType),
       ...declared.map(({ name }) => resource(volumeType, name, { name })),
       resource(appType, group, { volumes: declared.map(({ name }) => name) }),
-      resource(commandType, `${group}-preparation`, { stdin: JSON.stringify(preparation) }),
+      resource(commandType, `${group}-app-preparation`, { stdin: JSON.stringify(preparation) }),
       resource(containerType, name, {
         name,
         labels: labelList(labels),
@@ -161,7 +163,7 @@ export class DataModel {
     const labels = this.#labels;
     const data = new StackData(
       { labels, groups },
-      this.#state,
+      stateResources(this.#state),
       await readInventories(this.#engines, { labels, recorded: new Set() }),
       await readLastUses(this.#engines, labels),
     );

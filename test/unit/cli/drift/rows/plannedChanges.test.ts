@@ -50,13 +50,13 @@ test("in another program's preview, a cluster includes all steps of a replaced r
   const steps = [
     step("same", `${cluster}::app`),
     ...["create-replacement", "replace", "delete-replaced"].map((op) =>
-      step(op, `${cluster}$${type}::app-seed`, { labels }),
+      step(op, `${cluster}$serf:cluster:Seed$${type}::app-seed`, { labels }),
     ),
     step("create", `urn:pulumi:dev::shop::${type}::own`),
   ];
   expect(ownSteps(steps, "dev-app").map(({ op, urn }) => [op, urn.split("::").at(-1)])).toEqual([
-    ["create-replacement", "seed"],
-    ["replace", "seed"],
-    ["delete-replaced", "seed"],
+    ["create-replacement", "app-seed"],
+    ["replace", "app-seed"],
+    ["delete-replaced", "app-seed"],
   ]);
 });

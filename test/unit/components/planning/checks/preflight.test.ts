@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { clusterType, resourceRecordType } from "../../../../../lib/naming/resourceTypes.ts";
 import { addMember, deploy, downEngine } from "../../../support/program.ts";
-import { clusterType } from "../../../../../lib/cluster/state/ownResources.ts";
 import { memberNameLabel } from "../../../../../lib/naming/labels.ts";
 import { keyringPath } from "../../../../../lib/serf/config.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
@@ -33,7 +33,11 @@ test("a generated key is not replaced in the state while its rotation would lock
 
 test("the command that drops a lost engine quotes a URN that a shell would expand", async () => {
   const urn = `urn:pulumi:test::serf::${clusterType}$${types.provider}::engine-b`;
-  const state = [{ urn, type: types.provider, outputs: { host: "tcp://b.example:2375" } }];
+  const identities = { [urn]: { cluster: "test", role: "provider", engine: "b" } };
+  const state = [
+    { urn, type: types.provider, outputs: { host: "tcp://b.example:2375" } },
+    ...stateOf([[resourceRecordType, "resource-record", { identities }]]),
+  ];
   const config = {
     engines: JSON.stringify([{ name: "a", host: "tcp://a.example:2375" }]),
     registry: "registry.example:5000/serf",

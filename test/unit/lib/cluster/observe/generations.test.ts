@@ -5,6 +5,7 @@ import {
   readRecordedState,
   type RecordedState,
 } from "../../../../../lib/cluster/state/recorded.ts";
+import { stateResources } from "../../../../../lib/cluster/state/resources.ts";
 import type { SwarmFormationInput } from "../../../../../lib/cluster/swarm/convergence.ts";
 import type { Inventory } from "../../../../../lib/docker/found.ts";
 import { onlyEngine } from "../../../support/engines.ts";
@@ -194,7 +195,7 @@ describe("a saved plan that replaces a member", () => {
   const urn = `urn:pulumi:dev::serf::serf:cluster:Joiners$${type}::joiner-1`;
   const state = {
     ...recorded,
-    resources: [{ urn, type, name: "joiner-1", outputs: { name: "joiner" } }],
+    resources: stateResources([{ urn, type, outputs: { name: "joiner" } }]),
   };
 
   function applying(generation: string, isRunning: boolean): Generations {
@@ -205,7 +206,7 @@ describe("a saved plan that replaces a member", () => {
       container("joiner", "3", { isRunning }),
     ];
     const found = { inventory: { ...whole, containers } };
-    return new Generations(state, found, plannedGenerations(plan, state, String));
+    return new Generations(state, found, plannedGenerations(plan, state));
   }
 
   test.each([

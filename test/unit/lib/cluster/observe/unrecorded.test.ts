@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { findUnrecorded } from "../../../../../lib/cluster/observe/unrecorded.ts";
+import { stateResources } from "../../../../../lib/cluster/state/resources.ts";
 import { readInventories } from "../../../../../lib/docker/inventory.ts";
 import { labelList, labelsOf } from "../../../../../lib/naming/labels.ts";
 import {
@@ -39,5 +40,7 @@ test.each([
       { kind: "service", id: "web", name: "web", labels: labelsOfApp("web"), created: 1 },
     ] as const,
   };
-  expect(findUnrecorded(owner, found, false, resources).swarm).toHaveLength(removed);
+  expect(findUnrecorded(owner, found, false, stateResources(resources)).swarm).toHaveLength(
+    removed,
+  );
 });

@@ -298,14 +298,20 @@ test.each([
   });
   const recorded = {
     ...readRecordedState(
-      stateOf(containers.map(({ id, name }) => [containerType, name, { id, name }])),
+      stateOf(
+        containers.map(({ id, name }) => [
+          containerType,
+          name.replace("serf-test", "app"),
+          { id, name },
+        ]),
+      ),
     ),
     containers: new Map(wanted.map(([name]) => [name, "1"])),
   };
   const generations = new Generations(recorded, { inventory: { ...emptyInventory, containers } });
   const command = parsePulumiArguments(["up", option, "**:Container::app-joiner-2"]);
 
-  // As in a `SerfCluster` named `app`, whose state is read without that prefix.
+  // As in a `SerfCluster` named `app`.
   const members = [input.agents.seed, ...input.agents.joiners].map((member) => ({
     ...member,
     id: `app-${member.id}`,

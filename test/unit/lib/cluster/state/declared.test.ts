@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
 import { commandType } from "../../../../../lib/naming/resourceTypes.ts";
 import { resources, volumes } from "../../../support/deployed.ts";
+import { urnOf } from "../../../support/urns.ts";
 
 test("the last `up` is read from the state's containers, files and members", () => {
   const declared = readRecordedState(resources).declared;
@@ -47,7 +48,7 @@ test("an empty state has no last `up`", () => {
 
 test("after a failed convergence check, members are expected to have the tags that were written", () => {
   const command = (name: string, inputs: object) => ({
-    urn: `urn:pulumi:test::serf::${commandType}::${name}`,
+    urn: urnOf(commandType, name),
     type: commandType,
     inputs: { ...inputs },
   });

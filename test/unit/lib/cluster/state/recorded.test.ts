@@ -11,6 +11,7 @@ import {
   type RecordedState,
 } from "../../../../../lib/cluster/state/recorded.ts";
 import { readRecorded, recordedStacks } from "../../../../live/quick/released/recorded.ts";
+import { urnOf } from "../../../support/urns.ts";
 
 // Before what it replaces.
 
@@ -159,7 +160,8 @@ test("a state has the generations and addresses of everything in a stack", () =>
       { name: "a", host: "tcp://a:2375" },
       { name: "b", host: "tcp://b:2376", certPath: "/certs" },
     ],
-    pulledOn: new Set(),
+    pulledImages: [],
+    convergence: { expected: [{ name: "serf-test-seed", tags: { role: "seed" } }] },
     formation: { generation: "11" },
     appServices: [],
     logins: new Map(),
@@ -206,7 +208,11 @@ test("what a service uses belongs to the stack, also if the state has lost it", 
 });
 
 test("a state has resources once one is created, and as long as one is pending deletion", () => {
-  const provider = { urn: "a::default-engine", type: types.provider, id: "own" };
+  const provider = {
+    urn: urnOf(types.provider, "default-engine"),
+    type: types.provider,
+    id: "own",
+  };
   expect(readRecordedState([provider])).toMatchObject({ hasResources: false, identity: "own" });
   expect(readRecordedState([provider, { urn: "b", type: types.command }]).hasResources).toBe(true);
   const previous = { type: types.container, outputs: { name: "x", labels: labels("1") } };

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { stackLabel } from "../../../../../lib/naming/labels.ts";
 import { appServiceType, serviceType } from "../../../../../lib/naming/resourceTypes.ts";
-import { labelledResources, ownResources } from "../../../../../lib/cluster/state/ownResources.ts";
+import { resourcesOfCluster } from "../../../../../lib/cluster/state/resources.ts";
 
 const cluster = "urn:pulumi:dev::shop::serf:index:SerfCluster";
 const type = "command:local:Command";
@@ -29,45 +29,36 @@ const found = state({
   [`urn:pulumi:dev::shop::${type}::app-web`]: undefined,
 });
 
-test.each([
-  ["app", ["default-engine", "seed", "two-1", "shop-dev-app-web-app"]],
-  ["app-two", ["default-engine", "seed", "joiner-1"]],
-  ["two", []],
-])("%s has its own resources alone, by their names within it", (name, expected) => {
-  const own = ownResources(found, name, name);
-  expect(own.map(({ urn }) => urn.split("::").at(-1))).toEqual(expected);
-});
+const namesIn = (resources: ReturnType<typeof state>, label: string) =>
+  resourcesOfCluster(resources, label).map(({ urn }) => urn.split("::").at(-1));
 
 test.each([
-  ["dev-app-two", ["default-engine", "seed", "joiner-1"]],
+  ["dev-app", ["default-app-engine", "app-seed", "app-two-1", "shop-dev-app-web-app"]],
+  ["dev-app-two", ["default-app-two-engine", "app-two-seed", "app-two-joiner-1"]],
+  ["dev-two", []],
   ["prod-app", []],
-])("the label %s stands for the cluster of that name in that stack", (label, expected) => {
-  const own = labelledResources(found, label);
-  expect(own.map(({ urn }) => urn.split("::").at(-1))).toEqual(expected);
+])("the cluster with the label %s has its own resources alone", (label, expected) => {
+  expect(namesIn(found, label)).toEqual(expected);
 });
 
 test.each(["default", "default-eu"])("a cluster can have the name %s", (name) => {
   const resources = state({
     [`${cluster}::${name}`]: undefined,
     [`${cluster}$pulumi:providers:docker::default-${name}-engine`]: undefined,
-    [`${cluster}$${type}::${name}-convergence`]: undefined,
+    [`${cluster}$serf:cluster:Convergence$${type}::${name}-convergence`]: undefined,
     [`${cluster}$serf:cluster:Joiners$${type}::${name}-web-1`]: `dev-${name}`,
   });
-  const own = ownResources(resources, name, name);
-  expect(own.map(({ urn }) => urn.split("::").at(-1))).toEqual([
-    "default-engine",
-    "convergence",
-    "web-1",
+  expect(namesIn(resources, `dev-${name}`)).toEqual([
+    `default-${name}-engine`,
+    `${name}-convergence`,
+    `${name}-web-1`,
   ]);
 });
 
-const namesIn = (resources: ReturnType<typeof state>, name: string) =>
-  ownResources(resources, name, name).map(({ urn }) => urn.split("::").at(-1));
-
-test("an app's service keeps its name if the project is named like the cluster", () => {
+test("an app's service is found if the project is named like the cluster", () => {
   const resources = state({
     [`${cluster}::shop`]: undefined,
     [`${cluster}$${appServiceType}$${serviceType}::shop-dev-shop-web-app`]: "dev-shop",
   });
-  expect(namesIn(resources, "shop")).toEqual(["shop-dev-shop-web-app"]);
+  expect(namesIn(resources, "dev-shop")).toEqual(["shop-dev-shop-web-app"]);
 });
