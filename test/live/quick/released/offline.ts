@@ -4,7 +4,7 @@ import { pathToFileURL } from "node:url";
 import { type CommandError, run } from "../../../../lib/system/run.ts";
 import { offlineVariable } from "../../../../lib/cluster/preflight/offline.ts";
 import { factsVariable, parseFacts } from "../../../../lib/review/facts.ts";
-import { parsePreview, type Preview } from "../../../../lib/review/preview.ts";
+import { parsePreview, type Preview, withFacts } from "../../../../lib/review/preview.ts";
 import { pulumiTools } from "../../../../cli/setup/toolchain.ts";
 import { Project } from "../../support/project.ts";
 import { removeHandlerMount, removeMemberImage } from "../../support/released.ts";
@@ -68,6 +68,6 @@ export class Offline {
     );
     const preview = parsePreview(printed);
     if (preview === undefined) throw new Error(`The preview of ${stack} printed: ${printed}`);
-    return { ...preview, facts: parseFacts(readFileSync(facts, "utf8")) };
+    return withFacts(preview, parseFacts(readFileSync(facts, "utf8")));
   }
 }

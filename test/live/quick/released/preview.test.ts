@@ -347,6 +347,9 @@ const reformatted = [
   /^update release \(\)$/,
 ];
 
+/** Up to format 10, a state does not record what its resources are. */
+const resourceRecord = /^create resource-record \(\)$/;
+
 /** Up to format 8, scripts do this work of the program. Deleting their commands runs nothing. */
 const formerScripts = /^delete (process-limits(-[ab])?|roster) \(\)$/;
 
@@ -355,7 +358,7 @@ test.concurrent.for(recordedStacks)("%s changes only as listed", async (stack, {
   const preview = await (upgrade ? since030 : before030).preview(stack);
   const steps = changesOf(preview);
   expect(steps.length).toBeGreaterThan(10);
-  const allowed = [...reformatted, formerScripts, ...(upgrade ? [] : again)];
+  const allowed = [...reformatted, formerScripts, resourceRecord, ...(upgrade ? [] : again)];
   const changes = steps
     .filter((step) => step !== "same" && !allowed.some((known) => known.test(step)))
     .toSorted();
