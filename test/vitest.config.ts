@@ -71,7 +71,8 @@ const projects: TestUserConfig[] = [
   { ...parallel("swarm"), ...timeouts(20) },
   { ...sequential("exclusive", 1, exclusiveFiles), ...timeouts(20) },
   { ...sequential("soak", 2, soakFiles), ...timeouts(60) },
-  { ...sequential("guest", 3, "test/live/guest/*.test.ts"), ...timeouts(20) },
+  { ...parallel("transitions"), sequence: { groupOrder: 3 }, ...timeouts(20) },
+  { ...sequential("guest", 4, "test/live/guest/*.test.ts"), ...timeouts(20) },
 ];
 
 export default defineConfig({

@@ -35,7 +35,7 @@ export const suites = {
     },
   },
   all: { projects: [...main, ...quick, ...long, "swarm"] },
-  soak: { projects: ["soak"] },
+  soak: { projects: ["soak", "transitions"] },
   host: { projects: ["guest"] },
 } satisfies Readonly<Record<string, Suite>>;
 

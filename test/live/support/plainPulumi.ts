@@ -23,14 +23,19 @@ export class PlainPulumi {
 
   /** Prepares the shell, and creates the stack unless it exists. */
   async select(): Promise<void> {
+    this.#env = await this.shell();
+    await this.succeed("stack", "select", "--create");
+  }
+
+  /** The variables of the prepared shell. */
+  async shell(): Promise<NodeJS.ProcessEnv> {
     await toolchain(clientEngine(), { haproxy: true });
     const exports = await this.#project.standardOutput("setup", "--env");
     const inherited = Object.entries(process.env).filter(([name]) => !/^(PULUMI|SERF)_/.test(name));
     const script = `${exports}\nexec node -p 'JSON.stringify(process.env)'`;
     const printed = await run("sh", ["-c", script], { env: Object.fromEntries(inherited) });
     const { compileCache, variables } = this.#project;
-    this.#env = { ...(JSON.parse(printed) as object), ...compileCache, ...variables };
-    await this.succeed("stack", "select", "--create");
+    return { ...(JSON.parse(printed) as object), ...compileCache, ...variables };
   }
 
   start(...args: readonly string[]) {

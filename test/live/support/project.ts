@@ -13,7 +13,7 @@ import {
 } from "node:fs";
 import { constants, tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { clientEngine } from "../../../lib/docker/engine.ts";
+import { clientEngine, type Engines } from "../../../lib/docker/engine.ts";
 import { parseMembers } from "./serfMembers.ts";
 import { terminateAgent } from "../../../lib/serf/process.ts";
 import { runningAgents } from "../../../lib/serf/stackAgent.ts";
@@ -260,28 +260,39 @@ export async function removeRemains(...stacks: readonly string[]): Promise<void>
 
 /** The same for a stack or a cluster of any Pulumi project. */
 export async function removeRemainsIn(project: string, stack: string): Promise<void> {
-  const engine = clientEngine();
+  await removeRemainsOn([clientEngine()], project, stack);
+}
+
+/** The same on any engines. */
+export async function removeRemainsOn(
+  engines: Engines,
+  project: string,
+  stack: string,
+): Promise<void> {
   const labels = labelsOf(project, stack);
-  await (
-    await lockData({ engines: [engine], labels, onWait: () => undefined }, "destroy")
-  ).release();
-  const objects = await readObjects(labels, [engine]);
+  await (await lockData({ engines, labels, onWait: () => undefined }, "destroy")).release();
+  const objects = await readObjects(labels, engines);
   // What a killed restore leaves.
-  for (const outcome of ["old", "new"]) {
-    const journal = `${namesOf(project, stack).prefix}.restore-${outcome}`;
-    for (const { id } of await findContainers(engine, { volume: [journal] }))
-      await removeIfExists(engine, `/containers/${id}`);
-    await removeIfExists(engine, `/volumes/${journal}`);
+  for (const engine of engines) {
+    for (const outcome of ["old", "new"]) {
+      const journal = `${namesOf(project, stack).prefix}.restore-${outcome}`;
+      for (const { id } of await findContainers(engine, { volume: [journal] }))
+        await removeIfExists(engine, `/containers/${id}`);
+      await removeIfExists(engine, `/volumes/${journal}`);
+    }
   }
-  const agents = runningAgents(namesOf(project, stack).host);
+  const isLocal = engines[0].name === undefined;
+  const agents = isLocal ? runningAgents(namesOf(project, stack).host) : [];
   await Promise.all(agents.map((agent) => terminateAgent(agent)));
   await removeObjects(labels, objects);
-  await recordLastUse(engine, labels);
-  for (const { identity } of statesOfObjects(objects)) {
-    const ofState = { ...labels, ...(identity !== undefined && { [stateLabel]: identity }) };
-    await removeKeptTags(engine, ofState);
-    await releaseEntries(engine, claimantOf(ofState));
+  for (const engine of engines) {
+    await recordLastUse(engine, labels);
+    for (const { identity } of statesOfObjects(objects)) {
+      const ofState = { ...labels, ...(identity !== undefined && { [stateLabel]: identity }) };
+      await removeKeptTags(engine, ofState);
+      if (isLocal) await releaseEntries(engine, claimantOf(ofState));
+    }
+    for (const name of (await findPinnedImages(engine, labels)).flat())
+      await removeIfExists(engine, `/images/${name}`);
   }
-  for (const name of (await findPinnedImages(engine, labels)).flat())
-    await removeIfExists(engine, `/images/${name}`);
 }

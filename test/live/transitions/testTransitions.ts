@@ -1,0 +1,49 @@
+/** Turns the transitions of one mode into tests. docs/contributing/tests.md describes them. */
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { walkSteps } from "../support/walks.ts";
+import { type Mode, modes, samplePlace } from "./baseStack.ts";
+import { Deployment, type Setup } from "./modes/deployment.ts";
+import { drawTransitions, nameOf, type Transition, transitionNamed } from "./transition.ts";
+import { Walk } from "./walk.ts";
+
+/** The transitions in `SERF_TRANSITIONS`, or else those of `SERF_RANDOM_SEED`. */
+export function chosenTransitions(mode: Mode): Transition[] {
+  const { SERF_TRANSITIONS: names, SERF_RANDOM_SEED: seed = "1" } = process.env;
+  if (names !== undefined) return names.trim().split(/\s+/).map(transitionNamed);
+  // Each mode draws other examples.
+  return drawTransitions(
+    Number(seed) * modes.length + modes.indexOf(mode),
+    walkSteps(25),
+    samplePlace(mode),
+  );
+}
+
+/** @param setUp runs after the hooks that were registered before this call. */
+export function testTransitions(
+  mode: Mode,
+  transitions: readonly Transition[],
+  setUp: () => Promise<Setup>,
+): void {
+  let deployment: Deployment | undefined;
+  let walk: Walk;
+
+  beforeAll(async () => {
+    deployment = new Deployment(await setUp());
+    await deployment.open();
+    walk = new Walk(deployment);
+  });
+  afterAll(() => deployment?.removeObjects());
+
+  test.for(transitions.map((transition) => [nameOf(transition), transition] as const))(
+    "%s",
+    async ([name, transition]) => {
+      const findings = await walk.take(transition).catch((error: unknown) => [String(error)]);
+      const names = walk.history.at(-1) === name ? walk.history : [...walk.history, name];
+      const command = `SERF_TRANSITIONS='${names.join(" ")}' npm run test:soak -- transitions/${mode}`;
+      expect(
+        findings,
+        `To repeat this:\n${command}\nThe commands' output is in ${deployment!.logFile}.\n`,
+      ).toEqual([]);
+    },
+  );
+}

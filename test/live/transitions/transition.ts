@@ -1,0 +1,136 @@
+/** What a transition consists of, its name, and how a seed chooses transitions. */
+import { configurationOf, secretArguments } from "../../../lib/settings/arguments.ts";
+import { parseSettings, SettingsError } from "../../../lib/settings/settings.ts";
+import { asText } from "../../../lib/settings/values/reader.ts";
+import { randomNumbers } from "../../support/random.ts";
+import type { Config } from "../support/project.ts";
+import {
+  baseSettings,
+  changed,
+  type Place,
+  secretValues,
+  splitProgram,
+  stackName,
+  withSecrets,
+} from "./baseStack.ts";
+import { disturbanceNamed, disturbancesIn } from "./disturbances.ts";
+import { everyday, type Example, examplesAt } from "./examples.ts";
+
+export interface Transition {
+  /** The names of one or two examples, which change in the same `up`. */
+  readonly examples: readonly string[];
+  /** `back` goes from the examples' values to those of the base stack. */
+  readonly direction: "forward" | "back";
+  /** `rolling` is `maxUnavailable: 1`. */
+  readonly pace: "rolling" | "default";
+  readonly disturbance: string;
+  readonly ending: "complete" | "revert";
+}
+
+/** For example `events+tags,forward,rolling,kill@write-4,revert`. */
+export function nameOf({ examples, direction, pace, disturbance, ending }: Transition): string {
+  return [examples.join("+"), direction, pace, disturbance, ending].join();
+}
+
+export function transitionNamed(name: string): Transition {
+  const parts = /^([^,]+),(forward|back),(rolling|default),([^,]+),(complete|revert)$/.exec(name);
+  if (parts === null) throw new Error(`${name} is not the name of a transition.`);
+  const [, examples, direction, pace, disturbance, ending] = parts;
+  return { examples: examples!.split("+"), direction, pace, disturbance, ending } as Transition;
+}
+
+/** The settings before a transition, those that it wants, and those of its disturbed `up`. */
+export function settingsOf(transition: Transition, place: Place) {
+  const examples = transition.examples.map((name) => exampleNamed(name, place));
+  const pace = transition.pace === "rolling" ? { maxUnavailable: 1 } : {};
+  const plain = changed(baseSettings(place), pace, ...examples.map(({ needs }) => needs));
+  const edited = changed(plain, ...examples.map(({ change }) => change));
+  const [from, to] = transition.direction === "forward" ? [plain, edited] : [edited, plain];
+  const { defect = {} } = disturbanceNamed(transition.disturbance, place.mode);
+  return { from, to, attempted: changed(to, defect) };
+}
+
+function exampleNamed(name: string, place: Place): Example {
+  const example = examplesAt(place)[name];
+  if (typeof example !== "object") throw new Error(`There is no example ${name}.`);
+  return example;
+}
+
+/** Why a mode refuses these settings; empty if it accepts them. */
+export function errorsOf(config: Config, { mode }: Place): string[] {
+  const { settings, edits } = splitProgram(withSecrets(config, (name) => secretValues[name]));
+  const errors = mode === "services" && edits.hasTransform ? ["Services have no containers."] : [];
+  const values =
+    mode === "component"
+      ? configurationOf(settings, (error) => errors.push(error))
+      : Object.fromEntries(Object.entries(settings).map(([key, value]) => [key, asText(value)!]));
+  const handlerFiles = ["load", "deploy", "ping"].map((name) => ({ name, isExecutable: true }));
+  try {
+    parseSettings(values, {
+      stack: stackName,
+      platform: "linux",
+      handlerFiles,
+      isSecret: (key) => secretArguments.includes(key),
+    });
+    return errors;
+  } catch (error) {
+    if (!(error instanceof SettingsError)) throw error;
+    return [...errors, ...error.errors];
+  }
+}
+
+/** Whether a transition changes something, and the mode accepts all its settings. */
+export function isPossible(transition: Transition, place: Place): boolean {
+  const { from, to, attempted } = settingsOf(transition, place);
+  if (JSON.stringify(from) === JSON.stringify(to)) return false;
+  return [from, to, attempted].every((settings) => errorsOf(settings, place).length === 0);
+}
+
+/** The names of the examples that a mode accepts. */
+export function examplesIn(place: Place): string[] {
+  const usual = {
+    direction: "forward",
+    pace: "default",
+    disturbance: "none",
+    ending: "complete",
+  } as const;
+  return Object.entries(examplesAt(place))
+    .filter(([, example]) => typeof example === "object")
+    .map(([name]) => name)
+    .filter((name) => isPossible({ ...usual, examples: [name] }, place));
+}
+
+/**
+ * Most transitions begin with the settings on which the previous one has ended, since a new stack costs as much as a
+ * transition. So one that is completed is followed by its reverse.
+ */
+export function drawTransitions(seed: number, count: number, place: Place): Transition[] {
+  const random = randomNumbers(seed);
+  const pick = <T>(choices: readonly T[]): T => choices[Math.floor(random() * choices.length)]!;
+  const all = examplesIn(place);
+  const common = all.filter((name) => everyday.includes(name));
+  const disturbances = disturbancesIn(place.mode);
+  const drawn: Transition[] = [];
+  let pace = pick(["rolling", "default"] as const);
+
+  const drawExamples = () => {
+    const first = pick(random() < 0.5 ? common : all);
+    // A new payload reaches every member, so it meets whatever else changes.
+    const second = random() < 0.5 ? "events" : pick(common);
+    return random() < 0.4 && second !== first ? [first, second] : [first];
+  };
+  while (drawn.length < count) {
+    const last = drawn.at(-1);
+    const isReturn = last?.direction === "forward" && last.ending === "complete";
+    if (!isReturn && random() < 0.15) pace = pace === "rolling" ? "default" : "rolling";
+    const transition: Transition = {
+      examples: isReturn ? last.examples : drawExamples(),
+      direction: isReturn ? "back" : "forward",
+      pace: isReturn ? last.pace : pace,
+      disturbance: pick(pick(disturbances)),
+      ending: random() < (isReturn ? 0.8 : 0.4) ? "complete" : "revert",
+    };
+    if (isPossible(transition, place)) drawn.push(transition);
+  }
+  return drawn;
+}

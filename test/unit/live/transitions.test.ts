@@ -1,0 +1,78 @@
+import { describe, expect, test } from "vitest";
+import { appSettings } from "../../../lib/settings/apps/app.ts";
+import { balancerSettings, tlsSettings } from "../../../lib/settings/apps/balancer.ts";
+import { limitSettings } from "../../../lib/settings/limits.ts";
+import { metricsSettings } from "../../../lib/settings/metrics.ts";
+import { buildSettings } from "../../../lib/settings/program/build.ts";
+import { templateSettings } from "../../../lib/settings/program/templates.ts";
+import { workloadSettings } from "../../../lib/settings/program/workload.ts";
+import { groupKeys } from "../../../lib/settings/readGroups.ts";
+import { table } from "../../../lib/settings/table.ts";
+import { modes, samplePlace } from "../../live/transitions/baseStack.ts";
+import { disturbanceNamed, disturbancesIn } from "../../live/transitions/disturbances.ts";
+import { everyday, examplesAt } from "../../live/transitions/examples.ts";
+import {
+  drawTransitions,
+  errorsOf,
+  examplesIn,
+  nameOf,
+  settingsOf,
+  transitionNamed,
+} from "../../live/transitions/transition.ts";
+
+const below = (prefix: string, settings: object) =>
+  Object.keys(settings).map((key) => prefix + key);
+
+const settings = [
+  ...below("", table),
+  ...below("limits.", limitSettings),
+  ...below("metrics.", metricsSettings),
+  ...groupKeys.map((key) => `group.${key}`),
+  ...below("workload.", workloadSettings),
+  ...below("template.", templateSettings),
+  ...below("build.", buildSettings),
+  ...below("app.", appSettings),
+  ...below("balancer.", balancerSettings),
+  ...below("balancer.tls.", tlsSettings),
+];
+
+const examples = examplesAt(samplePlace("stack"));
+
+test("every setting has an example or a reason, and every example is that of a setting", () => {
+  const covered = new Set(Object.keys(examples).map((name) => name.split("/")[0]));
+  expect(covered).toEqual(new Set([...settings, "balancer.tls", "transform"]));
+  expect(Object.keys(examples)).toEqual(expect.arrayContaining(everyday));
+});
+
+test("at least one mode accepts each example", () => {
+  const accepted = new Set(modes.flatMap((mode) => examplesIn(samplePlace(mode))));
+  const refused = Object.keys(examples).filter(
+    (name) => typeof examples[name] === "object" && !accepted.has(name),
+  );
+  const place = samplePlace("stack");
+  const errors = refused.map((name) => {
+    const { from, to } = settingsOf(
+      transitionNamed(`${name},forward,default,none,complete`),
+      place,
+    );
+    return [name, ...errorsOf(from, place), ...errorsOf(to, place)];
+  });
+  expect(errors).toEqual([]);
+});
+
+describe.for(modes)("%s", (mode) => {
+  const place = samplePlace(mode);
+
+  test("a seed draws the same transitions again, and their names stand for them", () => {
+    const drawn = drawTransitions(7, 40, place);
+    expect(drawTransitions(7, 40, place)).toEqual(drawn);
+    expect(drawTransitions(8, 40, place)).not.toEqual(drawn);
+    expect(drawn.map(nameOf).map(transitionNamed)).toEqual(drawn);
+  });
+
+  test("each disturbance does something", () => {
+    const names = disturbancesIn(mode).flat();
+    const idle = names.filter((name) => Object.keys(disturbanceNamed(name, mode)).length === 0);
+    expect(idle).toEqual(["none"]);
+  });
+});
