@@ -2,7 +2,7 @@ import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import type { AppImagePlan, BuiltImagePlan } from "../../lib/apps/plan/images.ts";
 import { perEngineName } from "../../lib/naming/names.ts";
-import { declareImageBuild } from "../cluster/imageBuild.ts";
+import { declareImageBuild, declareImageCopy } from "../cluster/imageBuild.ts";
 import { PushedImage } from "../cluster/pushedImage.ts";
 import { declarePulledImage, type ImageEngine } from "../cluster/pulledImage.ts";
 
@@ -38,9 +38,12 @@ export function declareAppImage(
   const { image, reference } = buildAndPush(name, plan, parent);
   if (reference === undefined) return { idOn: () => image.imageId, built: image };
   const ids = perEngine((engine) => {
+    const id = perEngineName(engine, `${name}-pulled`);
+    const target = { engine, labels: plan.build.labels };
+    if (!plan.isVersioned) return declareImageCopy(id, reference, target, { parent }).imageId;
+    // The release removes the versions that no rollback needs.
     const options = { parent, provider: engine.link.providers.docker };
-    const args = { name: reference, keepLocally: plan.isVersioned };
-    return new docker.RemoteImage(perEngineName(engine, `${name}-pulled`), args, options).imageId;
+    return new docker.RemoteImage(id, { name: reference, keepLocally: true }, options).imageId;
   });
   return { idOn: (engine) => ids.get(engine)! };
 }

@@ -1,4 +1,4 @@
-import * as docker from "@pulumi/docker";
+import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { requiredEntries } from "../../lib/cluster/neighbourTable/demand.ts";
 import type { NeighbourTableInput } from "../../lib/cluster/neighbourTable/limits.ts";
@@ -15,7 +15,7 @@ import { runScript, type ScriptArgs, ScriptComponent, toJson } from "../runtime/
 import type { StackPlan } from "../planning/model/stackPlan.ts";
 import type { ClusterNetwork } from "./clusterNetwork.ts";
 import type { ClusterSecrets } from "./clusterSecrets.ts";
-import { declareImageRemoval } from "./imageBuild.ts";
+import { declareImageCopy } from "./imageBuild.ts";
 import type { Images } from "./images.ts";
 import { Storage } from "./storage.ts";
 
@@ -106,22 +106,11 @@ function pullImages(
   link: EngineLink,
 ): docker.RemoteImage[] {
   const ids = pulledImageIds(plan, engine, images.refs);
-  const { providers, ...options } = link;
-  const provider = providers.docker;
-  return images.refs.map((name, index) => {
-    const id = ids[index]!;
-    // The provider would fail on an image that members still use after a revert. Through its dependency, the command is
-    // dropped from the state with a lost engine.
-    const removal = declareImageRemoval(id, name, plan.labels, { ...options, dependsOn: provider });
-    identify(removal, { role: "imageRemoval", engine: engine.name });
-    const dependsOn = [...images.ready, removal];
-    const image = new docker.RemoteImage(
-      id,
-      { name, keepLocally: true },
-      { ...options, provider, dependsOn },
-    );
-    return identify(image, { role: "pulledImage" });
-  });
+  const target = { engine: { ...engine, link }, labels: plan.labels };
+  const options = { ...plan.cluster.options, dependsOn: [...images.ready] };
+  return images.refs.map((ref, index) =>
+    identify(declareImageCopy(ids[index]!, ref, target, options), { role: "pulledImage" }),
+  );
 }
 
 /** An image keeps its resource when others are added or removed, since a replaced resource takes its image with it. */

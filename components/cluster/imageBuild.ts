@@ -2,14 +2,17 @@ import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import type { BuildSource, PlannedBuild } from "../../lib/cluster/builds/builds.ts";
 import type { MemberImageBuild } from "../../lib/cluster/workloads/build.ts";
+import type { Engine } from "../../lib/docker/engine.ts";
 import {
   type ImageBuild,
   type ImageRemovalInput,
   secretVariable,
 } from "../../lib/docker/images/build.ts";
+import { storedVariables } from "../../lib/docker/storedEngines.ts";
 import { generationLabel, type Labels } from "../../lib/naming/labels.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
-import { type ScriptArgs, runScript } from "../runtime/runScript.ts";
+import { runScript, type ScriptArgs, type ScriptInput } from "../runtime/runScript.ts";
+import type { ImageEngine } from "./pulledImage.ts";
 
 /** Declares an image that is built on the engine, and removed with the stack. */
 export function declareImageBuild(
@@ -90,13 +93,47 @@ function clientBuild(
   };
 }
 
+/**
+ * Declares one of the stack's own images on an engine that pulls it from the registry. The provider never removes an
+ * image: it would fail on one that containers still use after a revert, and so would every later `up`.
+ */
+export function declareImageCopy(
+  name: string,
+  image: pulumi.Input<string>,
+  { engine, labels }: { readonly engine: ImageEngine; readonly labels: Labels },
+  { dependsOn = [], ...opts }: pulumi.ResourceOptions & { readonly dependsOn?: pulumi.Resource[] },
+): docker.RemoteImage {
+  const provider = engine.link.providers.docker;
+  // Through its dependency, the command is dropped from the state with a lost engine.
+  const removal = declareImageRemoval(
+    name,
+    image,
+    labels,
+    { ...opts, dependsOn: provider },
+    engine,
+  );
+  return new docker.RemoteImage(
+    name,
+    { name: image, keepLocally: true },
+    { ...opts, provider, dependsOn: [...dependsOn, removal] },
+  );
+}
+
+/** @param engine default: that of the parent. */
 export function declareImageRemoval(
   name: string,
-  image: string,
+  image: pulumi.Input<string>,
   labels: Labels,
   opts: pulumi.CustomResourceOptions,
+  engine?: Engine,
 ): pulumi.Resource {
-  const input: ImageRemovalInput = { image, labels };
-  const run = { delete: "imageRemoval", input, triggers: [image] };
-  return runScript(`${name}-removal`, { ...run, identity: { role: "imageRemoval" } }, opts);
+  const input: ScriptInput<ImageRemovalInput> = { image, labels };
+  const run: ScriptArgs = {
+    identity: { role: "imageRemoval", engine: engine?.name },
+    delete: "imageRemoval",
+    input,
+    triggers: [image],
+    environment: engine && storedVariables(engine),
+  };
+  return runScript(`${name}-removal`, run, opts);
 }

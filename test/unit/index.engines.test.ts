@@ -167,3 +167,22 @@ test("the outputs have the same form as on one engine", async () => {
   });
   expect(outputs["joiners"]).toHaveLength(3);
 });
+
+test("the provider removes no image, since it fails on one that is still in use after a revert", async () => {
+  const groups = {
+    web: { count: 2, app: { build: "./examples/web", port: 8000 } },
+    report: { count: 1, app: { image: "report:1", schedule: "@daily" } },
+  };
+  const { declared } = await onEngines({ groups: JSON.stringify(groups) });
+  const images = Object.values(ofType(declared, types.image));
+  expect(images.filter(({ inputs }) => !inputs["keepLocally"])).toEqual([]);
+
+  const copies = images.filter(({ name }) => /^(group\.proxy|clock)-image-pulled-/.test(name));
+  expect(copies).toHaveLength(3);
+  for (const { name, inputs, provider } of copies) {
+    const { host } = engines.find((engine) => provider === `engine-${engine.name}`)!;
+    const removal = ofType(declared, types.command)[`${name}-removal`]!;
+    expect(removal.inputs["environment"]).toMatchObject({ DOCKER_HOST: host });
+    expect(told(declared, removal.name)["image"]).toBe(inputs["name"]);
+  }
+});
