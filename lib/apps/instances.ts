@@ -35,6 +35,8 @@ const defaultStopTimeout = 10;
 
 /** The inspected state of an instance's container. */
 export interface InstanceState extends Restarts {
+  /** The `id` with which the program has declared it. */
+  readonly hostname: string;
   /** The ID of its image. */
   readonly image: string;
   /** Also while it is paused, and while Docker waits to restart it. */
@@ -77,6 +79,7 @@ export async function instanceState(
   );
   const [network = "", endpoint] = Object.entries(NetworkSettings.Networks ?? {})[0] ?? [];
   return {
+    hostname: Config.Hostname,
     image: Image,
     isRunning: State.Running,
     isPaused: State.Status === "paused",

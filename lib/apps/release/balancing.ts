@@ -58,12 +58,12 @@ export async function switchTraffic(
  * @param check the app's setting.
  */
 export async function toBalancedInstance(
-  { id, member, container, engine }: InstanceContainer,
+  { member, container, engine }: InstanceContainer,
   { stopFirst, sharedVolumes }: Pick<AppRelease, "stopFirst" | "sharedVolumes">,
   check: string | undefined,
 ): Promise<BalancedInstance> {
   const state = await instanceState(engine, container, sharedVolumes);
-  const { address, volumes, stopTimeout, healthCommand } = state;
+  const { hostname: id, address, volumes, stopTimeout, healthCommand } = state;
   const isExclusive = volumes.length > 0 || stopFirst;
   const host = isExclusive ? `${member}.internal` : dnsName(container);
   return { id, host, address, stopTimeout, hasAgent: heedsAgent(healthCommand, check) };

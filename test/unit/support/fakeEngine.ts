@@ -37,6 +37,8 @@ export interface FakeContainer {
   /** As `docker ps` prints it. Default: years. */
   uptime?: string;
   env?: readonly string[];
+  /** Default: the beginning of its ID. */
+  hostname?: string;
   restartPolicy: string;
   /** Its address on each network, by the network's name. */
   addresses: Record<string, string>;

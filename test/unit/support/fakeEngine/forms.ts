@@ -77,6 +77,7 @@ export function inspectedContainer({ networks, images }: FakeEngine, container: 
     },
     RestartCount: container.restarts,
     Config: {
+      Hostname: container.hostname ?? container.id.slice(0, 12),
       Image: image,
       Labels: container.labels,
       Env: container.env ?? [],
