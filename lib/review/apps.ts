@@ -7,13 +7,15 @@ import {
   appRole,
   groupLabel,
   portProxyRole,
+  projectLabel,
   proxyRole,
   releaseRole,
   roleLabel,
   schedulerRole,
+  stackLabel,
   stopFirstLabel,
 } from "../naming/labels.ts";
-import { instanceResource } from "../naming/names.ts";
+import { instanceResource, namesOf } from "../naming/names.ts";
 import { containerType, serviceType } from "../naming/resourceTypes.ts";
 import { balancerGroup } from "../settings/apps/groups.ts";
 import { abandonedDataWarnings, mountsIn, unusedDataNote } from "./data.ts";
@@ -217,7 +219,9 @@ function instancesIn(step: PreviewStep): InstanceChange[] {
   if (action !== "replace")
     return [{ ...change, action, count: action === "delete" ? countBefore : countAfter }];
   // A shared volume lets the old and the new container run side by side.
-  const hasOwnVolume = mountsIn(step.oldState).some(({ name }) => !entryOf(name, change).isShared);
+  const { prefix } = namesOf(labels.get(projectLabel) ?? "", labels.get(stackLabel) ?? "");
+  const owner = { group: change.group, stackPrefix: `${prefix}-` };
+  const hasOwnVolume = mountsIn(step.oldState).some(({ name }) => !entryOf(name, owner).isShared);
   const isRenewed = labels.has(stopFirstLabel) || hasOwnVolume;
   const takesOverData = isRenewed && recordedData(step.oldState?.inputs ?? {}).length > 0;
   const kept = Math.min(countBefore, countAfter);

@@ -487,6 +487,7 @@ test("a workload's volume may not move away from its image's VOLUME", () => {
   const member = {
     kind: "workload",
     group: "db",
+    stackPrefix: "serf-test-",
     prefix: "serf-test-db-1",
     detached: {},
     scratch: [],
@@ -498,4 +499,16 @@ test("a workload's volume may not move away from its image's VOLUME", () => {
   expect(() => checkedMounts(member, ["/data"])).toThrow(
     "groups.db.workload would start without its data in /data",
   );
+});
+
+test("in a stack named like an instance, the advice for a renamed volume names its key", async () => {
+  const engine = new FakeEngine();
+  const own = { ...labels, "serf.stack": "db-1", "serf.path": "/data" };
+  engine.addVolume("serf-db-1-db-1-old", own);
+  const deployWith = (volumes: object) => {
+    const groups = JSON.stringify({ db: { count: 1, app: { image: "db:1", volumes } } });
+    return deploy({ stack: "db-1", config: { groups }, engines: [engine], preview: true });
+  };
+  await expect(deployWith({ new: "/data" })).rejects.toThrow("set `volumes: { old: /data }`");
+  await expect(deployWith({ old: "/data" })).resolves.toBeDefined();
 });

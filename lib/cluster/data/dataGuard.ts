@@ -173,7 +173,8 @@ function replacedOrphans(instance: InstanceData, imageMounts: readonly Mount[]):
   if (previous !== undefined) return [];
   return orphaned.flatMap((orphan) => {
     const successor = imageMounts.find(
-      ({ name, path }) => wasMountedAt(orphan, path) && mayReplace(name, orphan, instance),
+      ({ name, path }) =>
+        wasMountedAt(orphan, path, instance) && mayReplace(name, orphan, instance),
     );
     const path = orphan.isReplaced ? orphan.path : successor?.path;
     return path === undefined ? [] : [{ name: orphan.name, path }];
@@ -184,24 +185,34 @@ function replacedOrphans(instance: InstanceData, imageMounts: readonly Mount[]):
 export function mayReplace(
   volume: string,
   orphan: Pick<GroupVolume, "name" | "isMounted">,
-  { group, stored, groupKeys = [] }: Pick<InstanceData, "group" | "stored" | "groupKeys">,
+  {
+    group,
+    stackPrefix,
+    stored,
+    groupKeys = [],
+  }: Pick<InstanceData, "group" | "stackPrefix" | "stored" | "groupKeys">,
 ): boolean {
   const existing = stored.find(({ name }) => name === volume);
   if (existing !== undefined) return existing.newer?.includes(orphan.name) ?? false;
-  return orphan.isMounted || !groupKeys.includes(entryOf(volume, { group }).key);
+  return orphan.isMounted || !groupKeys.includes(entryOf(volume, { group, stackPrefix }).key);
 }
 
 /** Whether a volume had the data of a folder. An image's volume has no label with its folder, but is named after it. */
 export function wasMountedAt(
   volume: Pick<GroupVolume, "name" | "group" | "path">,
   folder: string,
+  { stackPrefix }: Pick<Entries, "stackPrefix">,
 ): boolean {
   if (volume.path !== undefined) return isSameFolder(volume.path, folder);
-  return `-${entryOf(volume.name, { group: volume.group }).key}` === imageVolumeName("", folder);
+  return (
+    `-${entryOf(volume.name, { group: volume.group, stackPrefix }).key}` ===
+    imageVolumeName("", folder)
+  );
 }
 
 /** The last container's mounts, reconstructed from what is known of the volumes. */
-function mountsAsStored({ group, stored, declared }: InstanceData): PreviousMount[] {
+function mountsAsStored(instance: InstanceData): PreviousMount[] {
+  const { group, stored, declared } = instance;
   const isInPlace = ({ name, path }: Mount) =>
     stored.some(
       (volume) =>
@@ -212,7 +223,7 @@ function mountsAsStored({ group, stored, declared }: InstanceData): PreviousMoun
   return stored.flatMap((volume) => {
     const [name, path] = [volume.name, folderOf(volume)];
     if (path === undefined || isInPlace({ name, path })) return [];
-    const isOfImage = wasMountedAt({ name, group, path: volume.imageFolder }, path);
+    const isOfImage = wasMountedAt({ name, group, path: volume.imageFolder }, path, instance);
     return { name, path, isDeclared: volume.path !== undefined || !isOfImage };
   });
 }
@@ -232,7 +243,7 @@ function unusedVolumes(instance: InstanceData, image: ImageData | undefined): Mo
     .filter(({ name }) => !Object.hasOwn(detached, entryOf(name, instance).key))
     .flatMap(({ name }) => {
       const successor = mounts.find(({ path }) =>
-        wasMountedAt({ name, group, path: undefined }, path),
+        wasMountedAt({ name, group, path: undefined }, path, instance),
       );
       if (successor && isEmpty(successor)) return [{ name, path: successor.path }];
       const empty = image && mounts.find(isEmpty);

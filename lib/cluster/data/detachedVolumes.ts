@@ -17,6 +17,8 @@ export interface Entries {
   /** The key of its settings in the group. */
   readonly kind: "app" | "workload";
   readonly group: string;
+  /** What precedes the group in the names of the stack's volumes. It may look like a group's, as in `serf-db-1-`. */
+  readonly stackPrefix: string;
   /** Default: the stack has only one. */
   readonly engine?: string | undefined;
   readonly detached: Program["detachedVolumes"];
@@ -36,17 +38,18 @@ export interface Entries {
  */
 export function entryOf(
   volume: string,
-  instance: Pick<Entries, "group" | "volumesOfOthers" | "orphaned">,
+  instance: Pick<Entries, "group" | "stackPrefix" | "volumesOfOthers" | "orphaned">,
 ): { readonly key: string; readonly isShared: boolean } {
   if (isHostFolder({ name: volume })) return { key: volume, isShared: true };
-  const { volumesOfOthers = new Map<string, string>(), orphaned } = instance;
+  const { volumesOfOthers = new Map<string, string>(), orphaned, stackPrefix } = instance;
   const [borrowedKey] = [...volumesOfOthers].find(([, name]) => name === volume) ?? [];
   if (borrowedKey !== undefined) return { key: borrowedKey, isShared: true };
   const orphan = orphaned?.find(({ name }) => name === volume);
+  const rest = volume.startsWith(stackPrefix) ? volume.slice(stackPrefix.length) : volume;
   // A key may have a number between dashes too. A volume that another group no longer shares has that group's name.
   const [, index, key = volume] =
-    new RegExp(`-${(orphan ?? instance).group}-(\\d+)-(.+)$`).exec(volume) ??
-    /^.+-(\d+)-(.+)$/.exec(volume) ??
+    new RegExp(`(?:^|-)${(orphan ?? instance).group}-(\\d+)-(.+)$`).exec(rest) ??
+    /^.+-(\d+)-(.+)$/.exec(rest) ??
     [];
   return { key: orphan ? `${orphan.group}/${key}` : key, isShared: index === "0" };
 }

@@ -20,6 +20,7 @@ import type { LastContainer, StackData } from "./stackData.ts";
 interface DataContext {
   readonly data: StackData;
   readonly names: Pick<Names, "prefix">;
+  readonly nameOf: (resource: string) => string;
   readonly settings: {
     readonly groups: readonly (StackGroups["groups"][number] & { readonly count: number })[];
   };
@@ -48,9 +49,12 @@ interface Instance extends Pick<
 }
 
 export function instanceData(context: DataContext, instance: Instance): InstanceFolders {
-  const { data, settings } = context;
+  const { data, settings, names, nameOf } = context;
   const { index, engine, last, impliedSuccessorOf, ...own } = instance;
   const { kind, group, declared } = own;
+  // A volume is named after its resource, which has the prefix of its cluster.
+  const stackPrefix = `${names.prefix}-${nameOf("")}`;
+  const keyOf = (name: string, owner = group) => entryOf(name, { group: owner, stackPrefix }).key;
   const volumes = data.groupVolumes.filter((volume) => [0, index].includes(volume.index ?? index));
   const otherEnginesWith = (volume: string) => {
     const engines = data.enginesWith(volume);
@@ -87,36 +91,37 @@ export function instanceData(context: DataContext, instance: Instance): Instance
   );
   const groupKeys = data.groupVolumes
     .filter((volume) => volume.group === group)
-    .map(({ name }) => entryOf(name, { group }).key);
+    .map(({ name }) => keyOf(name));
   const ofImage = stored.flatMap(({ name, imageFolder: path }) => (path ? { name, path } : []));
   const orphaned = volumes
     .filter((volume) => !inUse.some(({ name }) => name === volume.group))
     .map((volume): OrphanedVolume => {
       // A label has only the first folder of a volume, which may have moved since.
       const hasItsKey = ({ name }: Mount) =>
-        !volume.isMounted && entryOf(name, { group }).key === entryOf(volume.name, volume).key;
+        !volume.isMounted && keyOf(name) === keyOf(volume.name, volume.group);
       const successor =
-        [...declared, ...ofImage].find(({ path }) => wasMountedAt(volume, path)) ??
+        [...declared, ...ofImage].find(({ path }) => wasMountedAt(volume, path, { stackPrefix })) ??
         declared.find(hasItsKey) ??
         impliedSuccessorOf?.(volume);
       const isReplaced =
         successor !== undefined &&
         (stored.some(({ name }) => name === successor.name) || !data.exists(successor.name)) &&
-        mayReplace(successor.name, volume, { group, stored, groupKeys });
+        mayReplace(successor.name, volume, { group, stackPrefix, stored, groupKeys });
       return { ...volume, path: successor?.path ?? volume.path, isReplaced };
     });
-  const added = declared.filter(({ name }) => !groupKeys.includes(entryOf(name, { group }).key));
+  const added = declared.filter(({ name }) => !groupKeys.includes(keyOf(name)));
   const hasMoved = last?.engine !== undefined && engine !== undefined && last.engine !== engine;
   return {
     ...own,
     engine,
+    stackPrefix,
     groupKeys,
     foreign: data.foreign,
     deleted: data.deleted,
     spent: data.spentEntries.map((entry) => entry.replace(`${own.prefix}-`, "")),
     previous: last?.mounts.map(withOrigin),
     stored,
-    orphaned: [...orphaned, ...unlabelledOrphans(context, group, added)],
+    orphaned: [...orphaned, ...unlabelledOrphans(data, stackPrefix, group, added)],
     leftEngine: hasMoved ? last.engine : undefined,
   };
 }
@@ -157,11 +162,11 @@ export function workloadData(
  * only in the group. Nothing else is known about them.
  */
 function unlabelledOrphans(
-  { names, data }: DataContext,
+  data: StackData,
+  start: string,
   group: string,
   declared: readonly Mount[],
 ): OrphanedVolume[] {
-  const start = `${names.prefix}-`;
   const unknown = data.stored.filter(
     ({ name, labels }) =>
       name.startsWith(start) &&

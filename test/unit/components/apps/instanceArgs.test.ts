@@ -15,6 +15,7 @@ test("an instance gets no mounts if its volume has moved off the folder in which
   const data: InstanceFolders = {
     kind: "app",
     group: "db",
+    stackPrefix: "serf-test-",
     prefix: "serf-test-db-1",
     detached: {},
     scratch: [],

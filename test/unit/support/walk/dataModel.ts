@@ -170,7 +170,7 @@ export class DataModel {
     const member = `${prefix}-${group}-1`;
     const last = data.lastWorkload(member) ?? data.lastInstance(member);
     return instanceData(
-      { data, names: { prefix }, settings: { groups } },
+      { data, names: { prefix }, nameOf: String, settings: { groups } },
       {
         kind,
         group,

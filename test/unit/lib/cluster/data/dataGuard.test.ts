@@ -10,6 +10,7 @@ const mountsOf = (volumes: Readonly<Record<string, string>>): Mount[] =>
 const instance: InstanceData = {
   kind: "app",
   group: "db",
+  stackPrefix: "serf-dev-",
   detached: {},
   declared: [],
   previous: undefined,
@@ -131,7 +132,9 @@ test.each([
   ["serf-dev-web-0-user-uploads", "user-uploads", true],
   ["serf-dev-db-1-var-lib-postgresql-18-docker", "var-lib-postgresql-18-docker", false],
 ])("the volume %s is the entry %s", (name, key, isShared) => {
-  expect(entryOf(name, { group: name.includes("web") ? "web" : "db" })).toEqual({ key, isShared });
+  const group = name.includes("web") ? "web" : "db";
+  const stackPrefix = name.slice(0, name.indexOf(group));
+  expect(entryOf(name, { group, stackPrefix })).toEqual({ key, isShared });
 });
 
 test.each([1, 2, 3, 4, 5])(

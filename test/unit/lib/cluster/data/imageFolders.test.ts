@@ -26,6 +26,7 @@ function folders(image: string[] | undefined, { volumes = {}, before, ...more }:
   const instance: InstanceFolders = {
     kind: "app",
     group: "db",
+    stackPrefix: prefix.replace(/db-1$/, ""),
     prefix,
     detached,
     scratch: scratchFolders({ volumes, detachedVolumes: detached }),
