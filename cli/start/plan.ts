@@ -6,7 +6,9 @@ import { readFile, rm, writeFile } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { offlineEngine } from "../../lib/cluster/preflight/offline.ts";
+import { identityOf } from "../../lib/cluster/state/resources.ts";
 import { hashBuild } from "../../lib/docker/images/buildContext.ts";
+import { partsOf } from "../../lib/naming/urn.ts";
 import { ownCommand } from "../../lib/output/advice.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { githubRunner } from "../../lib/system/githubRunner.ts";
@@ -155,7 +157,7 @@ export class PlanOutput {
   #isHidden = false;
   #hasFailed = false;
   #isViolated = false;
-  #resource: string | undefined;
+  #urn: string | undefined;
 
   accepts(line: string): boolean {
     if (this.#isHidden) return false;
@@ -165,7 +167,7 @@ export class PlanOutput {
       secret ?? messagesWithoutValues.map((message) => message.exec(line)).find(Boolean);
     if (match && !this.#hasFailed) {
       this.#isViolated = true;
-      this.#resource ??= match[1]?.split("::").at(-1);
+      this.#urn ??= match[1];
     } else if (/\berror: /.test(line) || cancellation.test(line)) {
       this.#hasFailed = true;
     }
@@ -174,13 +176,13 @@ export class PlanOutput {
   }
 
   get isBuildViolated(): boolean {
-    return this.#resource?.endsWith("-build") ?? false;
+    return this.#urn !== undefined && identityOf({ urn: this.#urn })?.role === "imageBuild";
   }
 
   /** What differs from the plan, as the start of a sentence; undefined when nothing does. */
   get violation(): string | undefined {
     if (!this.#isViolated) return undefined;
-    const what = this.#resource === undefined ? "the engine" : `the resource ${this.#resource}`;
+    const what = this.#urn === undefined ? "the engine" : `the resource ${partsOf(this.#urn).name}`;
     const extent = this.#isUpdating ? "the `up` stopped there" : "nothing was changed";
     return `With ${what} as it is now, \`up\` would deviate from the plan, so ${extent}`;
   }

@@ -11,6 +11,7 @@ import { privateVolumeOf } from "../../lib/naming/volumes.ts";
 import { type GroupConfig, type GroupSettings, withJoinAddress } from "../../lib/serf/config.ts";
 import type { SealedPart } from "../../lib/serf/keyring.ts";
 import type { StackPlan } from "../planning/model/stackPlan.ts";
+import { identify } from "../runtime/resourceRecord.ts";
 import { runScript, toJson } from "../runtime/runScript.ts";
 import type { ClusterSecrets } from "./clusterSecrets.ts";
 
@@ -83,7 +84,7 @@ export class Storage extends pulumi.ComponentResource {
     };
     const volumes = pulumi.output({
       config: volume("config", names.config).name,
-      data: volume("data", names.data).name,
+      data: identify(volume("data", names.data), { role: "agentData" }).name,
     });
     const hasPrivateVolume = agents.joiners.some(
       (member) => member.container.hasPrivateVolume && member.engine === engine.name,

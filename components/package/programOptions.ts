@@ -1,8 +1,8 @@
 /** Rejects the resource options that would harm a cluster in another program. docs/teams/component.md lists all options. */
 import * as pulumi from "@pulumi/pulumi";
+import { select, stateResources } from "../../lib/cluster/state/resources.ts";
 import { namePart } from "../../lib/naming/names.ts";
 import { clusterType, type RecordedResource } from "../../lib/naming/resourceTypes.ts";
-import { partsOf } from "../../lib/naming/urn.ts";
 import { valueOf } from "../runtime/outputValues.ts";
 import { aliasesOf } from "../runtime/pulumiInternals.ts";
 
@@ -30,23 +30,20 @@ export async function refuseMoved(
   name: string,
   resources: readonly RecordedResource[],
 ): Promise<void> {
-  const recordedUrns = resources.filter(({ type }) => type === clusterType).map(({ urn }) => urn);
+  const clusters = select(stateResources(resources), { type: clusterType });
   const urn = (await valueOf(resource.urn)) as string;
-  if (recordedUrns.includes(urn)) return;
+  if (clusters.some((cluster) => cluster.urn === urn)) return;
   const aliases = await aliasesOf(resource);
-  const renamed = recordedUrns.find(
-    (recordedUrn) => aliases.includes(recordedUrn) && partsOf(recordedUrn).name !== name,
+  const renamed = clusters.find(
+    (cluster) => aliases.includes(cluster.urn) && cluster.name !== name,
   );
   if (renamed !== undefined) {
-    const previousName = partsOf(renamed).name;
     throw new pulumi.RunError(
-      `it was called ${previousName} when it was brought up, and everything that it has on the engine still has that name. ` +
-        `Call it ${previousName} again, or run \`pulumi destroy\` first.`,
+      `it was called ${renamed.name} when it was brought up, and everything that it has on the engine still has that name. ` +
+        `Call it ${renamed.name} again, or run \`pulumi destroy\` first.`,
     );
   }
-  const moved = recordedUrns.find(
-    (recordedUrn) => namePart(partsOf(recordedUrn).name) === namePart(name),
-  );
+  const moved = clusters.find((cluster) => namePart(cluster.name) === namePart(name))?.urn;
   if (moved !== undefined && !aliases.includes(moved)) {
     throw new pulumi.RunError(
       `it has another parent than when it was brought up, and Pulumi would recreate everything. Add the option ` +

@@ -22,12 +22,14 @@ const patterns: readonly (readonly [pattern: string, role?: Role])[] = [
   ["/docker/(default-engine|engine-(?<engine>.+))", "provider"],
   ["/Command/cleanup", "cleanup"],
   [`/Command/departure${engine}`, "leaveAll"],
-  ["/Command/image-(?<engine>.+)-removal", "imageRemoval"],
-  ["/RemoteImage/image-(?<engine>.+)", "pulledImage"],
+  // All images of an engine but the first have a number. No part of an engine's name is one.
+  ["/Command/image-(?<engine>.+?)(-\\d+)?-removal", "imageRemoval"],
+  ["/RemoteImage/image-(?<engine>.+?)(-\\d+)?", "pulledImage"],
   ["ClusterSecrets/Command/secrets-gossip-key", "gossipKey"],
   ["ClusterSecrets/Command/secrets-rpc-token", "rpcToken"],
   ["Secrets/Secret/swarm-secrets-keyring", "keyring"],
   [`Storage/(Command)?/storage${engine}`],
+  [`Storage/Volume/storage${engine}-data`, "agentData"],
   [`Joiners/Command/${group}-\\d+-departure`, "leave"],
   [`Joiners/Command/${group}-\\d+-preparation`, "preparation"],
   [`(Joiners|HostContainer|Hosts)/Command/(joiners|hosts?-config)${engine}`, "configuration"],
@@ -68,14 +70,13 @@ type Named = Pick<RecordedResource, "urn" | "inputs" | "outputs">;
 
 /** A resource's name, as one cluster would have meant it. */
 interface Reading {
-  /** Undefined if no resource of a cluster has such a name. */
-  readonly identity: ResourceIdentity | undefined;
+  readonly identity: ResourceIdentity;
   /** Whether one of the patterns has matched. */
   readonly isKnown: boolean;
 }
 
 /**
- * @param all the resources of the state, whose clusters, groups and engines decide between several readings of a name.
+ * @param all the resources of the state, whose clusters and groups decide between several readings of a name.
  * @returns a function that gives undefined for a user's resource.
  */
 export function identityParser(
@@ -91,34 +92,21 @@ export function identityParser(
     ),
   );
 
-  /** Beside `shop-db`, the name `shop-db-1-departure` may also be that of the group `db` in `shop`. */
-  const parse = (resource: Named) => {
-    const readings = readingsOf(resource, clusters).filter(({ identity }) => identity);
+  return (resource) => {
+    // Beside `shop-db`, the name `shop-db-1-departure` may also be that of the group `db` in `shop`.
+    const readings = readingsOf(resource, clusters);
     const chosen =
-      readings.find(({ identity }) =>
-        groups.has(`${identity!.cluster}/${identity!.group ?? ""}`),
-      ) ??
+      readings.find(({ identity }) => groups.has(`${identity.cluster}/${identity.group ?? ""}`)) ??
       readings.find(({ isKnown }) => isKnown) ??
       readings[0];
-    return chosen?.identity;
-  };
-  const providers = all.filter(({ urn }) => partsOf(urn).type.startsWith("pulumi:providers:"));
-  const engines = providers.map((provider) => parse(provider)?.engine);
-
-  return (resource) => {
-    const identity = parse(resource);
-    // All pulled images of an engine but the first end with a number.
-    const isOfImage = identity?.role === "pulledImage" || identity?.role === "imageRemoval";
-    if (isOfImage && !engines.includes(identity.engine))
-      return { ...identity, engine: identity.engine?.replace(/-\d+$/, "") };
-    return identity && { ...identity, ...labelledIdentity(resource.outputs?.["labels"]) };
+    return chosen && { ...chosen.identity, ...labelledIdentity(resource.outputs?.["labels"]) };
   };
 }
 
 /** @param clusters the names of the state's `SerfCluster`s, in the order of the result. */
 function readingsOf(resource: Named, clusters: readonly string[]): Reading[] {
   const { stack, parentTypes, name } = partsOf(resource.urn);
-  if (!parentTypes.includes(clusterType)) return [read(resource, stack, name)];
+  if (!parentTypes.includes(clusterType)) return read(resource, stack, name);
   const labelled = clusters.find((cluster) => clusterLabel(stack, cluster) === stackOf(resource));
   return (labelled === undefined ? clusters : [labelled]).flatMap((cluster) => {
     const label = clusterLabel(stack, cluster);
@@ -130,16 +118,20 @@ function readingsOf(resource: Named, clusters: readonly string[]): Reading[] {
   });
 }
 
-/** @param name without the cluster's prefix. */
-function read({ urn }: Named, cluster: string, name: string): Reading {
+/**
+ * @param name without the cluster's prefix.
+ * @returns nothing if no resource of a cluster has such a name.
+ */
+function read({ urn }: Named, cluster: string, name: string): Reading[] {
   const { parentTypes, type } = partsOf(urn);
   const component = [...parentTypes, type].filter(isComponentType).at(-1);
   const lastWord = (token = "") => token.split(":").at(-1)!;
   const subject = `${lastWord(component)}/${type === component ? "" : lastWord(type)}/${name}`;
   const rule = rules.find(({ pattern }) => pattern.test(subject));
   const role = rule?.role ?? component;
-  const identity = role && { cluster, role, ...rule?.pattern.exec(subject)!.groups };
-  return { identity, isKnown: rule !== undefined };
+  if (role === undefined) return [];
+  const identity = { cluster, role, ...rule?.pattern.exec(subject)!.groups };
+  return [{ identity, isKnown: rule !== undefined }];
 }
 
 /** The label `serf.stack` of a Docker object, or in the input of a command. */

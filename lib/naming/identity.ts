@@ -42,6 +42,7 @@ type OwnRole =
   | "serviceTrial"
   | "templateCheck"
   // Data and secrets.
+  | "agentData"
   | "dataVolume"
   | "keptVolumes"
   | "keyring";

@@ -170,7 +170,7 @@ export function dataLossWarnings(step: PreviewStep): string[] {
   if (!isGone || typeOf(step) !== volumeType || oldState?.retainOnDelete) return [];
   if (isUsersResource(step)) return [`The volume ${name} is deleted, with its data.`];
   const isAppVolume = hasRole(step, volumeType, "dataVolume");
-  if (!isAppVolume && !name.endsWith("-data")) return [];
+  if (!isAppVolume && !hasRole(step, volumeType, "agentData")) return [];
   const dataOwner = isAppVolume ? "of an app" : "that the agents keep";
   return [`The volume ${name} is deleted, with the data ${dataOwner}.`];
 }

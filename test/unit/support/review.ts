@@ -9,7 +9,7 @@ import { offlineVariable } from "../../../lib/cluster/preflight/offline.ts";
 import { isMap } from "../../../lib/system/json.ts";
 import { protectionType, type RecordedResource } from "../../../lib/naming/resourceTypes.ts";
 import { factsVariable, parseFacts } from "../../../lib/review/facts.ts";
-import type { Preview, PreviewStep } from "../../../lib/review/preview.ts";
+import { type Preview, type PreviewStep, withFacts } from "../../../lib/review/preview.ts";
 import { secretArguments } from "../../../lib/settings/arguments.ts";
 import { type Declared, imageId, revealSecret, types } from "./mocks.ts";
 import { deploy, type Deployment } from "./program.ts";
@@ -87,7 +87,10 @@ export async function previewOf(before: DeployedStack, config: Config): Promise<
   vi.stubEnv(factsVariable, file);
   const after = await plainPreview(before, config);
   vi.stubEnv(factsVariable, undefined);
-  return { steps: stepsOf(before.declared, after), facts: parseFacts(readFileSync(file, "utf8")) };
+  return withFacts(
+    { steps: stepsOf(before.declared, after) },
+    parseFacts(readFileSync(file, "utf8")),
+  );
 }
 
 function stubSecretKeys(): void {
@@ -141,7 +144,7 @@ async function deployWithUrns(deployment: Deployment) {
     const byName = new Map(
       spy.mock.calls.map(([, type, name], index) => [
         `${type!}::${name!}`,
-        String(spy.mock.results[index]!.value).replace("pulumi:pulumi:Stack$", ""),
+        String(spy.mock.results[index]!.value),
       ]),
     );
     for (const resource of declared)

@@ -233,3 +233,29 @@ test.for([
   expect(reviewOf(await previewOf(stack, counting(1)))).not.toContain("CAUTION");
   expect(reviewOf(await previewOf(stack, {})).includes("CAUTION")).toBe(hasData);
 });
+
+test("with engines, the review tells of a new gossip key", async () => {
+  const keyOf = (byte: number) => Buffer.alloc(32, byte).toString("base64");
+  const config = {
+    engines: ["a", "b"].map((name) => ({ name, host: `tcp://${name}.example:2375` })),
+    registry: "registry.example:5000/serf",
+    gossipPort: "auto",
+    rpcPort: "auto",
+  };
+  const stack = await deployed({ ...config, gossipKey: keyOf(1) });
+  const rotated = await previewOf(stack, { ...config, gossipKey: keyOf(2) });
+  expect(verdictOf(rotated)).toContain("The gossip key rotates.");
+});
+
+test("with engines, the review warns that the agents' data on a removed engine is deleted", async () => {
+  const on = (...names: string[]) => ({
+    engines: names.map((name) => ({ name, host: `tcp://${name}.example:2375` })),
+    registry: "registry.example:5000/serf",
+    gossipPort: "auto",
+    rpcPort: "auto",
+  });
+  const review = reviewOf(await previewOf(await deployed(on("a", "b")), on("a")));
+  expect(review).toContain(
+    "The volume serf-test-data-b is deleted, with the data that the agents keep.",
+  );
+});

@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
 import { PlanOutput } from "../../../../../cli/start/plan.ts";
+import { commandType } from "../../../../../lib/naming/resourceTypes.ts";
+import { urnOf } from "../../../support/urns.ts";
 
 const urn = "urn:pulumi:dev::serf::serf:cluster:Joiners$docker:index/container:Container::joiner-1";
 
@@ -53,7 +55,7 @@ test.each([
   ["joiner-1", false],
 ])("whether a violation of %s can come from a file in a build context", (name, isBuild) => {
   const output = new PlanOutput();
-  output.accepts(`error: resource ${urn.replace("joiner-1", name)} violates plan: properties`);
+  output.accepts(`error: resource ${urnOf(commandType, name)} violates plan: properties`);
   expect(output.isBuildViolated).toBe(isBuild);
 });
 
