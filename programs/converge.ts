@@ -1,6 +1,6 @@
 /**
  * Waits until the cluster has formed, and prints the members as the seed sees them. `leave` lets one member
- * leave. `dissolve`, which only state formats 1 and 2 use, lets all members leave at once.
+ * leave, and `stop` asks the rollout before one is replaced. `dissolve`, which only state formats 1 and 2 use, lets all members leave at once.
  */
 import {
   convergenceInputFrom,
@@ -8,6 +8,7 @@ import {
   waitForCluster,
 } from "../lib/cluster/membership/convergence.ts";
 import type { LeaveInput } from "../lib/cluster/rollout/leaveOrder.ts";
+import type { StopRequest } from "../lib/cluster/rollout/stopRequests.ts";
 import type { StoredTeardownInput } from "../lib/cluster/teardown/teardown.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 
@@ -18,6 +19,10 @@ await runWithStdinInput({
   leave: async (engine, input: LeaveInput) => {
     const { leaveWithPermit } = await import("../lib/cluster/rollout/leave.ts");
     await leaveWithPermit(engine, input);
+  },
+  stop: async (_, input: StopRequest) => {
+    const { requestStop } = await import("../lib/cluster/rollout/stopRequests.ts");
+    await requestStop(input);
   },
   dissolve: async (engine, input: StoredTeardownInput) => {
     const { prepareDestroy } = await import("../lib/apps/teardown.ts");

@@ -5,7 +5,10 @@ import {
   prepareMember,
 } from "../lib/cluster/containers/preparation.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
+import { requestStop } from "../lib/cluster/rollout/stopRequests.ts";
 
 await runWithStdinInput((engine, input: MemberPreparationInput) =>
-  prepareMember(engine, input, withReleaseLock),
+  prepareMember(engine, input, withReleaseLock, (name) =>
+    requestStop({ labels: input.labels, name, inTurnOf: input.claims?.member }),
+  ),
 );

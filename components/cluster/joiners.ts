@@ -2,9 +2,11 @@ import * as pulumi from "@pulumi/pulumi";
 import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
 import { planJoiners } from "../../lib/cluster/plan/joiners.ts";
 import { leaveInputOf } from "../../lib/cluster/rollout/leaveOrder.ts";
+import { hasPreStopCommand } from "../../lib/cluster/rollout/preStop.ts";
+import type { StopRequest } from "../../lib/cluster/rollout/stopRequests.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import { storedVariables } from "../../lib/docker/storedEngines.ts";
-import { leaveResourceName } from "../../lib/naming/names.ts";
+import { leaveResourceName, stopResourceName } from "../../lib/naming/names.ts";
 import { joinersType } from "../../lib/naming/resourceTypes.ts";
 import { setAdvice } from "../../lib/output/advice.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
@@ -54,16 +56,23 @@ export class Joiners extends pulumi.ComponentResource implements Members {
     this.members = joiners;
     this.containers = joiners.map((joiner, index) => {
       const engine = engineNamed(engines, joiner.engine);
-      const written = configs.get(engine)!;
-      const dependsOn = [
-        written,
+      const leave = declareLeave(base, joiner, index, this);
+      const needed = [
+        configs.get(engine)!,
         // Pulumi orders deletions only by direct dependencies.
         ...(joiner.container.hasPrivateVolume ? engine.storage.privateVolumes : []),
-        ...declarePreparation(base, joiner, written, this),
         sourcesOf(joinAddress), // the seed
       ];
-      const leave = declareLeave(base, joiner, index, this);
-      return declareMember(base, joiner, { parent: this, dependsOn, leave });
+      const preparation = declarePreparation(
+        base,
+        joiner,
+        leave ? [...needed, leave] : needed,
+        this,
+      );
+      const dependsOn = [...needed, ...preparation];
+      const container = declareMember(base, joiner, { parent: this, dependsOn, leave });
+      if (hasPreStopCommand(joiner)) declareStopRequest(base, joiner, container, this);
+      return container;
     });
 
     // The user's `dependsOn` may include the seed. If that were replaced last, each would wait for the other.
@@ -97,6 +106,24 @@ function declareLeave(base: ClusterBase, joiner: PlannedMember, index: number, p
   const identity = { role: "leave", group: joiner.group, engine: joiner.engine } as const;
   const run = { identity, delete: "converge leave", input, environment };
   return runScript(leaveResourceName(joiner.id), run, orderOf(base, joiner, { parent }));
+}
+
+/**
+ * Declares the command that tells the rollout when Pulumi replaces a joiner, whatever the cause. Pulumi first deletes the
+ * resources that are replaced with a container, and keeps the container if that fails.
+ */
+function declareStopRequest(
+  { labels }: ClusterBase,
+  { id, name, group }: PlannedMember,
+  { resource, engine }: MemberContainer,
+  parent: Joiners,
+): void {
+  const input: StopRequest = { labels, name };
+  const identity = { role: "stopRequest", group, engine: engine.name } as const;
+  const run = { identity, delete: "converge stop", input, triggers: [resource.id] };
+  // A destroy and a new network stop all members at once, so none could take over.
+  const opts = { parent, deletedWith: engine.leaveAll, replaceOnChanges: ["triggers"] };
+  runScript(stopResourceName(id), run, opts);
 }
 
 const basesWithJoiners = new WeakSet<ClusterBase>();

@@ -22,13 +22,13 @@ import type { ClusterBase } from "./clusterBase.ts";
 import { fromImageMounts, volumesOf } from "./dataVolumes.ts";
 
 /**
- * @param config the command that writes the joiner's configuration.
+ * @param needed what the joiner's container depends on, so that `--exclude-dependents` leaves out both or neither.
  * @returns no resource if there is nothing to prepare.
  */
 export function declarePreparation(
   base: ClusterBase,
   joiner: PlannedMember,
-  config: pulumi.Resource,
+  needed: readonly pulumi.Input<pulumi.Resource>[],
   parent: pulumi.Resource,
 ): pulumi.Resource[] {
   const { plan } = base;
@@ -39,13 +39,15 @@ export function declarePreparation(
     preparationOf(plan, joiner, dataVolumes, mounts),
   );
   // It may stop the member, or the container that has its volumes or ports.
-  const input = plan.change.slotOf(joiner.name).ready.then(() => preparation);
+  const slot = plan.change.slotOf(joiner.name);
+  const input = slot.ready.then(() => preparation);
+  const create = slot.ready.then(() => (slot.isChangeSkipped ? undefined : "memberPreparation"));
   const environment = storedVariables(engine);
   const identity = { role: "preparation", group: joiner.group, engine: joiner.engine } as const;
-  const run = { identity, create: "memberPreparation", input, foldsInput: true, environment };
+  const run = { identity, create, input, foldsInput: true, environment };
   const volumes = dataVolumes.map(({ name }) => base.volumes.get(name)!);
   const upstream = plan.groupContainers.on(engine, joiner.container.workload?.after ?? []);
-  const dependsOn = [config, ...volumes, promised(upstream)];
+  const dependsOn = [...needed, ...volumes, promised(upstream)];
   return [runScript(preparationName(joiner.id), run, { parent, dependsOn })];
 }
 

@@ -4,11 +4,13 @@ import { limitProcesses } from "../../lib/cluster/containers/processLimit.ts";
 import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
 import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
 import { drive } from "../../lib/cluster/rollout/driver.ts";
-import { type Graph, type GraphTask, settingOf } from "../../lib/cluster/rollout/graph.ts";
+import { type Graph, type GraphTask } from "../../lib/cluster/rollout/graph.ts";
 import { leaveInOrder } from "../../lib/cluster/rollout/leave.ts";
 import type { Outcome, ScheduledMember } from "../../lib/cluster/rollout/member.ts";
 import { observerOf } from "../../lib/cluster/rollout/observe.ts";
+import { checkPartialImages, checkPartialRun } from "../../lib/cluster/rollout/partialRun.ts";
 import { type ChangeInput, planGraph } from "../../lib/cluster/rollout/plan.ts";
+import { hasPreStopCommand, runPreStopCommand } from "../../lib/cluster/rollout/preStop.ts";
 import {
   describeFailures,
   describeInterruption,
@@ -17,6 +19,7 @@ import {
   waitExplainer,
 } from "../../lib/cluster/rollout/report.ts";
 import { Schedule } from "../../lib/cluster/rollout/schedule.ts";
+import { type StopRequest, StopRequests } from "../../lib/cluster/rollout/stopRequests.ts";
 import { MemberUpdates } from "../../lib/cluster/rollout/update.ts";
 import { UserTasks } from "../../lib/cluster/rollout/userTasks.ts";
 import { watchedCluster } from "../../lib/cluster/rollout/watch.ts";
@@ -30,13 +33,23 @@ import {
   runToTheEnd,
   warnIfEndedEarly,
 } from "../runtime/pulumiInternals.ts";
-import { isReadOnlyRun, isRefreshOrDestroy, qualifiedStackName } from "../runtime/runMode.ts";
+import {
+  isPartialRun,
+  isReadOnlyRun,
+  isRefreshOrDestroy,
+  qualifiedStackName,
+} from "../runtime/runMode.ts";
 import type { UpLock } from "./upLock.ts";
+
+const abandoned = Symbol("abandoned");
 
 /** The place of a member or a task in the change. */
 class Slot {
   readonly #ready: PromiseWithResolvers<void> = Promise.withResolvers();
+  readonly #abandoned = Promise.withResolvers<typeof abandoned>();
   #result: Promise<unknown> | undefined;
+  /** Whether Pulumi certainly leaves out a pending change of the member. It is known once the slot is ready. */
+  isChangeSkipped = false;
   /** Resolves when Pulumi may work on it. A promise, unlike an output, records no dependency in the state. */
   readonly ready = this.#ready.promise;
 
@@ -49,7 +62,12 @@ class Slot {
 
   async open(): Promise<unknown> {
     this.#ready.resolve();
-    return await this.#result;
+    return await Promise.race([this.#abandoned.promise, this.#result]);
+  }
+
+  /** For when Pulumi waits for a stop that is refused, so that there will be no result. */
+  abandon(): void {
+    this.#abandoned.resolve(abandoned);
   }
 }
 
@@ -62,6 +80,9 @@ export class Change {
   readonly #errors = new Set<string>();
   /** The process limits are set while the change goes on. */
   readonly #limits: Promise<void>[] = [];
+  /** By member, whether its `preStopCommand` has succeeded or was not due. */
+  readonly #preparedStops = new Map<string, Promise<boolean>>();
+  readonly #stopRequests = new StopRequests();
   readonly #lock: UpLock;
   readonly #userTasks: UserTasks;
   readonly #layerImages = Promise.withResolvers<unknown>();
@@ -109,16 +130,21 @@ export class Change {
   run(base: Promise<unknown>, layerImages: Promise<unknown> | undefined): Promise<void> {
     // Not in the promise, so that a refusal keeps all resources from Pulumi.
     const graph = this.#plan();
+    for (const { name, isExpected, isSkipped } of graph.groups.flatMap(({ members }) => members))
+      this.slotOf(name).isChangeSkipped = Boolean(isExpected && isSkipped);
     this.#layerImages.resolve(layerImages);
     if (isReadOnlyRun()) return this.#preview(graph);
     return runToTheEnd(async (awaitOtherResources) => {
       try {
-        await this.#changeMembers(graph, Promise.all([base, layerImages]));
+        await this.#changeMembers(graph, this.#prepare(graph, [base, layerImages]));
+        // What Pulumi deletes from here on replaces no member.
+        this.#stopRequests.close();
         await awaitOtherResources();
         if (graph.leaving?.length && (await haveResourcesSucceeded(qualifiedStackName())))
           await this.#removeLeaving(graph);
       } finally {
         await this.#lock.release();
+        this.#stopRequests.close();
       }
     });
   }
@@ -126,14 +152,19 @@ export class Change {
   #plan(): Graph {
     const command = pulumiCommand();
     const input = { ...this.#input, startsWithSeed: this.#startsWithSeed, command };
-    const graph = planGraph(input, [...this.#members.values()], this.#tasks);
+    const members = [...this.#members.values()];
+    const graph = planGraph(input, members, this.#tasks);
     if (!command.isTargeted || isRefreshOrDestroy()) return graph;
+    checkPartialRun(input, graph, members);
     // Only Pulumi knows which members such a run deletes.
-    const leaving = graph.leaving?.flat().find(({ handover }) => handover);
-    if (leaving === undefined) return { ...graph, leaving: [] };
-    throw new pulumi.RunError(
-      `With --target or --exclude, Pulumi could remove ${leaving.name} without its ${settingOf(leaving.handover!)}. Run \`up\` without those ` +
-        `options, or restore the count of ${leaving.group}.`,
+    return { ...graph, leaving: [] };
+  }
+
+  async #prepare(graph: Graph, resources: readonly unknown[]): Promise<void> {
+    await Promise.all(resources);
+    if (!isPartialRun()) return;
+    await checkPartialImages(this.#input, graph, [...this.#members.values()]).catch(
+      throwInputError,
     );
   }
 
@@ -146,6 +177,10 @@ export class Change {
     const schedule = new Schedule(graph);
     const checks = new Map([...this.#members].map(([name, member]) => [name, member.whyNotReady]));
     const updates = new MemberUpdates(this.#input, [...this.#members.values()]);
+    if ([...this.#members.values()].some(hasPreStopCommand))
+      await this.#stopRequests.listen(this.#input.owner.labels, (request) =>
+        this.#mayStop(request, schedule),
+      );
     const explainWait = waitExplainer(schedule, this.#userTasks);
     // If `drive` throws, the warning stays for the program's exit.
     const cancelWarning = warnIfEndedEarly(() => describeLeftDown(schedule));
@@ -183,20 +218,47 @@ export class Change {
 
   /** A member that keeps its container gets its group's edited templates and events, under the same permit. */
   async #changeMember(scheduled: ScheduledMember, updates: MemberUpdates): Promise<Outcome> {
-    const { name, isSkipped } = scheduled.planned;
+    const { name, isExpected, isSkipped } = scheduled.planned;
     const member = this.#members.get(name)!;
     const reject = (error: unknown): Outcome => {
       this.#errors.add((error as Error).message);
       return "rejected";
     };
-    const refusal = await updates.prepareStop(scheduled, member).catch(reject);
-    if (refusal !== undefined) return refusal;
+    // Any other stop is known only when Pulumi has begun it, and asks.
+    const isStopCertain = isExpected && !isPartialRun();
+    if (isStopCertain && !(await this.#prepareStop(scheduled))) return "rejected";
     const isReplaced = await this.slotOf(name).open();
+    if (isReplaced === abandoned) return "rejected";
     if (isReplaced || (this.#input.generations.lacksProcessLimit(name) && !isSkipped))
       this.#limits.push(this.#limitProcesses(member));
     if (isReplaced) return "replaced";
     if (isSkipped || scheduled.events === "deferred") return "unchanged";
     return await updates.applyEdits(scheduled, member).catch(reject);
+  }
+
+  async #mayStop({ name, inTurnOf = name }: StopRequest, { members }: Schedule): Promise<boolean> {
+    const scheduled = members.find((member) => member.name === name);
+    if (scheduled === undefined || (await this.#prepareStop(scheduled))) return true;
+    this.slotOf(inTurnOf).abandon();
+    // Pulumi would do nothing else meanwhile, and so has no other member half replaced.
+    if (pulumiCommand().isSequential) this.#stopRequests.refuseWaiting();
+    return false;
+  }
+
+  /** Runs a member's `preStopCommand` at most once. */
+  #prepareStop(scheduled: ScheduledMember): Promise<boolean> {
+    const { name } = scheduled;
+    const run = async () => {
+      try {
+        await runPreStopCommand(this.#input, scheduled, this.#members.get(name)!);
+        return true;
+      } catch (error) {
+        this.#errors.add((error as Error).message);
+        return false;
+      }
+    };
+    if (!this.#preparedStops.has(name)) this.#preparedStops.set(name, run());
+    return this.#preparedStops.get(name)!;
   }
 
   /** A failure fails the `up` at its end, since the member runs. The next `up` finds it as drift. */

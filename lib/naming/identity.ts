@@ -40,6 +40,7 @@ type OwnRole =
   | "rpcToken"
   | "serviceStart"
   | "serviceTrial"
+  | "stopRequest"
   | "templateCheck"
   // Data and secrets.
   | "agentData"

@@ -109,6 +109,11 @@ export function leaveResourceName(joiner: string): string {
   return `${joiner}-departure`;
 }
 
+/** The name of the command whose deletion announces that a joiner is being replaced, given the joiner's resource name. */
+export function stopResourceName(joiner: string): string {
+  return `${joiner}-pre-stop`;
+}
+
 /** The member name of an engine's host agent, if the stack has several engines. */
 export function engineHostName(prefix: string, engine: string): string {
   return `${prefix}-host-${engine}`;

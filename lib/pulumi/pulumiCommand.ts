@@ -17,6 +17,8 @@ export interface PulumiCommand {
   readonly excluded?: readonly string[];
   /** Whether what depends on the targeted or excluded resources is so too. Default: false. */
   readonly hasDependents?: boolean;
+  /** Whether Pulumi works on one resource at a time. Default: false. */
+  readonly isSequential?: boolean;
 }
 
 /** Pulumi's own variable for an option. That of a list has commas. */
@@ -42,7 +44,9 @@ export function parsePulumiArguments(
   const given = (option: string) =>
     args.flatMap((word, index) => {
       if (word === option) return args.slice(index + 1, index + 2);
-      return word.startsWith(`${option}=`) ? word.slice(option.length + 1) : [];
+      if (word.startsWith(`${option}=`)) return word.slice(option.length + 1);
+      // The value of a short option may follow it directly.
+      return option.length === 2 && word.startsWith(option) ? word.slice(2) : [];
     });
   const valuesOf = (...options: string[]) =>
     options
@@ -63,13 +67,27 @@ export function parsePulumiArguments(
     ...(targets.length > 0 && !hasDependents && { targets: [...targets, ...replaced] }),
     ...(excluded.length > 0 && { excluded }),
     ...(hasDependents && { hasDependents }),
+    ...([...given("-p"), ...valuesOf("--parallel")].includes("1") && { isSequential: true }),
   };
 }
 
-/** False only if the command certainly leaves out the resource with this name. */
-export function mayBeTargeted({ targets }: PulumiCommand, name: string): boolean {
-  const lastParts = targets?.map((pattern) => pattern.split("::").at(-1)!);
-  return lastParts?.some((part) => part.includes("**") || matchesUrn(part, name)) ?? true;
+/**
+ * Whether the command certainly leaves out a resource. Only Pulumi knows the dependents of those that it names.
+ *
+ * @param urn undefined for a new resource, of which only the name is known.
+ */
+export function isLeftOut(
+  { targets, excluded = [] }: PulumiCommand,
+  name: string,
+  urn: string | undefined,
+): boolean {
+  if (urn !== undefined && excluded.some((pattern) => matchesUrn(pattern, urn))) return true;
+  const mayMatch = (pattern: string) => {
+    if (urn !== undefined) return matchesUrn(pattern, urn);
+    const lastPart = pattern.split("::").at(-1)!;
+    return lastPart.includes("**") || matchesUrn(lastPart, name);
+  };
+  return targets !== undefined && !targets.some(mayMatch);
 }
 
 /**

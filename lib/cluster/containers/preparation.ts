@@ -41,17 +41,21 @@ export interface MemberFiles extends VolumeFiles {
 /** Runs `work` while nothing else starts or pauses the stack's containers. */
 type Exclusively = (labels: Labels, work: () => Promise<void>) => Promise<void>;
 
+/** Runs before a container is stopped for a member, and throws if it has to stay. */
+type BeforeStop = (container: string) => Promise<void>;
+
 export async function prepareMember(
   engine: Engine,
   input: MemberPreparationInput,
   exclusively: Exclusively,
+  beforeStop: BeforeStop = () => Promise.resolve(),
 ): Promise<void> {
   const { labels, volumes, volumeLabels, displaces, claims, data, files } = input;
   for (const name of volumes) await createVolume(engine, name, volumeLabels);
   if (data !== undefined) await takeOverVolumes(engine, labels, data, exclusively);
   if (files !== undefined) {
-    await takeOverUnnamedData(engine, labels, files);
-    await prepareFiles(engine, labels, files);
+    await takeOverUnnamedData(engine, labels, files, beforeStop);
+    await prepareFiles(engine, labels, files, beforeStop);
   }
   const holdsClaimedPort = ({ name, published }: FoundContainer) =>
     name !== claims?.member &&
@@ -60,6 +64,7 @@ export async function prepareMember(
   const displaced = (await markCrashLoops(await listOwnContainers(engine, labels))).filter(
     (container) => displaces.includes(container.name) || holdsClaimedPort(container),
   );
+  for (const { name } of displaced) await beforeStop(name);
   await Promise.all(displaced.map(({ id }) => stopContainer(engine, id)));
 }
 
@@ -71,6 +76,7 @@ async function takeOverUnnamedData(
   engine: Engine,
   labels: Labels,
   files: MemberFiles,
+  beforeStop: BeforeStop,
 ): Promise<void> {
   const found = (await listOwnContainers(engine, labels)).find(({ name }) => name === files.member);
   if (found === undefined) return;
@@ -80,16 +86,24 @@ async function takeOverUnnamedData(
       .map(([, target]) => ({ ...mount, target })),
   );
   if (copies.length === 0) return;
+  await beforeStop(found.name);
   await copyAnonymousVolumes(found, copies, labels, files.toolImage);
   await removeContainers(engine, [found]);
 }
 
-async function prepareFiles(engine: Engine, labels: Labels, files: MemberFiles): Promise<void> {
+async function prepareFiles(
+  engine: Engine,
+  labels: Labels,
+  files: MemberFiles,
+  beforeStop: BeforeStop,
+): Promise<void> {
   const { member, spec, image, toolImage } = files;
   // With the same spec, Pulumi may keep the container, and nothing would start it again.
   const stopPrevious = async () => {
     const found = (await listOwnContainers(engine, labels)).find(({ name }) => name === member);
-    if (found && found.labels[specLabel] !== spec) await stopContainer(engine, found.id);
+    if (found === undefined || found.labels[specLabel] === spec) return;
+    await beforeStop(member);
+    await stopContainer(engine, found.id);
   };
   await prepareVolumeFiles(engine, files, { image, labels, toolImage, stopPrevious });
 }

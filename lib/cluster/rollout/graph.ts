@@ -6,9 +6,9 @@ export interface GraphMember {
   readonly isNew?: boolean;
   /** Whether the state lacks it too, so that nobody misses it. Default: false. */
   readonly isAdded?: boolean;
-  /** Whether the program expects Pulumi to replace it. It decides the order and the `preStopCommand`, but not the change. Default: false. */
+  /** Whether it has a pending change, for which an `up` without `--target` or `--exclude` replaces it. A transform may replace others too. Default: false. */
   readonly isExpected?: boolean;
-  /** Whether Pulumi's `--target` or `--exclude` leaves it out. Default: false. */
+  /** Whether `--target` or `--exclude` certainly leaves it out. Pulumi may leave out others too. Default: false. */
   readonly isSkipped?: boolean;
   /** Whether it was paused before this `up`, which repairs that. Default: false. */
   readonly wasPaused?: boolean;

@@ -113,10 +113,9 @@ export class ScheduledMember {
     return this.hasNothingToLose;
   }
 
-  /** Whether it serves, and is about to be replaced. */
-  get isPlannedStop(): boolean {
-    const { isExpected = false, isSkipped = false } = this.planned;
-    return this.wasUp && isExpected && !isSkipped;
+  /** Whether it is up, or was when it got its permit. */
+  get isServing(): boolean {
+    return this.hasPermit ? this.wasUp : ["up", "recovering"].includes(this.health);
   }
 
   /** Whether the rest of its group takes its traffic during its turn. A member with data has none to stand in for it. */

@@ -1,8 +1,8 @@
 /** Builds the graph of a change from the members that the program has declared. */
 import { UserError } from "../../system/errors.ts";
 import { specLabel } from "../../naming/labels.ts";
-import { recordedContainer } from "../../naming/resourceTypes.ts";
-import { matchesUrn, mayBeTargeted, type PulumiCommand } from "../../pulumi/pulumiCommand.ts";
+import { containerType, recordedContainer } from "../../naming/resourceTypes.ts";
+import { isLeftOut, matchesUrn, type PulumiCommand } from "../../pulumi/pulumiCommand.ts";
 import { runningHostAgent } from "../../serf/process.ts";
 import { startArguments } from "../../serf/start.ts";
 import { hasEngineList } from "../../settings/engines.ts";
@@ -15,6 +15,7 @@ import { anonymousVolumesOf } from "../../migrations/anonymousVolumes.ts";
 import type { Generations } from "../observe/generations.ts";
 import { containersOf, type PlannedMember, specOf } from "../plan/agents.ts";
 import { hasRecordedData, leavingMembers, leavingSteps } from "./leaveOrder.ts";
+import { select } from "../state/resources.ts";
 import type { DesiredStack } from "../desiredStack.ts";
 import {
   type Graph,
@@ -212,17 +213,16 @@ function planMember(
     : generations.runs(name);
   const isNew = generations.isOffline ? !isRecorded : !found && !hostProcess;
   const displaces = isNew ? portHolders(generations, container.workload?.ports ?? []) : [];
-  // The program gets only the outputs of the recorded resources.
-  const resource = found && recorded.resources.find(({ outputs }) => outputs["id"] === found.id);
-  const isNamedIn = (patterns: readonly string[] = []) =>
-    resource !== undefined && patterns.some((pattern) => matchesUrn(pattern, resource.urn));
+  const containers = isProcess ? [] : select(recorded.resources, { type: containerType });
+  const urn = containers.find(({ outputs }) => outputs["name"] === name)?.urn;
+  const isForced =
+    urn !== undefined && command?.replaced.some((pattern) => matchesUrn(pattern, urn));
   return {
     name,
     isNew: isNew && displaces.length === 0,
     isAdded: isNew && !generations.recorded.containers.has(name),
-    isExpected: !isUpToDate || isNamedIn(command?.replaced),
-    isSkipped:
-      command !== undefined && (!mayBeTargeted(command, id) || isNamedIn(command.excluded)),
+    isExpected: !isUpToDate || Boolean(isForced),
+    isSkipped: command !== undefined && isLeftOut(command, id, urn),
     wasPaused: found?.state === "paused",
     wasStopped: found !== undefined && !found.isRunning,
     ...(displaces.length > 0 && { displaces }),
@@ -230,7 +230,7 @@ function planMember(
 }
 
 /** The running containers that the preparation of a member with these ports stops; see `containers/preparation.ts`. */
-function portHolders(generations: Generations, ports: Workload["ports"]): string[] {
+export function portHolders(generations: Generations, ports: Workload["ports"]): string[] {
   const isWanted = ({ external, protocol }: PortArgs) =>
     ports.some((wanted) => wanted.port === external && wanted.protocol === protocol);
   return [...generations.recorded.containers.keys()].filter(

@@ -133,7 +133,9 @@ export class Schedule {
     for (const member of free) member.phase = "changing";
 
     // A task may need a group that is being repaired, and should not interrupt one that has begun.
-    const isResuming = this.members.some(({ events, isComplete }) => events === "resumed" && !isComplete);
+    const isResuming = this.members.some(
+      ({ events, isComplete }) => events === "resumed" && !isComplete,
+    );
     const dueTasks = this.tasks.filter(
       (task) => task.phase === "waiting" && this.isDue(task) && !isResuming,
     );

@@ -1,9 +1,6 @@
 /** What happens to a member while it is its turn: Pulumi may replace it, and otherwise it gets its group's edits. */
 import { engineNamed } from "../../docker/engine.ts";
-import { upCommand } from "../../output/advice.ts";
 import { eventsOf, runTimeOf } from "../../settings/groupEvents.ts";
-import { UserError } from "../../system/errors.ts";
-import { hasWorkload } from "../containers/readiness.ts";
 import type { DesiredStack } from "../desiredStack.ts";
 import { EventRollout } from "./events.ts";
 import { plannedMembers } from "../events/members.ts";
@@ -11,8 +8,6 @@ import { hubOf } from "../results/addressees.ts";
 import { EventStates } from "../events/states.ts";
 import type { PlannedMember } from "../plan/agents.ts";
 import { applyTemplates } from "../templates/apply.ts";
-import { runInMember } from "./handover.ts";
-import { handoverOf } from "./leaveOrder.ts";
 import type { Outcome, ScheduledMember } from "./member.ts";
 import type { ChangeInput } from "./plan.ts";
 
@@ -31,26 +26,6 @@ export class MemberUpdates {
     this.#input = input;
     this.#states = new EventStates(hubOf(members));
     this.events = new EventRollout(this.#states, handling);
-  }
-
-  /**
-   * Runs the `preStopCommand` of a member that serves, and that Pulumi is going to replace.
-   *
-   * @throws UserError if it fails.
-   */
-  async prepareStop(scheduled: ScheduledMember, member: PlannedMember): Promise<undefined> {
-    const { name, group, container } = member;
-    const { generations, settings } = this.#input;
-    const handover = handoverOf(container.workload, settings);
-    const found = generations.container(name);
-    // A group that is getting its first workload still has plain agents.
-    if (!scheduled.isPlannedStop || !handover || !found || !hasWorkload(found)) return;
-    const problem = await runInMember(found, group, "preStopCommand", handover);
-    if (problem === undefined) return;
-    throw new UserError(
-      `${name} stays, because groups.${group}.workload.preStopCommand ${problem}\n${upCommand()} runs it again. To ` +
-        `replace the member without it, first run \`docker stop ${name}\` on its Docker engine.`,
-    );
   }
 
   /**

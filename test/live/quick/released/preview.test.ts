@@ -350,6 +350,9 @@ const reformatted = [
 /** Up to format 10, a state does not record what its resources are. */
 const resourceRecord = /^create resource-record \(\)$/;
 
+/** Up to format 10, a member with a `preStopCommand` has no command that asks before a stop. Creating one runs nothing. */
+const stopRequests = /^create [\w-]+-pre-stop \(\)$/;
+
 /** Up to format 8, scripts do this work of the program. Deleting their commands runs nothing. */
 const formerScripts = /^delete (process-limits(-[ab])?|roster) \(\)$/;
 
@@ -358,7 +361,13 @@ test.concurrent.for(recordedStacks)("%s changes only as listed", async (stack, {
   const preview = await (upgrade ? since030 : before030).preview(stack);
   const steps = changesOf(preview);
   expect(steps.length).toBeGreaterThan(10);
-  const allowed = [...reformatted, formerScripts, resourceRecord, ...(upgrade ? [] : again)];
+  const allowed = [
+    ...reformatted,
+    formerScripts,
+    resourceRecord,
+    stopRequests,
+    ...(upgrade ? [] : again),
+  ];
   const changes = steps
     .filter((step) => step !== "same" && !allowed.some((known) => known.test(step)))
     .toSorted();

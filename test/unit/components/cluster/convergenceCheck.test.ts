@@ -27,7 +27,11 @@ function incompleteCluster() {
     addMember(engine, "joiner", "joiner-1", "172.30.0.3"),
     addMember(engine, "joiner", "joiner-3", "172.30.0.5"),
   ]);
-  return { config, state, engines: [engine], outputsOf: withSkippedCheck };
+  const outputsOf = (resource: Declared) => {
+    if (resource.type === types.image) engine.addImage(String(resource.inputs["name"]));
+    return withSkippedCheck(resource);
+  };
+  return { config, state, engines: [engine], outputsOf };
 }
 
 const namesIn = (output: unknown) => (output as { name: string }[]).map(({ name }) => name).sort();

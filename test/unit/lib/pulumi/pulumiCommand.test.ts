@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import {
   matchesUrn,
-  mayBeTargeted,
+  isLeftOut,
   parsePulumiArguments,
 } from "../../../../lib/pulumi/pulumiCommand.ts";
 import { randomNumbers } from "../../../support/random.ts";
@@ -69,10 +69,11 @@ test.for([
   ["up --target **:Container::*", true],
   ["up --target **::joiner-1", false],
   ["up --target **::joiner-*", false],
+  ["up -t**::joiner-1", false],
   ["up --target **::se*", true],
   ["up --target **Seed**", true],
   ["up --target **::joiner-1 --replace **::seed", true],
   ["up --target **::joiner-1 --target-dependents", true],
 ] as const)("%s may change the seed: %s", ([line, expected]) => {
-  expect(mayBeTargeted(parsePulumiArguments(line.split(" ")), "seed")).toBe(expected);
+  expect(!isLeftOut(parsePulumiArguments(line.split(" ")), "seed", undefined)).toBe(expected);
 });

@@ -19,6 +19,8 @@ import {
 import type { Graph } from "../../../../../lib/cluster/rollout/graph.ts";
 import { leaveInputOf } from "../../../../../lib/cluster/rollout/leaveOrder.ts";
 import { isSeedLast, planGraph } from "../../../../../lib/cluster/rollout/plan.ts";
+import { hasPreStopCommand } from "../../../../../lib/cluster/rollout/preStop.ts";
+import { requestStop } from "../../../../../lib/cluster/rollout/stopRequests.ts";
 import { UserTasks } from "../../../../../lib/cluster/rollout/userTasks.ts";
 import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
 import type { EngineClient } from "../../../../../lib/docker/api.ts";
@@ -43,6 +45,7 @@ import {
   type Version,
 } from "./model/config.ts";
 import { Members, seconds } from "./model/members.ts";
+import { setListening } from "./model/sockets.ts";
 import { labelsOf, type RecordedMember, resourcesOf, urnOf } from "./model/state.ts";
 
 export type { Config, Group, Payload, UserResource, Version } from "./model/config.ts";
@@ -75,6 +78,10 @@ vi.mock("../../../../../lib/serf/open.ts", () => ({
       join: () => Promise.resolve(0),
       close: () => Promise.resolve(),
     }),
+}));
+vi.mock("node:net", async (original) => ({
+  ...(await original<object>()),
+  ...(await import("./model/sockets.ts")),
 }));
 // Node's promised timers do not follow the fake clock.
 vi.mock("node:timers/promises", () => ({
@@ -162,6 +169,8 @@ class Model extends Members {
   included: string[] = [];
   /** For which Pulumi builds images, and for which it replaces a member. */
   buildTime = 0;
+  /** Whether Pulumi includes the images. */
+  hasImages = true;
   replaceTime: (name: string) => number = () => 2;
   /** The graph of the last `up`, which a review gets too. */
   graph: Graph | undefined;
@@ -204,6 +213,7 @@ class Model extends Members {
       await vi.advanceTimersByTimeAsync(1000);
     }
     this.disconnect();
+    setListening(undefined);
     rmSync(folder, { recursive: true });
     await vi.advanceTimersByTimeAsync(2000);
     return own.error;
@@ -278,6 +288,8 @@ class Model extends Members {
     const change = new Change(plan, new UpLock(), userTasks);
     const base = pause(this.buildTime).then(() => {
       Object.assign(this.groups, groups);
+      for (const { container } of this.hasImages ? [seed, ...joiners] : [])
+        this.engine.addImage(container.image);
       if (targets === undefined)
         this.payloadOf = (group) => (group !== "seed" || hasSeedHandler ? payload : undefined);
     });
@@ -328,8 +340,15 @@ class Model extends Members {
       recorded?.version === version &&
       JSON.stringify(recorded.labels) === JSON.stringify(wanted)
     ) {
-      this.#state.set(name, { ...recorded, leave });
+      this.#state.set(name, { ...recorded, member, leave });
       return false;
+    }
+    // Pulumi first deletes what it replaces with the container.
+    if (recorded && hasPreStopCommand(recorded.member)) {
+      const [request] = await Promise.allSettled([requestStop({ labels, name: member.name })]);
+      // The script takes longer to end than the program takes to report its errors.
+      if (request.status === "rejected") await pause(0.1).then(() => run.stop());
+      if (run.hasEnded) return never();
     }
     const found = this.find(name);
     if (found && this.isRunning(found)) {

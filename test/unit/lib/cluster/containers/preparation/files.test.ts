@@ -19,7 +19,13 @@ test.for([
     const images = { image: "web", toolImage: "serf" };
     const files = { ...images, member: "web-1", spec, group: "web", volumes: {}, digests: {} };
     const input = { labels, volumes: [], volumeLabels: {}, displaces: [], generation: "1", files };
-    await prepareMember(engine, input, (_, work) => work());
+    const asked: string[] = [];
+    const beforeStop = (name: string) => {
+      asked.push(`${name} ${engine.containers[0]!.state}`);
+      return Promise.resolve();
+    };
+    await prepareMember(engine, input, (_, work) => work(), beforeStop);
+    expect(asked).toEqual(isStopped ? ["web-1 running"] : []);
     expect(engine.requests.some((request) => request.includes("/stop"))).toBe(isStopped);
   },
 );

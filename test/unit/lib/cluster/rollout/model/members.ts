@@ -150,7 +150,9 @@ export class Members {
     const viewer = this.find(name);
     if (viewer === undefined || !this.#answers(viewer)) throw new Error("no answer");
     const joined = this.all.filter((other) => this.#hasJoined(other));
-    const known = this.all.filter((other) => joined.includes(other) || this.replaced.has(other.name));
+    const known = this.all.filter(
+      (other) => joined.includes(other) || this.replaced.has(other.name),
+    );
     return (joined.includes(viewer) ? known : [viewer]).map((other) => {
       const isLost = other !== viewer && (other.isCutOff === true || viewer.isCutOff === true);
       const hasLeft = other !== viewer && !joined.includes(other);

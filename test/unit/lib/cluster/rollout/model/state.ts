@@ -3,7 +3,8 @@ import { containerArgs, containerLabels } from "../../../../../../lib/cluster/co
 import { describeContainer } from "../../../../../../lib/cluster/containers/description.ts";
 import type { PlannedMember } from "../../../../../../lib/cluster/plan/agents.ts";
 import type { LeaveInput } from "../../../../../../lib/cluster/rollout/leaveOrder.ts";
-import { leaveResourceName } from "../../../../../../lib/naming/names.ts";
+import { hasPreStopCommand } from "../../../../../../lib/cluster/rollout/preStop.ts";
+import { leaveResourceName, stopResourceName } from "../../../../../../lib/naming/names.ts";
 import {
   commandType,
   containerType,
@@ -41,6 +42,7 @@ export function resourcesOf(recorded: RecordedMember): RecordedResource[] {
   });
   return [
     resource(containerType, member.id, { ...args, envs: description.environment, id }),
+    ...(hasPreStopCommand(member) ? [resource(commandType, stopResourceName(member.id), {})] : []),
     ...(leave
       ? [resource(commandType, leaveResourceName(member.id), { stdin: JSON.stringify(leave) })]
       : []),
