@@ -107,7 +107,7 @@ function pullImages(
 ): docker.RemoteImage[] {
   const ids = pulledImageIds(plan, engine, images.refs);
   const target = { engine: { ...engine, link }, labels: plan.labels };
-  const options = { ...plan.cluster.options, dependsOn: [...images.ready] };
+  const options = { ...plan.cluster.options, dependsOn: images.ready };
   return images.refs.map((ref, index) =>
     identify(declareImageCopy(ids[index]!, ref, target, options), { role: "pulledImage" }),
   );

@@ -101,7 +101,12 @@ export function declareImageCopy(
   name: string,
   image: pulumi.Input<string>,
   { engine, labels }: { readonly engine: ImageEngine; readonly labels: Labels },
-  { dependsOn = [], ...opts }: pulumi.ResourceOptions & { readonly dependsOn?: pulumi.Resource[] },
+  {
+    dependsOn = [],
+    ...opts
+  }: Omit<pulumi.ResourceOptions, "dependsOn"> & {
+    readonly dependsOn?: readonly pulumi.Resource[];
+  },
 ): docker.RemoteImage {
   const provider = engine.link.providers.docker;
   // Through its dependency, the command is dropped from the state with a lost engine.

@@ -83,7 +83,7 @@ export function recordedApps(resources: readonly StateResource[]): RecordedApps 
   );
   const oldestFirst = select(resources, { type: commandType, role: releaseType })
     .map((command) => ({
-      input: (inputOf(command) ?? {}) as Partial<ReleaseInput>,
+      input: (inputOf(command) as Partial<ReleaseInput> | undefined) ?? {},
       record: readRecord(command.outputs["stdout"]),
     }))
     .sort((a, b) => (a.record.serial ?? 0) - (b.record.serial ?? 0));

@@ -87,8 +87,8 @@ export function identityParser(
     .flatMap(({ type, name }) => (type === clusterType ? name : []))
     .sort((a, b) => b.length - a.length);
   const groups = new Set(
-    all.map(
-      ({ outputs = {} }) => `${labelIn(outputs, stackLabel)}/${labelIn(outputs, groupLabel)}`,
+    all.map(({ outputs = {} }) =>
+      [labelIn(outputs, stackLabel), labelIn(outputs, groupLabel)].join(),
     ),
   );
 
@@ -96,7 +96,9 @@ export function identityParser(
     // Beside `shop-db`, the name `shop-db-1-departure` may also be that of the group `db` in `shop`.
     const readings = readingsOf(resource, clusters);
     const chosen =
-      readings.find(({ identity }) => groups.has(`${identity.cluster}/${identity.group ?? ""}`)) ??
+      readings.find(
+        ({ identity }) => identity.group && groups.has(`${identity.cluster},${identity.group}`),
+      ) ??
       readings.find(({ isKnown }) => isKnown) ??
       readings[0];
     return chosen && { ...chosen.identity, ...labelledIdentity(resource.outputs?.["labels"]) };

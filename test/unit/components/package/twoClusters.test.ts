@@ -51,7 +51,7 @@ describe.each([
     const clustersIn = (state: RecordedResource[]) =>
       withIdentities(state)
         .filter(({ type }) => type !== resourceRecordType)
-        .map(({ urn, identity }) => `${identity?.cluster} ${urn}`);
+        .map(({ urn, identity }) => [identity?.cluster, urn]);
     const state = await recordedState();
     expect(clustersIn(stateOf(state))).toEqual(clustersIn(state));
   });
