@@ -29,7 +29,8 @@ interface Entry {
 
 class RecordComponent extends pulumi.ComponentResource {
   constructor({ resourcePrefix, options }: Cluster, identities: Promise<Identities>) {
-    super(resourceRecordType, `${resourcePrefix}resource-record`, {}, options);
+    const opts = { ...options, hideDiffs: ["identities"] };
+    super(resourceRecordType, `${resourcePrefix}resource-record`, {}, opts);
     this.registerOutputs({ identities });
   }
 }
