@@ -121,7 +121,7 @@ function declareStopRequest(
   const input: StopRequest = { labels, name };
   const identity = { role: "stopRequest", group, engine: engine.name } as const;
   const run = { identity, delete: "converge stop", input, triggers: [resource.id] };
-  // A destroy and a new network stop all members at once, so none could take over.
+  // A destroy need not run the script.
   const opts = { parent, deletedWith: engine.leaveAll, replaceOnChanges: ["triggers"] };
   runScript(stopResourceName(id), run, opts);
 }

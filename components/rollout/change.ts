@@ -87,6 +87,7 @@ export class Change {
   readonly #userTasks: UserTasks;
   readonly #layerImages = Promise.withResolvers<unknown>();
   #startsWithSeed = false;
+  #hasBase = false;
 
   /**
    * Resolves when the images of the layer are built and checked. A failure makes Pulumi stop wherever it is, which may be
@@ -136,7 +137,7 @@ export class Change {
     if (isReadOnlyRun()) return this.#preview(graph);
     return runToTheEnd(async (awaitOtherResources) => {
       try {
-        await this.#changeMembers(graph, this.#prepare(graph, [base, layerImages]));
+        await this.#changeMembers(graph, this.#prepare(graph, base, layerImages));
         // What Pulumi deletes from here on replaces no member.
         this.#stopRequests.close();
         await awaitOtherResources();
@@ -160,8 +161,8 @@ export class Change {
     return { ...graph, leaving: [] };
   }
 
-  async #prepare(graph: Graph, resources: readonly unknown[]): Promise<void> {
-    await Promise.all(resources);
+  async #prepare(graph: Graph, base: Promise<unknown>, layerImages: unknown): Promise<void> {
+    await Promise.all([base.then(() => (this.#hasBase = true)), layerImages]);
     if (!isPartialRun()) return;
     await checkPartialImages(this.#input, graph, [...this.#members.values()]).catch(
       throwInputError,
@@ -237,6 +238,8 @@ export class Change {
   }
 
   async #mayStop({ name, inTurnOf = name }: StopRequest, { members }: Schedule): Promise<boolean> {
+    // Pulumi is replacing the network, which stops all members at once. None could take over.
+    if (!this.#hasBase) return true;
     const scheduled = members.find((member) => member.name === name);
     if (scheduled === undefined || (await this.#prepareStop(scheduled))) return true;
     this.slotOf(inTurnOf).abandon();

@@ -1,6 +1,10 @@
 // A preStopCommand runs only in a member that then stops, and no member that serves is replaced without it.
 import { describe, expect, test } from "vitest";
 import { type Config, type Group, useModel } from "./model.ts";
+import { labels, prefix } from "./model/config.ts";
+
+// After the model, which replaces its sockets.
+const { requestStop } = await import("../../../../../lib/cluster/rollout/stopRequests.ts");
 
 const model = useModel();
 
@@ -32,6 +36,17 @@ test("one that fails for a transform keeps its member, and strands no other", as
   model().onPreStop = () => expect.fail("no replica");
   expect(await up(groups(), { isUnexpected: true })).toMatch(/^db-1 stays, .*no replica/s);
   expect([model().steps, model().isReady("web-1")]).toEqual(["web-1", true]);
+});
+
+test("it does not run when Pulumi replaces the network", async () => {
+  await up({ db: db() });
+  const ran: string[] = [];
+  model().onPreStop = (name) => ran.push(name);
+  model().buildTime = 10;
+  const answers: unknown[] = [];
+  setTimeout(() => answers.push(requestStop({ labels, name: `${prefix}db-1` })), 5000);
+  expect(await up({ db: db() }, { targets: [] })).toBeUndefined();
+  expect([await Promise.all(answers), ran]).toEqual([[undefined], []]);
 });
 
 describe("a partial run is refused before any member changes", () => {
