@@ -1,8 +1,6 @@
 /** Inspects a cluster for `status` and `drift`. topology.ts chooses between containers and Swarm services. */
 import { findPaused } from "../../lib/cluster/data/backup/pause.ts";
 import { deletedVolumes, usedVolumes } from "../../lib/cluster/data/usedVolumes.ts";
-import { foundMember, hubOf } from "../../lib/cluster/results/addressees.ts";
-import { type EventProblem, findEventProblems } from "../../lib/cluster/events/problems.ts";
 import type { OwnMember } from "../../lib/cluster/membership/own.ts";
 import type { PeerStatus } from "../../lib/cluster/membership/peers.ts";
 import { checkReachability } from "../../lib/cluster/membership/reachability.ts";
@@ -15,6 +13,11 @@ import {
   statesOfObjects,
   withoutVolumes,
 } from "../../lib/cluster/observe/leftovers.ts";
+import {
+  findDifferences,
+  findTaskDifferences,
+  type MemberDifference,
+} from "../../lib/cluster/observe/differences.ts";
 import { observeCluster } from "../../lib/cluster/observe/observe.ts";
 import type { DeclaredState } from "../../lib/cluster/state/declared.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
@@ -37,15 +40,22 @@ import {
   stateLabel,
 } from "../../lib/naming/labels.ts";
 import { isWorkloadAgentVolume, namesOf } from "../../lib/naming/names.ts";
-import { rpcPort } from "../../lib/serf/config.ts";
 import { noKey } from "../../lib/serf/keyring.ts";
 import type { ExpectedMember, Member } from "../../lib/serf/members.ts";
-import { roleTag } from "../../lib/serf/tags.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { throughAgent } from "../stack/agents.ts";
 import { unlabelledData } from "../stack/data.ts";
 import { currentProject, keptVolumes, ownerOf, type Stack } from "../stack/state.ts";
-import { type DriftRow, engineRows, keyRows, membershipRows, stateRow, swarmRows } from "./rows.ts";
+import {
+  differenceRows,
+  type DriftRow,
+  engineRows,
+  type EventProblem,
+  keyRows,
+  membershipRows,
+  stateRow,
+  swarmRows,
+} from "./rows.ts";
 
 /** The observed state of a cluster. */
 export interface DriftObservation {
@@ -99,6 +109,7 @@ export async function inspectContainers(
       expectedFor: ({ name }) => declared.agents.get(name),
       guests: declared.guests,
       declared: declared.expected,
+      written: declared,
     },
   );
   const { members, others, unanswered } = snapshot;
@@ -126,13 +137,14 @@ export async function inspectContainers(
     peers: listed,
     paused: pausedByBackup,
   });
+  const { eventProblems, rows } = await differencesIn(containers, declared, members);
   return {
     expected,
     members,
     others,
     peers,
     templateProblems: await findTemplateProblems(containers, declared.storage?.groupConfigs),
-    eventProblems: await eventProblemsIn(containers, declared),
+    eventProblems,
     containers,
     pausedByBackup,
     views,
@@ -142,19 +154,33 @@ export async function inspectContainers(
     faults: [
       ...engineRows(declared, snapshot, await isEngineOnThisHost(engine), deleted),
       ...membershipRows(declared, snapshot),
+      ...rows,
       ...(hasKeys ? keyRows(declared, snapshot, keys) : []),
     ],
   };
 }
 
-async function eventProblemsIn(
+/** What the members report in place of what the last `up` has declared. */
+async function differencesIn(
   containers: readonly FoundContainer[],
-  { storage }: DeclaredState,
-): Promise<EventProblem[]> {
-  const hasEvents = ({ labels }: FoundContainer) =>
-    storage?.groupConfigs.some(({ group, events }) => events && group === labels[groupLabel]);
-  const members = runningAgentContainers(containers).filter(hasEvents).map(foundMember);
-  return members.length === 0 ? [] : await findEventProblems(hubOf(members), members);
+  { storage, hasEarlierImage }: DeclaredState,
+  members: readonly Member[] = [],
+) {
+  const groups = storage?.groupConfigs ?? [];
+  const hasEvents = (name: string) => groups.some(({ group, events }) => events && group === name);
+  // Only those members of an earlier version are known to answer.
+  const asked = groups.filter(({ group }) => !hasEarlierImage || hasEvents(group));
+  const found = await findDifferences(containers, asked);
+  const events = found.filter(({ key, group }) => key === "events" || (!key && hasEvents(group)));
+  // Other rows say why a member that is not alive does not answer.
+  const isAlive = ({ member }: MemberDifference) =>
+    members.some(({ name, status }) => name === member && status === "alive");
+  const others = found.filter((difference) => !events.includes(difference) && isAlive(difference));
+  return { eventProblems: asEventProblems(events), rows: differenceRows(others) };
+}
+
+function asEventProblems(differences: readonly MemberDifference[]): EventProblem[] {
+  return differences.map(({ member, reason }) => ({ member, reason }));
 }
 
 export async function inspectServices(
@@ -166,16 +192,11 @@ export async function inspectServices(
   const { expected, swarm, views, error } = observation;
   const balancerLabels = { ...declared.labels, [groupLabel]: balancerGroup };
   const { view, members } = views.find(({ error }) => error === undefined) ?? {};
-  const handling = (members ?? [])
-    .filter(({ status }) => status === "alive")
-    .filter(({ tags }) =>
-      declared.services.some(({ group, hasEvents }) => hasEvents && group === tags[roleTag]),
-    )
-    .map(({ name, address }) => ({ name, address: `${address}:${rpcPort}` }));
+  const differences = await findTaskDifferences(view, members ?? [], declared.services);
   return {
     expected,
     members,
-    eventProblems: view?.kind === "container" ? await findEventProblems(view, handling) : [],
+    eventProblems: asEventProblems(differences),
     containers: swarm.tasks.filter(({ isWanted }) => isWanted),
     views: views.map(({ view }) => view),
     // Balancers on other nodes are not reachable from here.

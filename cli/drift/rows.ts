@@ -2,19 +2,11 @@
 import { basename } from "node:path";
 import { resourcesOfCluster } from "../../lib/cluster/state/resources.ts";
 import { isInOtherProgram } from "../../lib/pulumi/usage.ts";
-import {
-  configFile,
-  groupConfig,
-  hasTemplatesFile,
-  keyringPath,
-  templatesFile,
-  tokenPath,
-} from "../../lib/serf/config.ts";
-import { findEdition } from "../../lib/cluster/editions/volume.ts";
+import { keyringPath, tokenPath } from "../../lib/serf/config.ts";
 import { keyringFile, sealedGeneration } from "../../lib/serf/keyring.ts";
 import { jobRole, roleLabel } from "../../lib/naming/labels.ts";
 import type { SwarmObservation } from "../../lib/cluster/swarm/convergence.ts";
-import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
+import { driftedFiles, type ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import { compareMembers, findUnexpectedMembers } from "../../lib/cluster/membership/compare.ts";
 import { peerName, type PeerStatus } from "../../lib/cluster/membership/peers.ts";
 import type { DeclaredState } from "../../lib/cluster/state/declared.ts";
@@ -25,7 +17,7 @@ import {
   type SwarmComparison,
   type DeclaredService,
 } from "../../lib/cluster/swarm/members.ts";
-import type { EventProblem } from "../../lib/cluster/events/problems.ts";
+import { type MemberDifference, membersByReason } from "../../lib/cluster/observe/differences.ts";
 import { runningAgentContainers } from "../../lib/docker/found.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { offlineVariable } from "../../lib/cluster/preflight/offline.ts";
@@ -122,26 +114,17 @@ export function engineRows(
 }
 
 /** The agents' files that were changed since they were written. */
-function changedFiles({ storage }: DeclaredState, { files }: ObservedCluster): string[] {
+function changedFiles(declared: DeclaredState, { files }: ObservedCluster): string[] {
+  const { storage } = declared;
   if (storage === undefined || files === undefined) return [];
-  const { generation, groupConfigs, rpcToken, gossipKey } = storage;
-  if (sealedGeneration(files) === generation) return [];
-  const expectedFiles = groupConfigs.map(({ group, place: placement, ...reloadableConfig }) => [
-    configFile(group),
-    groupConfig(reloadableConfig, rpcToken, placement),
-  ]);
-  expectedFiles.push(
-    ...groupConfigs.filter(hasTemplatesFile).map(templatesFile),
-    [basename(tokenPath), rpcToken],
-    [basename(keyringPath), keyringFile([gossipKey])],
+  const changed = driftedFiles(declared, files).map((name) =>
+    name === "handlerFolder" ? "of handlerFolder" : name,
   );
-  const changed = expectedFiles.flatMap(([name = "", content]) =>
-    files.get(name) === content ? [] : [name],
-  );
-  const { edition } = groupConfigs[0]!;
-  if (edition && findEdition(files, edition) === undefined) changed.push("of handlerFolder");
+  if (files.get(basename(tokenPath)) !== storage.rpcToken) changed.push(basename(tokenPath));
+  if (files.get(basename(keyringPath)) !== keyringFile([storage.gossipKey]))
+    changed.push(basename(keyringPath));
   // With no changed file, the seal is of another generation or covers a file that is not known here.
-  return changed.length > 0 ? changed : ["seal"];
+  return changed.length > 0 || sealedGeneration(files) === storage.generation ? changed : ["seal"];
 }
 
 /** Differences between the members now and those after the last `up`. */
@@ -202,6 +185,15 @@ export function templateRows(problems: readonly TemplateProblem[] = []): DriftRo
         ? engineRow(`file ${target} in ${member}`, "complete", `leaves out ${reason}`)
         : engineRow(`file ${target} in ${member}`, "up to date", reason),
     );
+}
+
+/** A member that has not succeeded on the declared events. */
+export type EventProblem = Pick<MemberDifference, "member" | "reason">;
+
+export function differenceRows(differences: readonly MemberDifference[]): DriftRow[] {
+  return [...membersByReason(differences)].map(([reason, members]) =>
+    engineRow(`configuration of ${members}`, "as declared", reason),
+  );
 }
 
 export function eventRows(problems: readonly EventProblem[] = []): DriftRow[] {

@@ -9,6 +9,7 @@ import { agentsCheck, finalCheck, hasStartOrder } from "../../lib/cluster/rollou
 import { removedEngines, storedEngine } from "../../lib/docker/storedEngines.ts";
 import type { StackPlan } from "../planning/model/stackPlan.ts";
 import { identify } from "../runtime/resourceRecord.ts";
+import type { ScriptComponent } from "../runtime/runScript.ts";
 import type { StackEngines } from "./engines.ts";
 import type { MemberContainer, Members } from "./clusterBase.ts";
 import { ConvergenceCheck } from "./convergenceCheck.ts";
@@ -22,7 +23,7 @@ export interface FormedCluster {
   /** Completes when the members have, apart from the workloads that follow them. Without those it is the same check. */
   readonly agents: pulumi.Resource;
   /** The convergence checks, and the events. */
-  readonly resources: readonly (pulumi.Resource | undefined)[];
+  readonly resources: readonly ScriptComponent[];
 }
 
 /** The members that a convergence check waits for. */
@@ -80,7 +81,12 @@ export function declareConvergence(
   const ids = containers.map(({ resource }) => resource.id);
   const events = declareEvents(plan, { ...eventRoute(plan), containers: ids }, whole);
   const presence = whole.presence();
-  return { whole, presence, agents: early ?? whole, resources: [early, whole, events] };
+  return {
+    whole,
+    presence,
+    agents: early ?? whole,
+    resources: [early, whole, events].filter((step) => step !== undefined),
+  };
 }
 
 /** They stay in the check's input after Pulumi has deleted them, or the next preview would show a change. */

@@ -1,15 +1,17 @@
 import * as pulumi from "@pulumi/pulumi";
 import { hashOf } from "../../lib/cluster/containers/description.ts";
 import type { MemberEventsInput } from "../../lib/cluster/events/send.ts";
+import { groupEventsOf } from "../../lib/cluster/events/members.ts";
+import { storedEngines } from "../../lib/docker/storedEngines.ts";
 import { memberEventsType } from "../../lib/naming/resourceTypes.ts";
-import { eventsOf, runTimeOf } from "../../lib/settings/groupEvents.ts";
+import { runTimeOf } from "../../lib/settings/groupEvents.ts";
 import { type ScriptInput, ScriptComponent } from "../runtime/runScript.ts";
 import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
 
 interface EventsArgs extends Pick<ScriptInput<MemberEventsInput>, "sender" | "members"> {
   /** The groups of those members. */
   readonly groups: readonly string[];
-  /** Changes whenever a member is replaced. */
+  /** Changes whenever a member is replaced, or a task has drifted. */
   readonly containers: pulumi.Input<object>;
 }
 
@@ -21,23 +23,26 @@ export function declareEvents(
   plan: StackPlan,
   { sender, members, groups, containers }: EventsArgs,
   formed: pulumi.Resource,
-): pulumi.Resource | undefined {
-  const { nameOf, settings } = plan;
-  if (settings.events.length === 0) return undefined;
-  const byGroup = new Map(groups.map((group) => [group, eventsOf(settings, group)]));
+): ScriptComponent | undefined {
+  const { engines, labels, nameOf, names, settings } = plan;
+  const { advertise, events, guests, maxUnavailable } = settings;
+  if (events.length === 0) return undefined;
+  const groupEvents = groupEventsOf(settings, groups);
+  const runTimes = groupEvents.map((group) => runTimeOf(group.events));
   const input: ScriptInput<MemberEventsInput> = {
-    events: settings.events.map((event) => ({
-      ...event,
-      groups: [...byGroup].flatMap(([group, own]) =>
-        own.some(({ name }) => name === event.name) ? group : [],
-      ),
-    })),
+    events,
+    groups: groupEvents,
     sender,
     members,
-    timeout: settings.convergenceTimeout + Math.max(...[...byGroup.values()].map(runTimeOf)),
+    // The host agent may be a process.
+    others: advertise === undefined ? [...guests, names.host] : ["*"],
+    engines: storedEngines(engines),
+    labels,
+    ...(settings.swarm === "services" && { swarm: { maxUnavailable } }),
+    timeout: settings.convergenceTimeout + Math.max(...runTimes),
     revision: pulumi.output(containers).apply(hashOf),
   };
-  const inputs = { events: settings.events };
+  const inputs = { events };
   const run = { inputs, create: "memberEvents", input, foldsInput: true, remembers: true };
   return new ScriptComponent(memberEventsType, nameOf("events"), run, optionsAfter(plan, formed));
 }

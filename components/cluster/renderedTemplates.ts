@@ -15,7 +15,7 @@ export function declareRenderedTemplates(
   plan: StackPlan,
   joiners: Members,
   formed: pulumi.Resource,
-): pulumi.Resource[] {
+): ScriptComponent[] {
   const { agents, engines, labels, nameOf } = plan;
   return agents.joinerGroups.flatMap(({ group, templates }) => {
     if (templates === undefined) return [];

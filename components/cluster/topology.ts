@@ -31,6 +31,7 @@ import { restartAfterPowerLoss } from "../planning/reconcile.ts";
 import type { StackPlan } from "../planning/model/stackPlan.ts";
 import type { DeclaringTopology, Topology } from "../planning/model/topology.ts";
 import type { ClusterBase, Members } from "./clusterBase.ts";
+import { confirmSettings } from "./confirmation.ts";
 import { declareKeptVolumes, rememberVolumes } from "./dataVolumes.ts";
 import { declareConvergence, type FormedCluster } from "./declareConvergence.ts";
 import type { StackEngines } from "./engines.ts";
@@ -130,11 +131,11 @@ function completeCluster<Plan extends StackPlan>(
   const formed = declareConvergence(plan, engines, seed, joiners, host);
   const layer = declareLayer(plan, images, engines, formed);
   declareKeptVolumes(planned, engines, layer.volumes ?? []);
+  const checks = [...formed.resources, ...declareRenderedTemplates(plan, joiners, formed.whole)];
   new Protection(plan.nameOf("protection"), plan, [
     ...images.all,
     ...base.resources,
-    ...formed.resources,
-    ...declareRenderedTemplates(plan, joiners, formed.whole),
+    ...checks,
     ...layer.resources,
   ]);
 
@@ -159,8 +160,8 @@ function completeCluster<Plan extends StackPlan>(
   return {
     outputs,
     stableSeed: seedOutput(agents.seed, agents.endpoint),
-    isDone: Promise.all([changed, layer.isDone, warnOfPeers(plan, outputs.members)]).then(() =>
-      rememberVolumes(plan),
-    ),
+    isDone: Promise.all([changed, layer.isDone, warnOfPeers(plan, outputs.members)])
+      .then(() => rememberVolumes(plan))
+      .then(() => confirmSettings(plan, checks)),
   };
 }

@@ -5,17 +5,35 @@ import { describeContainer } from "../../lib/cluster/containers/description.ts";
 import { asRecorded } from "../../lib/cluster/containers/edits.ts";
 import { findUnexpectedMembers } from "../../lib/cluster/membership/compare.ts";
 import { hostView } from "../../lib/cluster/membership/views.ts";
+import {
+  describeDifferences,
+  findDifferences,
+  withoutDiff,
+} from "../../lib/cluster/observe/differences.ts";
 import { recreationReasons } from "../../lib/cluster/observe/generations.ts";
 import { observeCluster } from "../../lib/cluster/observe/observe.ts";
-import { describeEdits, type ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
+import {
+  describeEdits,
+  driftedFiles,
+  type ObservedCluster,
+} from "../../lib/cluster/observe/observedCluster.ts";
 import { adviceOnUnanswered } from "../../lib/cluster/observe/unanswered.ts";
-import { containersOf, memberPlanner, specOf } from "../../lib/cluster/plan/agents.ts";
+import {
+  containersOf,
+  declaredGroups,
+  memberPlanner,
+  specOf,
+} from "../../lib/cluster/plan/agents.ts";
 import { offlineEngine, offlineVariable } from "../../lib/cluster/preflight/offline.ts";
 import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
 import { EngineError } from "../../lib/docker/api.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { engineInfo } from "../../lib/docker/engineInfo.ts";
-import type { FoundContainer, Inventory } from "../../lib/docker/found.ts";
+import {
+  type FoundContainer,
+  type Inventory,
+  runningAgentContainers,
+} from "../../lib/docker/found.ts";
 import { refuseUnsupported } from "../../lib/docker/unsupported.ts";
 import { onOneLine } from "../../lib/output/printable.ts";
 import { specLabel } from "../../lib/naming/labels.ts";
@@ -63,7 +81,8 @@ export async function observeContainers(
     return plan({ id: name, name, address, group: defaultGroup, engine: engine.name }).container;
   };
   const outputsById = new Map(recorded.resources.map(({ outputs }) => [outputs["id"], outputs]));
-  const observed = await observeCluster(inventory, {
+  const observing = observeCluster(inventory, {
+    written: recorded.declared,
     host: hostView(names, settings.rpcPort),
     guests: settings.guests,
     declared: agents.expected,
@@ -75,6 +94,7 @@ export async function observeContainers(
       return asRecorded(containerArgs(name, describeContainer(container), {}), outputsById.get(id));
     },
   });
+  const [observed, reported] = await Promise.all([observing, askMembers(stack, inventory)]);
   // Their agents cannot be asked, which does not mean that they are down. All are replaced anyway.
   if (busyboxImageIn(recorded.resources)) return { ...observed, drifted: new Map() };
   const { drifted = [], host, unanswered } = observed;
@@ -97,7 +117,36 @@ export async function observeContainers(
     }
   }
   if (pulumi.runtime.isDryRun()) warnOfUnlistedMembers(observed, [names.host, ...wanted.keys()]);
-  return observed;
+  const files = driftedFiles(recorded.declared, observed.files);
+  if (files.length > 0) recordFact(recorded, { kind: "driftedFiles", names: files });
+  announceDifferences(recorded, reported.differences);
+  return { ...observed, ...reported };
+}
+
+async function askMembers(
+  { agents, recorded }: DesiredStack,
+  { containers }: Inventory,
+): Promise<Pick<ObservedCluster, "differences" | "asDeclared">> {
+  const { storage, hasEarlierImage } = recorded.declared;
+  // The upgrade replaces all members.
+  if (hasEarlierImage || isRefreshOrDestroy()) return {};
+  const groups = declaredGroups(agents);
+  const found = await findDifferences(containers, groups);
+  const isAsDeclared = (name: string) => found.every(({ member }) => member !== name);
+  return {
+    differences: withoutDiff(found, groups, storage?.groupConfigs),
+    asDeclared: runningAgentContainers(containers)
+      .map(({ name }) => name)
+      .filter(isAsDeclared),
+  };
+}
+
+export function announceDifferences(
+  recorded: DesiredStack["recorded"],
+  differences: ObservedCluster["differences"] = [],
+): void {
+  for (const difference of differences) recordFact(recorded, { kind: "difference", ...difference });
+  for (const line of describeDifferences(differences)) void pulumi.log.info(line);
 }
 
 /** An `up` reports these members itself, when it deals with them. */

@@ -115,7 +115,8 @@ export function declareServices(
     { check, planned: services },
     optionsAfter(plan, ...all),
   );
-  const events = declareEvents(plan, eventRoute(formation.result, services), formation);
+  const route = { ...eventRoute(formation.result, services), containers: [check.generation] };
+  const events = declareEvents(plan, route, formation);
   const { resources, isDone } = layer.finish(formation);
   new Protection(nameOf("protection"), plan, [
     ...images.all,
@@ -149,7 +150,6 @@ function eventRoute(
     ),
     members,
     groups: services.map(({ group }) => group),
-    containers: [],
   };
 }
 

@@ -1,7 +1,9 @@
 /** Members as the tasks of a Swarm's services. */
+import { findTaskDifferences } from "../../lib/cluster/observe/differences.ts";
 import { findSwarmErrors } from "../../lib/cluster/preflight/severalEngines.ts";
 import { isFormed } from "../../lib/cluster/swarm/convergence.ts";
 import { objectsInSwarm } from "../../lib/cluster/swarm/inventory.ts";
+import { localViews } from "../../lib/cluster/swarm/members.ts";
 import { clusterObjects } from "../../lib/cluster/swarm/nameLimits.ts";
 import { planServices } from "../../lib/cluster/swarm/plan.ts";
 import { registryOf } from "../../lib/docker/images/registry.ts";
@@ -10,6 +12,7 @@ import { formationType } from "../../lib/naming/resourceTypes.ts";
 import type { Member } from "../../lib/serf/members.ts";
 import { refuse } from "../planning/checks/preflight.ts";
 import type { StackPlan } from "../planning/model/stackPlan.ts";
+import { announceDifferences } from "../planning/observe.ts";
 import { checkSwarmNames } from "../planning/checks/swarmNames.ts";
 import type { DeclaringTopology } from "../planning/model/topology.ts";
 import { declareServices, type SwarmBase, type SwarmLayer } from "./declareServices.ts";
@@ -43,11 +46,19 @@ export function serviceTopology<Plan extends StackPlan>(
       refuse(await findSwarmErrors(wanted, inventory));
       return {};
     },
-    async observe({ engines, settings, recorded: { formation, resources } }, inventory) {
+    async observe({ engines, settings, recorded }, inventory) {
+      const { formation, resources } = recorded;
+      if (formation === undefined) return { inventory };
       // A task that Swarm has started since the last `up` may have failed on the declared events.
       const formed = resources.find(({ type }) => type === formationType)?.outputs["members"] ?? [];
       const known = settings.events.length > 0 ? (formed as Member[]) : undefined;
-      return { inventory, hasFormed: formation && (await isFormed(engines[0], formation, known)) };
+      const hasFormed = await isFormed(engines[0], formation, known);
+      if (known === undefined) return { inventory, hasFormed };
+      const [view] = await localViews(engines[0], formation.labels);
+      const found = await findTaskDifferences(view, known, formation.services);
+      const differences = found.filter(({ key }) => key !== undefined);
+      announceDifferences(recorded, differences);
+      return { inventory, hasFormed, differences };
     },
     declare: (plan) => declareServices(plan, (base) => declareLayer(plan, base)),
   };

@@ -21,13 +21,17 @@ while [ "$version" = held ] && [ ! -e /go ]; do sleep 0.1; done
 echo "$version" > /version
 `
 
-func (m *testMember) withEvents(payloads ...string) *testMember {
+func deployEvents(payloads ...string) []group.Event {
 	events := []group.Event{}
 	for _, payload := range payloads {
 		name, payload, _ := strings.Cut(payload, " ")
 		events = append(events, group.Event{Name: name, Payload: payload, Handlers: map[string]int{"deploy": 50}})
 	}
-	m.write(container.ConfigFolder+"/seed.events", toJSON(events), 0o444)
+	return events
+}
+
+func (m *testMember) withEvents(payloads ...string) *testMember {
+	m.write(container.ConfigFolder+"/seed.events", toJSON(deployEvents(payloads...)), 0o444)
 	return m
 }
 
@@ -90,6 +94,61 @@ func TestAMemberTakesChangedEventsOnlyOnRequestOrWithANewContainer(t *testing.T)
 	m.write("/.dockerenv", "", 0o644)
 	m.boot().awaitEvents(results.Declared{})
 	expect.Equal(t, "in a new container", m.versions(), "b 3")
+}
+
+func TestAMemberIsComparedWithTheSettingsAndTakesNothingElse(t *testing.T) {
+	inSandbox(t)
+	m := newDeployed(t, nil, "deploy 1").start()
+	m.awaitEvents(results.Declared{})
+
+	m.wantedEvents = deployEvents("deploy 2")
+	m.request(results.Take)
+	m.awaitEvents(results.Declared{Outdated: "deploy", Payload: "1"})
+
+	m.withEvents("deploy abandoned", "other a")
+	for _, wanted := range [][]group.Event{deployEvents("deploy 1"), deployEvents()} {
+		m.wantedEvents = wanted
+		expect.Equal(t, "the state", m.request(results.Take), results.Declared{HasBegun: true})
+	}
+
+	m.wantedEvents = deployEvents("deploy 2")
+	m.withEvents("deploy 2").request(results.Take)
+	m.awaitEvents(results.Declared{})
+	expect.Equal(t, "the versions", m.versions(), "1 2")
+}
+
+func TestASentEventCountsUntilTheDeclaredOneHasRunAgain(t *testing.T) {
+	inSandbox(t)
+	m := newDeployed(t, nil, "deploy 0", "deploy 1").start()
+	m.awaitEvents(results.Declared{})
+	send := func(name, payload string) { m.awaitRuns(m.send(name, payload, false), m, "deploy succeeded 0") }
+	send("deploy", "1")
+	send("other", "a")
+	m.awaitEvents(results.Declared{})
+	for _, wayBack := range []func(){func() { send("deploy", "1") }, func() { m.request(results.Take) }} {
+		send("deploy", "hotfix")
+		m.request("repeat")
+		m.awaitEvents(results.Declared{Outdated: "deploy", Payload: "hotfix", WasSent: true})
+		wayBack()
+		m.awaitEvents(results.Declared{})
+	}
+	expect.Equal(t, "the versions", m.versions(), "0 1 1 a hotfix 1 hotfix 0 1")
+}
+
+func TestAMemberReportsWhatItHasLoadedAndNotWhatItsFilesSay(t *testing.T) {
+	inSandbox(t)
+	m := newDeployed(t, nil).start()
+	loaded := func() results.Loaded {
+		m.request("")
+		return *m.ask(results.Request{}, m).Answer.Loaded
+	}
+	before := loaded()
+	m.write(container.ConfigFolder+"/seed.json", `{"tags": {"zone": "n"}, "log_level": "debug"}`, 0o444)
+	m.write(container.ConfigFolder+"/seed.edition", "editions/a\n", 0o444)
+	expect.Equal(t, "before the reload", toJSON(loaded()), toJSON(before))
+	m.ask(results.Request{Action: results.Reload}, m)
+	want := results.Loaded{Tags: map[string]string{"zone": "n"}, LogLevel: "debug", Edition: "editions/a"}
+	await(t, "the reload", func() bool { return toJSON(loaded()) == toJSON(want) })
 }
 
 func TestAFailedEventIsRepeatedUntilItSucceedsOrIsReverted(t *testing.T) {

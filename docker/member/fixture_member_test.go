@@ -13,6 +13,7 @@ import (
 	"serf-member/internal/container"
 	"serf-member/internal/disk"
 	"serf-member/internal/expect"
+	"serf-member/internal/group"
 	"serf-member/internal/keyring"
 	"serf-member/internal/serfrpc"
 	"serf-member/internal/workload"
@@ -39,6 +40,8 @@ type testMember struct {
 	program     *workload.ImageProgram
 	settings    workload.Settings
 	isInstalled bool
+	// What a deployment says that the settings declare. Nil stands for the file.
+	wantedEvents []group.Event
 }
 
 // newMember returns a member that joins the seed, or else is one.

@@ -26,7 +26,7 @@ func (m *testMember) send(name, payload string, coalesces bool) results.Request 
 // ask runs the relay in this member, as the commands do.
 func (m *testMember) ask(request results.Request, other *testMember) results.Reply {
 	m.t.Helper()
-	request.Members = []results.Member{{Name: other.name, Address: other.rpcAddress()}}
+	request.Members = []results.Member{{Name: other.name, Address: other.rpcAddress(), Events: other.wantedEvents}}
 	command := m.command(container.OwnPath, "results")
 	command.Stdin = strings.NewReader(toJSON(request))
 	output, err := command.Output()

@@ -9,6 +9,7 @@ import (
 	"serf-member/internal/container"
 	"serf-member/internal/expect"
 	"serf-member/internal/group"
+	"serf-member/internal/results"
 )
 
 func signalled(text string) group.Template {
@@ -44,8 +45,12 @@ func TestAnEditWaitsUntilItIsAppliedAndMustThenPassTheChecks(t *testing.T) {
 		expect.Equal(t, "the file after a restart", lb.read(serversPath), "web-1 "+value+";")
 	}
 
+	expect.Text(t, lb.succeed("templates", "apply", "seed.json", "first"), `"isNew":false`)
+	lb.awaitFile("/var/lib/serf/kept-templates")
+	expect.Equal(t, "the revision", *lb.ask(results.Request{}, lb).Answer.Loaded.Templates, "first")
+
 	begun := time.Now()
-	expect.Equal(t, "apply", lb.succeed("templates", "apply"), `{"revision":"second","isNew":true}`+"\n")
+	expect.Equal(t, "apply", lb.succeed("templates", "apply", "seed.json", "second"), `{"revision":"second","isNew":true}`+"\n")
 	lb.awaitText("/run/serf/templates.json", "second")
 	lb.awaitReadiness("")
 	if took := time.Since(begun); took < 3*time.Second {
@@ -53,7 +58,7 @@ func TestAnEditWaitsUntilItIsAppliedAndMustThenPassTheChecks(t *testing.T) {
 	}
 	expect.Text(t, lb.read("/notes"), "reload edited")
 	expect.Equal(t, "it has lost its tag", strings.Contains(lb.log(), "no longer ready"), false)
-	expect.Text(t, lb.succeed("templates", "apply"), `"isNew":false`)
+	expect.Text(t, lb.succeed("templates", "apply", "seed.json", "second"), `"isNew":false`)
 }
 
 func TestAWorkloadThatCannotStartWithItsKeptTemplatesGetsTheEdit(t *testing.T) {

@@ -35,7 +35,7 @@ func (m *testMember) changeTemplates(revision string, files ...group.Template) {
 	m.t.Helper()
 	m.withTemplates(revision, files...).deploy()
 	m.signal(workloadReloadSignal)
-	m.succeed("templates", "apply")
+	m.succeed("templates", "apply", "seed.json", revision)
 	m.awaitText("/run/serf/templates.json", `"revision":"`+revision+`"`)
 }
 
@@ -165,7 +165,7 @@ func TestReloadsComeOnlyWhileTheWorkloadRuns(t *testing.T) {
 
 	slowCheck := []string{"sh", "-c", "touch /checking; sleep 2"}
 	lb.withTemplates("second", group.Template{Target: serversPath, Text: "new", Check: slowCheck, Reload: []string{"touch", "/reloaded"}}).deploy()
-	lb.succeed("templates", "apply")
+	lb.succeed("templates", "apply", "seed.json", "second")
 	lb.awaitFile("/checking")
 	lb.signal(syscall.SIGTERM)
 	lb.expectExit(128 + int(syscall.SIGTERM))

@@ -1,7 +1,7 @@
 /** Completes a verdict with what a preview does besides changing members. With several stacks, a reviewer sees only that line. */
 import { summarizeNames } from "../serf/members.ts";
 import { rollingEvents } from "./events.ts";
-import { changedSettings } from "./facts.ts";
+import { changedSettings, factsOf } from "./facts.ts";
 import { changedScripts } from "./members.ts";
 import { isUsersResource, nameOf, type Preview, type PreviewStep, typeOf } from "./preview.ts";
 import type { ProgramChange } from "./programs.ts";
@@ -18,6 +18,7 @@ const plurals = {
   "is redeployed": "are redeployed",
   "gets new templates": "get new templates",
   "rolls out": "roll out",
+  "is restored": "are restored",
   "is added": "are added",
   "is created": "are created",
   "is scaled up": "are scaled up",
@@ -43,11 +44,20 @@ export function verdictOf(
   const changed = (preview.steps ?? []).filter(isChange);
   const settings = changedSettings(preview).map(({ setting }) => setting);
   const { editedTemplates = [] } = members;
+  const repeated = factsOf(preview, "difference").flatMap(({ event }) => event ?? []);
+  // With a changed setting, the files may be those of an interrupted `up` that this one completes.
+  const restored =
+    settings.length > 0 ? [] : factsOf(preview, "driftedFiles").flatMap(({ names }) => names);
   const effects = [
     ...programs.flatMap((program) => programEffects(program, settings)),
     ...editedTemplates.map((group): Effect => ["The workload", group, "gets new templates"]),
     ...changedScripts(preview.steps ?? []).map((name): Effect => ["The handler", name, "changes"]),
-    ...rollingEvents(changed).map((name): Effect => ["The event", name, "rolls out"]),
+    ...[...rollingEvents(changed), ...repeated].map((name): Effect => [
+      "The event",
+      name,
+      "rolls out",
+    ]),
+    ...restored.map((name): Effect => ["The file", name, "is restored"]),
     ...changed.filter(isUsersResource).flatMap(resourceEffect),
   ];
   if (effects.length === 0 && !members.hasChanges) {

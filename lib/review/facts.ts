@@ -4,6 +4,7 @@
  */
 import { appendFileSync } from "node:fs";
 import type { Edit } from "../cluster/containers/edits.ts";
+import type { MemberDifference } from "../cluster/observe/differences.ts";
 import type { Graph } from "../cluster/rollout/graph.ts";
 import type { Identities } from "../naming/identity.ts";
 import type { SettingChange } from "./settings.ts";
@@ -15,6 +16,10 @@ interface Facts {
   readonly identities: { readonly identities: Identities };
   /** A running member that has drifted, and is recreated for that. */
   readonly recreated: { readonly member: string; readonly reasons: readonly Edit[] };
+  /** What a running member lacks although no setting has changed. */
+  readonly difference: MemberDifference;
+  /** The files in the configuration volume that are not as the last `up` has written them. */
+  readonly driftedFiles: { readonly names: readonly string[] };
   /** An instance, such as `web-1`, whose container is in the state but was not released. */
   readonly unreleased: {
     readonly instance: string;

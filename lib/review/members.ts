@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Edit } from "../cluster/containers/edits.ts";
 import { configurationsIn } from "../cluster/configuration/configurationVariables.ts";
+import type { MemberDifference } from "../cluster/observe/differences.ts";
 import { agentDrift, describeEdits } from "../cluster/observe/observedCluster.ts";
 import { agentRoles, generationLabel, groupLabel, labelsIn, roleLabel } from "../naming/labels.ts";
 import {
@@ -54,11 +55,15 @@ interface FoundChange extends Omit<MemberChange, "reasons"> {
   readonly inputs: readonly string[];
 }
 
-/** @param drift how running members have drifted, by name. */
+/**
+ * @param drift how running members have drifted, by name.
+ * @param differences what running members lack although no setting has changed. Default: nothing.
+ */
 export function memberChanges(
   steps: readonly PreviewStep[],
   drift: ReadonlyMap<string, readonly Edit[]>,
   settings: readonly SettingChange[],
+  differences: readonly MemberDifference[] = [],
 ): MemberChange[] {
   const reloaded = reloadedGroups(steps);
   const startStep = steps.find((step) => hasRole(step, commandType, hostAgentType));
@@ -71,7 +76,7 @@ export function memberChanges(
     const known = reasonsOf(inputs, member.group, settings);
     const hasNewScripts = inputs.includes("edition") && scripts.length > 0;
     const reasons = hasNewScripts ? withScripts(known, scripts) : known;
-    return [withDrift({ ...member, reasons }, step, drift)];
+    return [withRepairs(withDrift({ ...member, reasons }, step, drift), differences)];
   });
   const changes = withHostMoves(found).map((change) =>
     change.outcome === "stays" || change.reasons.length > 0
@@ -164,6 +169,20 @@ function withDrift(
     isSilent,
     outcome: edits === undefined || isSilent ? "returns" : "restarts",
     reasons: [...change.reasons, edits === undefined ? "not running" : describeEdits(edits)],
+  };
+}
+
+/** A member that keeps its container gets what it lacks while it runs. */
+function withRepairs(change: MemberChange, differences: readonly MemberDifference[]): MemberChange {
+  const own = differences.filter(({ member }) => member === change.name);
+  if (own.length === 0 || !["stays", "reloads"].includes(change.outcome)) return change;
+  const lacks = (wanted: MemberDifference["key"]) => own.some(({ key }) => key === wanted);
+  return {
+    ...change,
+    outcome: "reloads",
+    reasons: [...change.reasons, ...own.map(({ reason }) => reason)],
+    ...(lacks("templates") && { hasEditedTemplates: true }),
+    ...(lacks("events") && { runsEvents: true }),
   };
 }
 

@@ -8,7 +8,7 @@ import {
   storageType,
 } from "../naming/resourceTypes.ts";
 import { stepsSinceRelease } from "./apps.ts";
-import { changedSettings } from "./facts.ts";
+import { changedSettings, factsOf } from "./facts.ts";
 import { changedScripts, memberChanges } from "./members.ts";
 import {
   changedPaths,
@@ -31,7 +31,8 @@ export function hasOtherChanges(preview: Preview): boolean {
     changed.some((step) => !rotates || !followsKey(step)) ||
     // The commands that follow the key also deliver tags, handlers and templates.
     memberChanges(steps, new Map(), []).some(({ outcome }) => outcome !== "stays") ||
-    changedScripts(steps).length > 0
+    changedScripts(steps).length > 0 ||
+    factsOf(preview, "difference").length > 0
   );
 }
 

@@ -54,7 +54,12 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
   const drift = new Map(
     factsOf(preview, "recreated").map(({ member, reasons }) => [member, reasons]),
   );
-  const changes = memberChanges(steps, drift, changedSettings(preview));
+  const changes = memberChanges(
+    steps,
+    drift,
+    changedSettings(preview),
+    factsOf(preview, "difference"),
+  );
   const graph = factsOf(preview, "rollout")[0]?.graph;
   const scheduled = rolloutSteps(changes, graph);
   // Pulumi deletes all members before it replaces their network.

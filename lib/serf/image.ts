@@ -92,7 +92,7 @@ export type FallbackImages = Partial<Pick<ImageChoice, "builderImage" | "runtime
  * Recorded with the image, so that an upgrade from an earlier image is recognized. Raise it with the first change of
  * its files after a release.
  */
-export const imageLayout = 7;
+export const imageLayout = 8;
 
 export const upgradeNote =
   "This version has a new member image, so the upgrade replaces every member once, including the balancers. Apps, data, " +

@@ -6,6 +6,7 @@ import { watch } from "../../lib/cluster/rollout/watch.ts";
 import { partsOf } from "../../lib/naming/urn.ts";
 import { pause } from "../../lib/system/run.ts";
 import { FakeEngine } from "./support/fakeEngine.ts";
+import { runRelay } from "./support/fakeMembers.ts";
 import { type Declared, labelsIn, ofType, stateOf, told, types } from "./support/mocks.ts";
 import { addMember, deploy, type Deployment, deployWatched, names } from "./support/program.ts";
 
@@ -38,7 +39,7 @@ function engineWith(broken: readonly string[], engine = new FakeEngine()) {
     const name = resource.inputs["name"] as string;
     const reason = broken.includes(labels["serf.group"]!) ? "its workload is broken" : "";
     engine.containers = engine.containers.filter((container) => container.name !== name);
-    engine.addContainer(name, { labels, run: () => reason });
+    runRelay(engine.addContainer(name, { labels, run: () => reason }));
     return undefined;
   };
   return { engines: [engine], outputsOf };

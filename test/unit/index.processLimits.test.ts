@@ -2,6 +2,7 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { Generations } from "../../lib/cluster/observe/generations.ts";
 import { FakeEngine, refusal } from "./support/fakeEngine.ts";
+import { runRelay } from "./support/fakeMembers.ts";
 import { type Declared, labelsIn, ofType, stateOf, types } from "./support/mocks.ts";
 import { addMember, deploy } from "./support/program.ts";
 
@@ -21,7 +22,7 @@ function deployOn(engine: FakeEngine, config: Record<string, string>, declared: 
   const outputsOf = (resource: Declared) => {
     if (resource.type !== types.container) return undefined;
     const name = resource.inputs["name"] as string;
-    engine.addContainer(name, { labels: labelsIn(resource), run: () => "" });
+    runRelay(engine.addContainer(name, { labels: labelsIn(resource), run: () => "" }));
     return undefined;
   };
   return deploy({ config, engines: [engine], outputsOf }, declared);

@@ -4,12 +4,7 @@ import { basename } from "node:path";
 import type { Engine } from "../../docker/engine.ts";
 import {
   configFile,
-  countFiles,
-  declaredFile,
   editionFile,
-  eventsFile,
-  groupConfig,
-  hasTemplatesFile,
   keyringPath,
   templatesFile,
   tokenPath,
@@ -39,19 +34,16 @@ import { runningAgentContainers, type FoundContainer } from "../../docker/found.
 import { listContainers } from "../../docker/inventory.ts";
 import { checkKeyChange } from "../keys/keyChange.ts";
 import { namedAgent, suffixesOf } from "../membership/own.ts";
-import { pointerTo, provideEdition, unusedEditions, volumeFilesOf } from "../editions/volume.ts";
+import { provideEdition, unusedEditions, volumeFilesOf } from "../editions/volume.ts";
+import { type Configurations, filesFor } from "./files.ts";
 import { reloadAgents } from "./reload.ts";
 import { awaitTagRemoval } from "./removedTags.ts";
-import { type Roster, rosterFiles } from "./roster.ts";
 import { notRotated, rotateTo } from "../keys/rotation.ts";
 
-export interface ConfigurationsInput extends WriterArgs {
+export interface ConfigurationsInput extends WriterArgs, Configurations {
   /** Which set of configurations to write. `members` is written first, and includes the keys. */
   readonly part: SealedPart;
   readonly labels: Labels;
-  readonly groupConfigs: readonly GroupConfig[];
-  /** Only for the part `members`. */
-  readonly roster?: Roster;
   /** A new generation triggers a check of all files and keys; see `lib/cluster/observe/generations.ts`. */
   readonly generation: string;
 }
@@ -76,15 +68,10 @@ export async function updateConfigurations(
   input: ConfigurationsInput,
   { gossipKey, rpcToken }: Secrets,
 ): Promise<number> {
-  const { part, groupConfigs, roster, labels, generation } = input;
+  const { part, groupConfigs, labels, generation } = input;
   const hasKeys = part === "members";
   const [tokenName, keyringName] = [basename(tokenPath), basename(keyringPath)];
-  const configs = new Map(
-    groupConfigs.map(({ group, place: overrides, ...reloadable }) => [
-      configFile(group),
-      groupConfig(reloadable, rpcToken, overrides),
-    ]),
-  );
+  const configs = new Set(groupConfigs.map(({ group }) => configFile(group)));
   const configFileOf = (agent: FoundContainer) => configFile(agent.labels[groupLabel] ?? "");
   return await withWriter(engine, input, async (writer) => {
     const [entries, agents] = await Promise.all([
@@ -92,32 +79,12 @@ export async function updateConfigurations(
       runningAgents(engine, labels),
     ]);
     const existingFiles = volumeFilesOf(entries);
-    // The files of removed templates and events are emptied.
-    const templates = groupConfigs
-      .filter((config) => hasTemplatesFile(config) || existingFiles.has(templatesFile(config)[0]))
-      .map(templatesFile);
-    const events = groupConfigs
-      .filter((config) => config.events ?? existingFiles.has(eventsFile(config)[0]))
-      .map(eventsFile);
     const edition = await provideEdition(engine, writer, existingFiles, groupConfigs[0]?.edition);
-    const pointers = groupConfigs
-      .map(({ group }) => [editionFile(group), pointerTo(edition)] as const)
-      .filter(([file]) => edition !== undefined || existingFiles.has(file));
     // Only one part seals the edition, because the seal of a removed host agent is never renewed.
     const sealedEdition = new Map(
       hasKeys && edition ? [[edition, groupConfigs[0]!.edition!.hash]] : [],
     );
-    const files = new Map([
-      ...pointers,
-      ...configs,
-      ...templates,
-      ...events,
-      ...(roster ? rosterFiles(existingFiles, roster) : []),
-      ...groupConfigs.flatMap(countFiles),
-    ]);
-    const declared = groupConfigs[0]?.declared;
-    if (hasKeys && (declared || existingFiles.has(declaredFile)))
-      files.set(declaredFile, JSON.stringify(declared ?? {}));
+    const files = filesFor(input, rpcToken, edition, existingFiles);
     const fileNames = [
       ...files.keys(),
       ...sealedEdition.keys(),
@@ -159,7 +126,7 @@ export async function updateConfigurations(
       affected.map((agent) => ({
         ...namedAgent(agent),
         before: existingFiles.get(configFileOf(agent)),
-        after: configs.get(configFileOf(agent)),
+        after: files.get(configFileOf(agent)),
       })),
     );
     if (hasKeys) {

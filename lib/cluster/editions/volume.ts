@@ -12,8 +12,8 @@ import { readEdition } from "./handlerFolder.ts";
 
 const editionsFolder = "editions";
 
-/** By name. Each edition counts as one file, such as `editions/1a2b`, which contains the hash of its files. */
-type VolumeFiles = ReadonlyMap<string, string>;
+/** By name. Each edition counts as one file, such as `editions/1a2b-3c4d`, which contains the hash of its files. */
+export type VolumeFiles = ReadonlyMap<string, string>;
 
 /** @param entries with paths relative to the configuration volume. */
 export function volumeFilesOf(entries: readonly ArchiveEntry[]): Map<string, string> {
@@ -32,8 +32,14 @@ function isEdition(name: string): boolean {
 }
 
 /** The name of an intact copy of the edition. */
-export function findEdition(files: VolumeFiles, { hash }: Edition): string | undefined {
-  return [...files.keys()].sort().find((name) => isEdition(name) && files.get(name) === hash);
+export function findEdition(files: VolumeFiles, edition: Edition): string | undefined {
+  const copies = [...files.keys()].filter((name) => isCopyOf(edition, name));
+  return copies.sort().find((name) => files.get(name) === edition.hash);
+}
+
+/** The name of a copy begins with the hash, so that a member can say which edition it has. */
+export function isCopyOf({ hash }: Edition, name: string): boolean {
+  return name.startsWith(`${editionsFolder}/${hash}-`);
 }
 
 /**
@@ -50,7 +56,7 @@ export async function provideEdition(
   if (edition === undefined) return undefined;
   const found = findEdition(existing, edition);
   if (found !== undefined) return found;
-  const name = `${editionsFolder}/${randomBytes(6).toString("hex")}`;
+  const name = `${editionsFolder}/${edition.hash}-${randomBytes(6).toString("hex")}`;
   const files = readEdition(edition).map((file) => ({ ...file, path: `${name}/${file.path}` }));
   // Nobody needs to list it.
   const parent = { path: `${editionsFolder}/`, mode: 0o711 };

@@ -1,23 +1,44 @@
 /** The last step for the declared events: it confirms that all members have run them, and sends the changed ones to everybody else. */
 import type { Engine } from "../../docker/engine.ts";
-import { engineFrom, type Stored } from "../../docker/storedEngines.ts";
+import { runningAgentContainers } from "../../docker/found.ts";
+import type { NamedEngine } from "../../docker/host.ts";
+import { engineFrom, enginesFrom, type Stored } from "../../docker/storedEngines.ts";
+import type { Labels } from "../../naming/labels.ts";
 import { onOneLine, printNote } from "../../output/printable.ts";
+import { rpcPort } from "../../serf/config.ts";
+import { withoutGuests } from "../../serf/guests.ts";
 import { summarizeNames } from "../../serf/members.ts";
 import type { DeclaredEvent } from "../../settings/events.ts";
 import { poll } from "../../system/poll.ts";
+import { mapParallel } from "../../system/run.ts";
 import { hashOf } from "../containers/description.ts";
-import { type ContainerView, withAgent } from "../membership/views.ts";
+import { agentContainersOn } from "../containers/lifecycle.ts";
+import { type ContainerView, membersSeenBy, withAgent } from "../membership/views.ts";
+import { foundMember } from "../results/addressees.ts";
 import type { Addressee } from "../results/relay.ts";
-import { describeState, EventStates, hasFailed, hasSucceeded, type KnownState } from "./states.ts";
+import { type GroupEvents, withEvents } from "./members.ts";
+import {
+  describeState,
+  type EventMember,
+  EventStates,
+  hasFailed,
+  hasSucceeded,
+  type KnownState,
+} from "./states.ts";
 
 export interface MemberEventsInput {
-  readonly events: readonly (DeclaredEvent & {
-    /** Those that have a handler for it. */
-    readonly groups: readonly string[];
-  })[];
+  readonly events: readonly DeclaredEvent[];
+  readonly groups: readonly GroupEvents[];
   /** The agent that sends them, from whose container all members can be reached. */
   readonly sender: Stored<ContainerView>;
   readonly members: readonly (Addressee & { readonly group: string })[];
+  /** Patterns for the names of the members that may not be containers of this stack. */
+  readonly others: readonly string[];
+  /** Empty for a stack without that setting. */
+  readonly engines: readonly NamedEngine[];
+  readonly labels: Labels;
+  /** For services, which have no rollout that would restore a payload. Default: the members are containers. */
+  readonly swarm?: { readonly maxUnavailable?: number | undefined };
   /** Seconds in which the handlers of a new member must have run. */
   readonly timeout: number;
   /** Not read: a member that is replaced makes Pulumi run the step again. */
@@ -33,12 +54,16 @@ export interface SentEvents {
 /** @throws Error with the members' own words, unless all that have a handler have succeeded. */
 export async function sendEvents(
   only: Engine,
-  { events, members, timeout, sender: stored }: MemberEventsInput,
+  input: MemberEventsInput,
   sent: SentEvents,
 ): Promise<SentEvents> {
-  const sender = { ...stored, engine: engineFrom(stored.engine, only) };
-  const membersFor = (wanted: MemberEventsInput["events"]) =>
-    members.filter(({ group }) => wanted.some(({ groups }) => groups.includes(group)));
+  const { events, swarm, timeout } = input;
+  const sender = { ...input.sender, engine: engineFrom(input.sender.engine, only) };
+  const members = input.members.map((member) => withEvents(member, input.groups));
+  const membersFor = (wanted: readonly DeclaredEvent[]) =>
+    members.filter(({ events: own = [] }) =>
+      own.some(({ name }) => wanted.some((event) => event.name === name)),
+    );
   const byName = Map.groupBy(events, ({ name }) => name);
   const record = [...byName].map(([name, named]) => ({
     name,
@@ -49,10 +74,12 @@ export async function sendEvents(
   );
   const states = new EventStates(sender);
   try {
+    if (swarm) await restorePayloads(states, membersFor(events), input);
     await awaitSuccess(states, membersFor(events), timeout);
+    const leaving = changed.length > 0 ? await findLeaving(only, sender, input) : [];
     for (const event of events)
       if (changed.some(({ name }) => name === event.name))
-        await sendToOthers(sender, event, states, membersFor([event]));
+        await sendToOthers(sender, event, states, [...membersFor([event]), ...leaving]);
   } finally {
     await states.close();
   }
@@ -62,6 +89,36 @@ export async function sendEvents(
     printNote(onOneLine(`The event ${name} ${result}.`));
   }
   return { events: record };
+}
+
+/** Runs the declared events again where a sent one has undone them, and stops at the first failure. */
+async function restorePayloads(
+  states: EventStates,
+  members: readonly Addressee[],
+  { swarm, timeout }: MemberEventsInput,
+): Promise<void> {
+  const found = await states.read(members);
+  const undone = members.filter((_, index) => found[index]?.WasSent);
+  await mapParallel(undone, swarm?.maxUnavailable ?? Infinity, async (member) => {
+    await states.read([member], { action: "take" });
+    await awaitSuccess(states, [member], timeout);
+  });
+}
+
+/** The members that are no longer declared, which Pulumi deletes last. Some are known only to the cluster, or only to Docker. */
+async function findLeaving(
+  only: Engine,
+  sender: ContainerView,
+  { engines, labels, members, others }: MemberEventsInput,
+): Promise<EventMember[]> {
+  const containers = await agentContainersOn(enginesFrom(engines, only), labels);
+  const seen = withoutGuests(await membersSeenBy(sender), others)
+    .filter(({ status }) => status === "alive")
+    .map(({ name, address }) => ({ name, address: `${address}:${rpcPort}` }));
+  const declared = new Set(members.map(({ name }) => name));
+  return [...runningAgentContainers(containers).map(foundMember), ...seen].filter(
+    ({ name }) => !declared.has(name),
+  );
 }
 
 async function awaitSuccess(
@@ -95,7 +152,7 @@ async function sendToOthers(
   sender: ContainerView,
   { name, payload, coalesce }: DeclaredEvent,
   states: EventStates,
-  own: readonly Addressee[],
+  own: readonly EventMember[],
 ): Promise<void> {
   await withAgent(sender, async (agent) => {
     const [{ from }] = await agent.withLamportTime("event", () => Promise.resolve());

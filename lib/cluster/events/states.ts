@@ -1,7 +1,13 @@
 /** Asks members how far they are with the declared events, and makes them take changed ones; see docker/member/internal/declared. */
 import type { FoundContainer } from "../../docker/found.ts";
 import { onOneLine } from "../../output/printable.ts";
-import { type Addressee, type EventState, Relay, type Request } from "../results/relay.ts";
+import {
+  type Addressee,
+  type Answer,
+  type EventState,
+  Relay,
+  type Request,
+} from "../results/relay.ts";
 
 type Container = Pick<FoundContainer, "name" | "engine">;
 
@@ -29,11 +35,19 @@ export class EventStates {
 
   /** @returns the states after the request, in the order of the members. */
   async read(members: readonly EventMember[], request: Request = {}): Promise<KnownState[]> {
-    const states = members.length > 0 ? await this.#ask(this.#hub, members, request) : [];
+    return (await this.ask(members, request)).map((answer) => answer?.Declared);
+  }
+
+  /** Like {@link read}, for all that the members say. */
+  async ask(
+    members: readonly EventMember[],
+    request: Request = {},
+  ): Promise<(Answer | undefined)[]> {
+    const answers = members.length > 0 ? await this.#ask(this.#hub, members, request) : [];
     const askDirectly = async (member: EventMember) =>
       member.container && (await this.#ask(member.container, [member], request))[0];
     return await Promise.all(
-      members.map(async (member, index) => states[index] ?? (await askDirectly(member))),
+      members.map(async (member, index) => answers[index] ?? (await askDirectly(member))),
     );
   }
 
@@ -48,14 +62,14 @@ export class EventStates {
     { name, engine }: Container,
     members: readonly Addressee[],
     request: Request,
-  ): Promise<KnownState[]> {
+  ): Promise<(Answer | undefined)[]> {
     this.#requests++;
     clearTimeout(this.#idleTimer);
     if (!this.#relays.has(name)) this.#relays.set(name, Relay.open(engine, name));
     try {
-      const addressees = members.map(({ name, address }) => ({ name, address }));
+      const addressees = members.map(({ name, address, events }) => ({ name, address, events }));
       const replies = await (await this.#relays.get(name)!).ask(request, addressees);
-      return replies.map(({ Answer }) => Answer?.Declared);
+      return replies.map(({ Answer }) => Answer ?? undefined);
     } catch {
       // The container is down, or has been replaced.
       this.#relays.delete(name);
@@ -81,6 +95,10 @@ export function describeState(state: KnownState): string {
   const { Outdated: outdated, Payload: payload, Due: due, Failure: failure } = state;
   if (hasFailed(state)) return onOneLine(`for the event ${due}, its ${failure}`);
   if (outdated === "") return onOneLine(`it has not finished the event ${due}`);
+  if (state.WasSent)
+    return onOneLine(
+      `a sent event ${outdated} with the payload "${payload}" has undone the declared one`,
+    );
   const instead = payload ? `, and still has ${payload}` : "";
   return onOneLine(`it has not got the event ${outdated} of the last \`up\`${instead}`);
 }

@@ -2,8 +2,11 @@
 import { existsSync } from "node:fs";
 import { readFile, writeFile, mkdir, readlink, rename, rm, symlink } from "node:fs/promises";
 import { basename, resolve } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { getFiles } from "../../docker/archive.ts";
 import type { Engine } from "../../docker/engine.ts";
+import { parseJson } from "../../system/json.ts";
+import { tryReadFile } from "../../system/optionalFiles.ts";
 import { atMostEvery, poll } from "../../system/poll.ts";
 import { type AgentOptions, differsOnlyInReloadable, groupConfig } from "../../serf/config.ts";
 import { keyringFile, noKey, parseKeyring } from "../../serf/keyring.ts";
@@ -31,7 +34,11 @@ import { listContainers, listOwnContainers } from "../../docker/inventory.ts";
 import { withContainer } from "../../docker/temporary.ts";
 import { printNote } from "../../output/printable.ts";
 import type { Secrets } from "../configuration/configurations.ts";
-import { recordDeclaredTags, reloadHostAgent } from "../membership/hostReload.ts";
+import {
+  loadedByHostAgent,
+  recordDeclaredTags,
+  reloadHostAgent,
+} from "../membership/hostReload.ts";
 import { ownAddressAdvice } from "../membership/peers.ts";
 import { withAgent, type HostView, membersSeenBy } from "../membership/views.ts";
 
@@ -67,10 +74,7 @@ export interface HostAgentInput
  */
 export async function startHostAgent(engine: Engine, input: HostAgentInput): Promise<void> {
   const files = agentFiles(resolve(input.dir));
-  const keyringPath = input.gossipKey === noKey ? "" : basename(files.keyring);
-  const overrides = { rpcPort: input.rpcPort, keyringPath };
-  const { tags, agent = {} } = input;
-  const config = groupConfig({ tags, join: [input.join], agent }, input.rpcToken, overrides);
+  const config = configOf(input);
   const startup = { ...input, args: startArguments(input) };
   const view: HostView = { kind: "host", name: input.name, dir: files.dir, rpcPort: input.rpcPort };
   const previousConfig = await readFile(files.config, "utf8").catch(() => "{}");
@@ -88,11 +92,32 @@ export async function startHostAgent(engine: Engine, input: HostAgentInput): Pro
     // Not written after a reload: a running agent updates its keyring itself when the key rotates.
     await writeFile(files.keyring, keyringFile([input.gossipKey]), { mode: 0o600 });
     await writeFile(files.token, input.rpcToken, { mode: 0o600 });
-    await recordDeclaredTags(files.dir, tags);
+    await recordDeclaredTags(files.dir, input.tags);
     await startAgent(files, config, startup);
   }
   await writeFile(files.client, clientScript(input.rpcPort), { mode: 0o700 });
   await awaitJoin(engine, input, view);
+}
+
+function configOf({
+  tags,
+  agent = {},
+  join,
+  rpcPort,
+  gossipKey,
+  rpcToken,
+}: HostAgentInput): string {
+  const keyringPath = gossipKey === noKey ? "" : basename(agentFiles(".").keyring);
+  return groupConfig({ tags, join: [join], agent }, rpcToken, { rpcPort, keyringPath });
+}
+
+/** Whether the running agent is as {@link startHostAgent} leaves it for this input. */
+export function runsAsDeclared(dir: string, input: HostAgentInput): boolean {
+  const config = parseJson(tryReadFile(agentFiles(dir).config) ?? "") as object | undefined;
+  // The file has the member's own tags too.
+  const found = { ...config, tags: loadedByHostAgent(dir)?.Tags };
+  const isAsStarted = runningHostAgent(dir)?.isAsStarted({ ...input, args: startArguments(input) });
+  return isAsStarted === true && isDeepStrictEqual(found, JSON.parse(configOf(input)));
 }
 
 /** Stops the stack's agent wherever it runs. */

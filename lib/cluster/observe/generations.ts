@@ -12,7 +12,7 @@ import type { Edit } from "../containers/edits.ts";
 import { compareMembers, findUnexpectedMembers } from "../membership/compare.ts";
 import type { Secrets } from "../configuration/configurations.ts";
 import type { RecordedState } from "../state/recorded.ts";
-import { agentDrift, hasSecrets, type ObservedCluster } from "./observedCluster.ts";
+import { agentDrift, driftedFiles, hasSecrets, type ObservedCluster } from "./observedCluster.ts";
 
 /**
  * Decides what has to be recreated, by means of generations.
@@ -77,6 +77,11 @@ export class Generations {
     return this.#found.drifted?.get(name)?.includes(agentDrift.silent) ?? false;
   }
 
+  /** Whether a member has reported, before the planning, all that the settings declare for it. */
+  hasReportedSettings(name: string): boolean {
+    return this.#found.asDeclared?.includes(name) ?? false;
+  }
+
   get ofNeighbourTable(): string {
     return this.next(this.recorded.neighbourTable, this.#found.table);
   }
@@ -88,7 +93,9 @@ export class Generations {
   }
 
   get ofFormation(): string {
-    return this.keepIfIntact(this.recorded.formation?.generation, this.#found.hasFormed ?? true);
+    const { hasFormed = true, differences = [] } = this.#found;
+    const isIntact = hasFormed && differences.length === 0;
+    return this.keepIfIntact(this.recorded.formation?.generation, isIntact);
   }
 
   get ofHostProcess(): string {
@@ -107,19 +114,23 @@ export class Generations {
     secrets: Secrets,
     replaced: readonly string[] = [],
   ): string {
-    const { cluster, tags } = this.recorded;
+    const { cluster, declared, tags } = this.recorded;
     const { host, inventory, members, files } = this.#found;
     // No other resource would show that there is something to repair.
     const lacksLimit = expected.some(({ name }) => this.lacksProcessLimit(name));
     if (!members || !files || !hasSecrets(this.#found, secrets) || lacksLimit)
       return this.keepIfIntact(cluster, false);
-    const isCurrent = ({ name }: ExpectedMember) =>
+    const isCurrent = (name: string) =>
       name === host?.name
         ? host.generation === this.ofHostProcess
         : labelledGeneration(this.#running(name)) === this.ofContainer(name);
+    const stays = (name: string) => isCurrent(name) && !replaced.includes(name);
+    const isMemberBehind = this.#found.differences?.some(({ member }) => stays(member));
+    if (isMemberBehind || driftedFiles(declared, files).length > 0)
+      return this.keepIfIntact(cluster, false);
     // If only the desired tags differ, nothing is wrong with the cluster.
     const tagged = expected
-      .filter((member) => isCurrent(member) && !replaced.includes(member.name))
+      .filter(({ name }) => stays(name))
       .map((member) => ({ ...member, tags: tags.get(member.name) ?? member.tags }));
     const differences = compareMembers(tagged, members).filter(
       ({ problem }) => problem !== "unexpected",

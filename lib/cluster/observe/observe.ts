@@ -5,7 +5,7 @@ import { keyringPath } from "../../serf/config.ts";
 import { parseKeyring, sealedGeneration } from "../../serf/keyring.ts";
 import { agentFiles, runsInAnotherFolder, readRunningAgent } from "../../serf/process.ts";
 import type { Member } from "../../serf/members.ts";
-import { hasEditions } from "../editions/volume.ts";
+import { hasEditions, type VolumeFiles } from "../editions/volume.ts";
 import { readConfigVolume } from "../containers/configVolume.ts";
 import { findDriftedContainers, type Edit, type ExpectedContainer } from "../containers/edits.ts";
 import {
@@ -26,7 +26,9 @@ import {
   suffixesOf,
 } from "../membership/own.ts";
 import { type HostView, membersSeenBy } from "../membership/views.ts";
-import { agentDrift, type ObservedCluster } from "./observedCluster.ts";
+import { type HostAgentInput, runsAsDeclared } from "../hostAgent/hostAgent.ts";
+import type { DeclaredState } from "../state/declared.ts";
+import { agentDrift, driftedFiles, type ObservedCluster } from "./observedCluster.ts";
 
 /** What is known about the cluster before it is inspected. */
 interface KnownCluster {
@@ -38,6 +40,8 @@ interface KnownCluster {
   readonly guests?: readonly string[] | undefined;
   /** The declared members, whose names count where no agent exists. Default: none. */
   readonly declared?: readonly NamedAgent[] | undefined;
+  /** What the commands in the state have given the members. Default: nothing. */
+  readonly written?: DeclaredState;
 }
 
 /** Milliseconds until an agent must answer, on an idle host and on an overloaded one. */
@@ -55,7 +59,7 @@ const maxConcurrentRequests = 16;
 /** @throws EngineError if the Docker engine does not respond. An unresponsive agent is drift, but only if another one answers. */
 export async function observeCluster(
   inventory: Inventory,
-  { host, expectedFor, guests = [], declared = [] }: KnownCluster,
+  { host, expectedFor, guests = [], declared = [], written }: KnownCluster,
 ): Promise<ObservedCluster> {
   const { containers } = inventory;
   const agents = runningAgentContainers(containers);
@@ -72,7 +76,7 @@ export async function observeCluster(
   const named = [...declared, ...agentsAmong(containers).map(namedAgent), ...hostProcessIn(host)];
   const isShared = suffixesOf(named).length > 0;
   const members = view && ownMembers(await confirmedMembers(view, agents, named), named, guests);
-  const files = await filesOf(containers, view);
+  const files = await filesOf(containers, view, written);
   const seen = byName(ownMembers(view?.members ?? [], named));
   const isAlive = ({ name }: { readonly name: string }) => seen.get(name)?.status === "alive";
   // Only members that the others do not see have to be asked themselves.
@@ -113,6 +117,7 @@ export async function observeCluster(
       host,
       common ?? view?.keys,
       isAlive(host) || unanswered.length > 0 ? undefined : timeout,
+      written?.hasEarlierImage ? undefined : written?.hostProcess,
     ),
   };
 }
@@ -124,6 +129,7 @@ export async function observeCluster(
 async function filesOf(
   containers: readonly FoundContainer[],
   view: AgentView | undefined,
+  written: DeclaredState | undefined,
 ): Promise<ReadonlyMap<string, string> | undefined> {
   // Only agents mount that volume. One that is stopped can still be read.
   const byEngine = Map.groupBy(agentsAmong(containers), ({ engine }) => engine.name);
@@ -135,7 +141,9 @@ async function filesOf(
     ),
   );
   const readable = found.filter((files) => files !== undefined);
-  return readable.find((files) => sealedGeneration(files) === undefined) ?? readable[0];
+  const isUnsealed = (files: VolumeFiles) => sealedGeneration(files) === undefined;
+  const hasDrifted = (files: VolumeFiles) => written && driftedFiles(written, files).length > 0;
+  return readable.find(hasDrifted) ?? readable.find(isUnsealed) ?? readable[0];
 }
 
 /**
@@ -215,11 +223,15 @@ function hasAnyOf(keys: readonly string[], common: readonly string[] | undefined
   return common.length === 0 ? keys.length === 0 : keys.some((key) => common.includes(key));
 }
 
-/** @param timeout milliseconds until it must answer; undefined if it is not asked. */
+/**
+ * @param timeout milliseconds until it must answer; undefined if it is not asked.
+ * @param input that of its command in the state, which does not record a run that was killed.
+ */
 async function observeHost(
   view: HostView,
   common: readonly string[] | undefined,
   timeout: number | undefined,
+  input: HostAgentInput | undefined,
 ): Promise<ObservedCluster["host"]> {
   const { name, dir } = view;
   const agent = readRunningAgent(dir);
@@ -228,6 +240,8 @@ async function observeHost(
   const drift: Edit[] = [];
   if (runsInAnotherFolder(dir)) drift.push(agentDrift.otherFolder);
   else if (!hasAnyOf(keys, common)) drift.push(agentDrift.otherKey);
+  else if (input?.generation === agent.generation && !runsAsDeclared(dir, input))
+    drift.push(agentDrift.otherSettings);
   else if (timeout !== undefined) {
     await membersSeenBy(view, timeout).catch(() => drift.push(agentDrift.silent));
   }

@@ -7,6 +7,9 @@ import type { Edit } from "../containers/edits.ts";
 import type { Inventory } from "../../docker/found.ts";
 import type { OwnMember } from "../membership/own.ts";
 import type { Secrets } from "../configuration/configurations.ts";
+import { changedFiles } from "../configuration/files.ts";
+import type { DeclaredState } from "../state/declared.ts";
+import type { MemberDifference } from "./differences.ts";
 
 /** The observed state of a cluster: its Docker objects, and what its agents report. */
 export interface ObservedCluster {
@@ -23,6 +26,10 @@ export interface ObservedCluster {
   readonly keys?: readonly string[];
   /** The files in the configuration volume. Default: no container has the volume. */
   readonly files?: ReadonlyMap<string, string> | undefined;
+  /** What the members lack although no setting has changed, so that Pulumi sees no diff. Default: nothing. */
+  readonly differences?: readonly MemberDifference[];
+  /** The names of the members that have reported all that the settings declare. Default: none. */
+  readonly asDeclared?: readonly string[];
   /** The host agent, with the generation recorded at its start. Default: no host agent process is running. */
   readonly host?:
     | { readonly name: string; readonly generation: string; readonly drift: readonly Edit[] }
@@ -40,6 +47,7 @@ export const agentDrift = {
   silent: { what: "agent", expected: "answering", found: "not answering" },
   otherKey: { what: "gossip key", expected: "the cluster's", found: "another" },
   otherFolder: { what: "folder", expected: "this clone's", found: "another" },
+  otherSettings: { what: "configuration", expected: "that of the last `up`", found: "another" },
   extraAgent: { what: "number of agents", expected: "one", found: "more than one" },
 } as const satisfies Readonly<Record<string, Edit>>;
 
@@ -48,6 +56,15 @@ export function describeEdits(edits: readonly Edit[]): string {
   return edits
     .map(({ what, expected, found }) => onOneLine(`${what} is ${found} instead of ${expected}`))
     .join("; ");
+}
+
+/** The files, apart from the keys, that are not as the commands in the state have written them. */
+export function driftedFiles(
+  { storage, hasEarlierImage }: Pick<DeclaredState, "storage" | "hasEarlierImage">,
+  files: ObservedCluster["files"],
+): string[] {
+  // An earlier version has written other files, for which there is only the seal.
+  return storage && files && !hasEarlierImage ? changedFiles(storage, files) : [];
 }
 
 /** Whether a cluster has these secrets and no other key. */

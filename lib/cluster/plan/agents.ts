@@ -3,7 +3,7 @@ import { engineNamed, type Engines } from "../../docker/engine.ts";
 import { registryImageName, registryOf } from "../../docker/images/registry.ts";
 import { type Names, volumesOn } from "../../naming/names.ts";
 import { orUnknown } from "../../naming/resourceTypes.ts";
-import { fixedOptions, type GroupConfig } from "../../serf/config.ts";
+import { fixedOptions, type GroupConfig, type GroupSettings } from "../../serf/config.ts";
 import { type FallbackImages, type ImageChoice, imageChoice, imageRef } from "../../serf/image.ts";
 import type { ExpectedMember } from "../../serf/members.ts";
 import { advertisedTags } from "../../serf/start.ts";
@@ -215,6 +215,11 @@ export function allContainers({ seed, joiners, hosts }: Agents): AgentContainer[
 export function containersOf({ seed, joiners, hosts, isHostProcess }: Agents) {
   const all = [seed, ...joiners, ...(isHostProcess ? [] : hosts)];
   return new Map(all.map(({ name, container }) => [name, container]));
+}
+
+/** The configurations of the members in containers, the seed's first. */
+export function declaredGroups({ seedConfig, joinerGroups, hostGroup }: Agents): GroupSettings[] {
+  return [seedConfig, ...joinerGroups, ...(hostGroup ? [hostGroup] : [])];
 }
 
 /** The value of the spec label of an agent's container. */

@@ -4,6 +4,7 @@ import type { Duplex } from "node:stream";
 import type { Engine } from "../../docker/engine.ts";
 import { openTunnel } from "../../docker/tunnel.ts";
 import { UserError } from "../../system/errors.ts";
+import type { GroupEvent } from "../../serf/config.ts";
 import type { LamportRange } from "../../serf/rpc.ts";
 
 /** An event or a query that has been sent. */
@@ -20,10 +21,12 @@ export interface Request extends Partial<Sent> {
 
 /** How far a member is with the declared events. */
 export interface EventState {
-  /** The name of the first event that it has not taken as it is declared; empty if there is none. */
+  /** The name of the first event that it does not have as it is declared; empty if there is none. */
   readonly Outdated: string;
   /** The beginning of the payload that it has for that event. Default: none. */
   readonly Payload?: string;
+  /** Whether that payload is from an event that somebody has sent. Default: false. */
+  readonly WasSent?: boolean;
   /** The name of the first event that it has taken, and that has not succeeded. */
   readonly Due: string;
   /** Why the last attempt has failed, masked. */
@@ -32,6 +35,19 @@ export interface EventState {
   readonly HasBegun: boolean;
   /** Whether its workload is ready. The action `check` asks for this, and for nothing else. */
   readonly IsReady?: boolean;
+}
+
+/** What a member has taken of its group's files; see loaded.go. */
+export interface Loaded {
+  /** Without those that it has set itself. */
+  readonly Tags: Readonly<Record<string, string>> | null;
+  readonly EventHandlers: readonly string[] | null;
+  /** Empty for Serf's default. */
+  readonly LogLevel: string;
+  /** The name of the copy of the handlers; empty without one. */
+  readonly Edition: string;
+  /** The revision of the templates. Null until the member has read them, and without a workload. */
+  readonly Templates: string | null;
 }
 
 export interface Run {
@@ -45,18 +61,22 @@ export interface Run {
   readonly Output: string | null;
 }
 
+export interface Answer {
+  readonly Handlers: readonly string[] | null;
+  readonly Runs: readonly Run[] | null;
+  readonly HasLater: boolean;
+  /** Whether it runs a handler, for any event. */
+  readonly IsBusy?: boolean;
+  readonly ResponseLimit: number;
+  readonly Declared?: EventState;
+  /** An earlier version does not report it. */
+  readonly Loaded?: Loaded;
+  /** The answer to the action `reload`, which an earlier version does not know. */
+  readonly IsReloading?: boolean;
+}
+
 export interface Reply {
-  readonly Answer: {
-    readonly Handlers: readonly string[] | null;
-    readonly Runs: readonly Run[] | null;
-    readonly HasLater: boolean;
-    /** Whether it runs a handler, for any event. */
-    readonly IsBusy?: boolean;
-    readonly ResponseLimit: number;
-    readonly Declared?: EventState;
-    /** The answer to the action `reload`, which an earlier version does not know. */
-    readonly IsReloading?: boolean;
-  } | null;
+  readonly Answer: Answer | null;
   readonly Error: string;
 }
 
@@ -64,6 +84,8 @@ export interface Addressee {
   readonly name: string;
   /** `host:port`; empty for the relay's own member. */
   readonly address: string;
+  /** What the member compares its events with, and all that it takes. Default: those in its group's file. */
+  readonly events?: readonly GroupEvent[] | undefined;
 }
 
 /** Milliseconds for one request, even if none of a thousand members replies. */

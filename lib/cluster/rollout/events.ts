@@ -24,7 +24,8 @@ export class EventRollout {
   /**
    * Makes a member that keeps its container run the events on which it has not succeeded. It is up again when its health says so.
    *
-   * @returns false at once if there are none, or if the member does not answer; the last step of the `up` reports that.
+   * @returns false at once if there are none, if the member does not answer, or if a partial run has not written its events; the
+   * last step of the `up` reports that.
    * @throws UserError with the handler's own words if it fails.
    */
   async apply({ name, hasSubstitutes }: ScheduledMember): Promise<boolean> {
@@ -35,10 +36,10 @@ export class EventRollout {
       until: ([state]) => state !== undefined,
       attempts: 3,
     });
-    if (taken === undefined || hasSucceeded(taken)) return false;
+    if (!taken?.Due) return false;
     // A workload that has not started may be waiting for other members, and one that has exited for Docker.
     const [state] = await poll(() => this.#states.read([member]), {
-      until: ([state]) => !state?.HasBegun || hasSucceeded(state) || hasFailed(state),
+      until: ([state]) => !state?.HasBegun || state.Due === "" || hasFailed(state),
       timeout: member.timeout * 1000,
       interval: (_, attempt) => Math.min(25 * attempt, 250),
     });
@@ -60,7 +61,7 @@ export class EventRollout {
     return new Map(
       asked.flatMap(({ name, isChanged, hasComeUp }, index) => {
         const state = states[index];
-        const isDown = isChanged && !hasComeUp ? !hasSucceeded(state) : hasFailed(state);
+        const isDown = isChanged && !hasComeUp ? state?.Due !== "" : hasFailed(state);
         return isDown ? [[name, describeState(state)] as const] : [];
       }),
     );

@@ -1,9 +1,9 @@
 /** What happens to a member while it is its turn: Pulumi may replace it, and otherwise it gets its group's edits. */
 import { engineNamed } from "../../docker/engine.ts";
-import { eventsOf, runTimeOf } from "../../settings/groupEvents.ts";
+import { runTimeOf } from "../../settings/groupEvents.ts";
 import type { DesiredStack } from "../desiredStack.ts";
 import { EventRollout } from "./events.ts";
-import { plannedMembers } from "../events/members.ts";
+import { groupEventsOf, plannedMembers, withEvents } from "../events/members.ts";
 import { hubOf } from "../results/addressees.ts";
 import { EventStates } from "../events/states.ts";
 import type { PlannedMember } from "../plan/agents.ts";
@@ -19,8 +19,13 @@ export class MemberUpdates {
   constructor(input: ChangeInput & DesiredStack, declared: readonly PlannedMember[]) {
     const { settings } = input;
     const members = plannedMembers(input, declared);
-    const handling = members.flatMap((member) => {
-      const runTime = runTimeOf(eventsOf(settings, member.group));
+    const groups = groupEventsOf(
+      settings,
+      members.map(({ group }) => group),
+    );
+    const handling = members.flatMap((planned) => {
+      const member = withEvents(planned, groups);
+      const runTime = runTimeOf(member.events);
       return runTime > 0 ? { ...member, timeout: settings.convergenceTimeout + runTime } : [];
     });
     this.#input = input;
@@ -41,7 +46,7 @@ export class MemberUpdates {
       templates !== undefined &&
       (await applyTemplates(
         { name, engine: engineNamed(engines, engine) },
-        { setting: `groups.${group}.workload`, startTimeout: templates.startTimeout },
+        { setting: `groups.${group}.workload`, group, ...templates },
       ));
     if (await this.events.apply(scheduled)) return "updated";
     return isReloaded ? "reloaded" : "unchanged";

@@ -1,6 +1,6 @@
 /**
  * The part of `RecordedState` that comes from the resources' inputs: what the last `up` declared, which `npm run drift`
- * compares with the observed state. Pulumi gives only the commands those inputs, not the program.
+ * compares with the observed state. The program gets no inputs, and so has only what command resources repeat in their outputs.
  */
 import type { Role } from "../../naming/identity.ts";
 import { isAgentRole, releaseRole, roleLabel } from "../../naming/labels.ts";
@@ -13,9 +13,11 @@ import {
   imageType,
   labelIn,
   networkType,
+  serfImageType,
   storageType,
   volumeType,
 } from "../../naming/resourceTypes.ts";
+import { isEarlierImage } from "../../serf/image.ts";
 import type { ExpectedMember } from "../../serf/members.ts";
 import { endpointTag, roleTag } from "../../serf/tags.ts";
 import type { ExpectedContainer } from "../containers/edits.ts";
@@ -31,7 +33,7 @@ export type DeclaredState = Readonly<ReturnType<typeof declaredIn>>;
 export function declaredIn(resources: readonly StateResource[]) {
   const resourcesOfType = (type: string) =>
     resources
-      .filter((resource) => resource.type === type)
+      .filter((resource) => resource.type === type && resource.inputs !== undefined)
       .map(({ id = "", inputs = {} }) => ({ id, inputs, name: String(inputs["name"]) }));
   const componentInputs = (wanted: string) => resources.find(({ type }) => type === wanted)?.inputs;
   const containers = resourcesOfType(containerType).map((container) => ({
@@ -43,8 +45,9 @@ export function declaredIn(resources: readonly StateResource[]) {
   const engine = convergence?.engines?.[0]?.name;
   const writtenBy = (role: Role) =>
     select(resources, { type: commandType, role, engine }).flatMap(
-      ({ inputs }) =>
-        (configurationsIn(inputs?.["environment"]) as ConfigurationsInput | undefined) ?? [],
+      ({ inputs, outputs }) =>
+        (configurationsIn((inputs ?? outputs)["environment"]) as ConfigurationsInput | undefined) ??
+        [],
     );
   const storageConfig = writtenBy(storageType).at(0);
   const groupConfigs = [storageConfig, ...writtenBy("configuration")].flatMap(
@@ -78,6 +81,10 @@ export function declaredIn(resources: readonly StateResource[]) {
     /** The host agent, if it runs as a process. */
     host: componentInputs(hostAgentType) as
       Pick<HostAgentInput, "name" | "generation" | "rpcPort"> | undefined,
+    /** The input of the command that has started or reloaded that process. */
+    hostProcess,
+    /** Whether an earlier version has deployed the members, and has given them other files. */
+    hasEarlierImage: isEarlierImage(resources.find(({ type }) => type === serfImageType)?.outputs),
     /** The number of the last requested gossip key rotation. */
     keyRotation: Number(componentInputs(clusterSecretsType)?.["keyRotation"] ?? 0),
     /** The members that should be alive; undefined when no `up` has completed. */

@@ -58,7 +58,7 @@ export function readRecordedState(allResources: readonly RecordedResource[]) {
     ...componentsIn(ofType),
     /** Whether the state has more resources than Pulumi keeps for an empty stack. */
     hasResources: allResources.some(({ type }) => /^(docker|command):/.test(type)),
-    declared: declaredIn(resources.filter(({ inputs }) => inputs !== undefined)),
+    declared: declaredIn(resources),
     /** The Docker IDs of all deployed objects; see {@link idsIn}. */
     ids: new Set(allResources.flatMap(idsIn)),
     /** All of the cluster's resources, from which layers read what they recorded. */

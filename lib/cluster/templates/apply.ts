@@ -9,7 +9,7 @@ import { poll, retry } from "../../system/poll.ts";
 import { printNote } from "../../output/printable.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
-import type { TemplatesConfig } from "../../serf/config.ts";
+import { configFile, type TemplatesConfig } from "../../serf/config.ts";
 import { agentContainersOn } from "../containers/lifecycle.ts";
 import {
   describeTemplateProblems,
@@ -31,6 +31,10 @@ export interface TemplatesInput extends Pick<TemplatesConfig, "revision" | "star
   readonly containers: readonly string[];
 }
 
+interface Edits extends Pick<TemplatesInput, "setting" | "revision" | "startTimeout"> {
+  readonly group: string;
+}
+
 /** Milliseconds. A failure may be due to a member of which the gossip has not told yet. */
 const retryTime = 5000;
 
@@ -49,17 +53,14 @@ export async function awaitTemplates(only: Engine, input: TemplatesInput): Promi
 }
 
 /**
- * Gives one member the templates in the configuration volume. Its workload is then not ready until it has passed its checks
+ * Gives one member the templates in the configuration volume, if those are the declared ones. Its workload is then not ready until it has passed its checks
  * for `minUptime` again.
  *
  * @returns false at once if nothing is new to the member, or if it is not running.
  * @throws Error as {@link awaitTemplates} does.
  */
-export async function applyTemplates(
-  container: TemplateMember,
-  input: Pick<TemplatesInput, "setting" | "startTimeout">,
-): Promise<boolean> {
-  const revision = await takeEdits(container, input.startTimeout);
+export async function applyTemplates(container: TemplateMember, input: Edits): Promise<boolean> {
+  const revision = await takeEdits(container, input);
   if (revision === undefined) return false;
   await awaitRevision([container], { ...input, revision, members: [container.name] });
   return true;
@@ -68,7 +69,7 @@ export async function applyTemplates(
 /** @returns the revision of the edits; undefined if there are none. */
 async function takeEdits(
   { name, engine }: TemplateMember,
-  startTimeout: number,
+  { group, revision: declared, startTimeout }: Edits,
 ): Promise<string | undefined> {
   // The member first finishes the commands of its present templates.
   const timeout = (startTimeout + 30) * 1000;
@@ -78,7 +79,7 @@ async function takeEdits(
     return await execute(
       engine,
       name,
-      [memberProgram, "templates", "apply"],
+      [memberProgram, "templates", "apply", configFile(group), declared],
       timeout,
       2 ** 20,
     ).catch(ignoreNotRunning);

@@ -1,4 +1,6 @@
 /** Members of a cluster on fake engines. */
+import { createInterface } from "node:readline";
+import type { Addressee, Answer, Request } from "../../../lib/cluster/results/relay.ts";
 import { ownKeyringPath } from "../../../lib/serf/config.ts";
 import type { Member } from "../../../lib/serf/members.ts";
 import { FakeAgent } from "./fakeAgent.ts";
@@ -29,6 +31,28 @@ export function runAgent(
     agent.accept(stdio);
   };
   return agent;
+}
+
+/**
+ * Lets a container that runs an agent ask all members, as `serf-member results` does.
+ *
+ * @param answerOf default: they answer, and report no difference.
+ */
+export function runRelay(
+  container: FakeContainer,
+  answerOf: (member: Addressee, request: Request) => Partial<Answer> | null = () => ({}),
+): void {
+  const serveOthers = container.serve;
+  container.serve = (command, stdio) => {
+    if (command[1] !== "results") return serveOthers?.(command, stdio);
+    stdio.on("end", () => stdio.destroy()).write("tunnel: connected\n");
+    const lines = createInterface({ input: stdio }).on("error", () => undefined);
+    lines.on("line", (line) => {
+      const request = JSON.parse(line) as Request & { members: Addressee[] };
+      const replies = request.members.map((member) => ({ Answer: answerOf(member, request) }));
+      stdio.write(`${JSON.stringify(replies)}\n`);
+    });
+  };
 }
 
 /** A container's member, as the others see it. */

@@ -53,6 +53,7 @@ type Agent struct {
 	joinedPeers atomic.Value
 	// Must be set before the start.
 	Events results.DeclaredEvents
+	Loaded results.LoadedRecord
 	// Closed when join has succeeded.
 	Joined chan struct{}
 	// Gets a value when the group's configuration has changed. Nil without a workload.
@@ -113,6 +114,7 @@ func (a *Agent) Start(output *os.File, variables ...string) (err error) {
 			return err
 		}
 	}
+	a.noteLoaded()
 	a.reportResults()
 	common := []string{"agent", "-config-file=" + agentConfigPath(), "-snapshot=" + a.snapshotPath()}
 	if a.resumesEvents {
@@ -240,6 +242,7 @@ func (a *Agent) reload() error {
 		a.Signal(syscall.SIGHUP)
 	}
 	a.config = config
+	a.noteLoaded()
 	// The handler "hosts" writes its file when members change. If it has just been turned on, that may take days.
 	if config.HasHandler("hosts") {
 		command := exec.Command(container.OwnPath, "handle", "hosts", "5")

@@ -5,9 +5,20 @@ import (
 	"os"
 
 	"serf-member/internal/container"
+	"serf-member/internal/edition"
 	"serf-member/internal/logs"
 	"serf-member/internal/results"
 )
+
+// noteLoaded follows each time that the agent has been given its group's configuration.
+func (a *Agent) noteLoaded() {
+	logLevel, _ := a.config.All["log_level"].(string)
+	a.Loaded.Update(func(loaded *results.Loaded) {
+		loaded.Tags, loaded.EventHandlers, loaded.LogLevel = a.config.Tags, a.config.EventHandlers, logLevel
+		// A running handler delays the switch, but no other handler starts before it.
+		loaded.Edition = edition.DeclaredName()
+	})
+}
 
 // reportResults listens for UDP at the number of the RPC port, which is the agent's own already.
 func (a *Agent) reportResults() {
@@ -25,6 +36,6 @@ func (a *Agent) reportResults() {
 	connection, err := net.ListenPacket("udp4", address)
 	logs.WarnOf(err, "the results of handlers cannot be reported")
 	if err == nil {
-		go results.Serve(connection, a.Name(), agentConfigPath(), a.Events)
+		go results.Serve(connection, a.Name(), agentConfigPath(), a.Events, &a.Loaded)
 	}
 }

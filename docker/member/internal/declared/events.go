@@ -18,6 +18,7 @@ import (
 	"serf-member/internal/group"
 	"serf-member/internal/logs"
 	"serf-member/internal/proc"
+	"serf-member/internal/results"
 	"serf-member/internal/serfrpc"
 )
 
@@ -45,6 +46,34 @@ func (l eventList) missing(wanted eventList) eventList {
 // within leaves out the events that are no longer declared.
 func (l eventList) within(declared eventList) eventList {
 	return slices.DeleteFunc(slices.Clone(l), func(event group.Event) bool { return len(declared.named(event.Name)) == 0 })
+}
+
+// without leaves out the events with the names of the others.
+func (l eventList) without(others eventList) eventList {
+	return slices.DeleteFunc(slices.Clone(l), func(event group.Event) bool { return len(others.named(event.Name)) > 0 })
+}
+
+// last returns an empty event if none has the name.
+func (l eventList) last(name string) (last group.Event) {
+	for _, event := range l.named(name) {
+		last = event
+	}
+	return last
+}
+
+// undone returns the events of the names for which a handler has since been sent another payload.
+func (l eventList) undone() eventList {
+	return slices.DeleteFunc(slices.Clone(l), func(event group.Event) bool {
+		_, isUndone := results.SentInstead(l.last(event.Name))
+		return !isUndone
+	})
+}
+
+func (l eventList) digested() eventList { return results.Digested(l) }
+
+// matches takes a list with digests.
+func (l eventList) matches(wanted eventList) bool {
+	return len(l) == len(wanted) && len(l.digested().missing(wanted)) == 0
 }
 
 // A restart keeps the member's events, because a rollout may have stopped before it. A new container gets the declared ones.

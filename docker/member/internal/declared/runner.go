@@ -3,8 +3,6 @@
 package declared
 
 import (
-	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -51,30 +49,49 @@ func New(file string, program *workload.Workload) (*Runner, error) {
 }
 
 // Answer carries out a deployment's request, and returns the member's state.
-func (r *Runner) Answer(request results.Action) (*results.Declared, error) {
+//
+// wanted is what the settings declare, with digests. The group's file may have other events: an interrupted deployment may
+// have left them there, or a partial one may not have written it.
+func (r *Runner) Answer(request results.Action, wanted []group.Event) (*results.Declared, error) {
 	if request == results.Check {
 		return &results.Declared{IsReady: r.program != nil && r.program.IsReady()}, nil
 	}
-	declared, err := group.ReadEvents(r.file)
+	written, err := group.ReadEvents(r.file)
 	if err != nil {
 		return nil, err
 	}
+	if wanted == nil {
+		wanted = results.Digested(written)
+	}
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	if (request == results.Take || request == results.WithdrawAndTake) && len(r.taken.missing(declared)) > 0 {
-		r.taken, r.withdraws = declared, request == results.WithdrawAndTake
-		logs.WarnOf(disk.Remove(keptPath()), "the previous events may return after a restart")
+	if (request == results.Take || request == results.WithdrawAndTake) && eventList(written).matches(wanted) {
+		r.take(written, request == results.WithdrawAndTake)
 	}
-	due := r.done.missing(r.taken.within(declared))
+	due := r.done.missing(r.taken.within(wanted))
 	if request != "" && (len(due) > 0 || r.failure != "") {
 		r.failure = ""
 		wait.Notify(r.requests)
 	}
-	state := &results.Declared{Outdated: r.taken.missing(declared).firstName(), Due: due.firstName(), Failure: r.failure, HasBegun: r.hasBegun}
-	for _, event := range r.taken.named(state.Outdated) {
-		state.Payload = fmt.Sprintf("%.60s", event.Payload)
+	state := &results.Declared{Due: due.firstName(), Failure: r.failure, HasBegun: r.hasBegun}
+	if outdated := r.taken.digested().missing(wanted); len(outdated) > 0 {
+		state.Outdated = outdated.firstName()
+		state.Payload = results.Beginning(r.taken.last(state.Outdated).Payload)
+	} else if undone := r.done.within(wanted).undone(); len(undone) > 0 {
+		state.Outdated = undone.firstName()
+		state.Payload, state.WasSent = results.SentInstead(undone.last(state.Outdated))
 	}
 	return state, nil
+}
+
+// take makes the events due that have changed, or that a sent event has undone.
+func (r *Runner) take(events eventList, withdraws bool) {
+	undone := r.done.within(events).undone()
+	if len(r.taken.missing(events)) == 0 && len(undone) == 0 {
+		return
+	}
+	r.taken, r.done, r.withdraws = events, r.done.without(undone), withdraws
+	logs.WarnOf(disk.Remove(keptPath()), "the previous events may return after a restart")
 }
 
 // Run does not return.
@@ -123,7 +140,7 @@ func (r *Runner) begin() (due eventList, withdraws bool) {
 	due, withdraws = r.done.missing(r.taken), r.withdraws
 	r.hasBegun, r.withdraws = true, false
 	// From here on, what an earlier payload or a removed event has done may be undone.
-	r.done = slices.DeleteFunc(r.done.within(r.taken), func(event group.Event) bool { return len(due.named(event.Name)) > 0 })
+	r.done = r.done.within(r.taken).without(due)
 	if len(due) == 0 {
 		r.failure = ""
 	}

@@ -36,6 +36,16 @@ func declared() string {
 	return ""
 }
 
+// DeclaredName returns the name of that folder within the configuration volume; empty if there is none.
+func DeclaredName() string {
+	name := strings.TrimPrefix(declared(), container.ConfigFolder+"/")
+	// See pointerTo in lib/cluster/editions/volume.ts.
+	if name == "none" {
+		return ""
+	}
+	return name
+}
+
 // Follow switches to the group's edition now and after each reload, for those who run a script without `handle`. It takes
 // the name of the group's configuration.
 func Follow(file string) {

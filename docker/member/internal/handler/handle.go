@@ -36,7 +36,7 @@ func Run(arguments []string) int {
 		return exit.Usage("handle NAME SECONDS")
 	}
 	defer events.BeginHandler()()
-	result, input, err := beginResult(name)
+	result, payload, input, err := beginResult(name)
 	defer func() { result.Save() }()
 	// The agent's own join comes before the workload that the handler may want to reload.
 	for container.HasWorkload() && !container.HasWorkloadStarted() {
@@ -51,7 +51,9 @@ func Run(arguments []string) int {
 	if err != nil {
 		return fail(&result, name, exit.NotRun, "", []string{err.Error()})
 	}
-	return execute(&result, name, timeout, input)
+	code := execute(&result, name, timeout, input)
+	noteIfDeclared(result, payload)
+	return code
 }
 
 // RunDeclared runs a handler for a declared event, which does not come from Serf. It prints why the handler has failed.
@@ -59,6 +61,7 @@ func RunDeclared(arguments []string) int {
 	name, timeout := parseArguments(arguments)
 	defer events.BeginHandler()()
 	defer events.TakeTurn(syscall.LOCK_EX)()
+	results.NoteDeclared(name, os.Getenv("SERF_USER_EVENT"))
 	var result results.Run
 	code := execute(&result, name, timeout, os.Stdin)
 	os.Stderr.Write(result.Output)

@@ -12,14 +12,14 @@ import (
 )
 
 // beginResult records that a handler runs for a user event or a query. It reads the payload, and so returns the handler's input.
-func beginResult(handler string) (result results.Run, input *os.File, err error) {
+func beginResult(handler string) (result results.Run, payload []byte, input *os.File, err error) {
 	lamportTime, err := strconv.Atoi(os.Getenv("SERF_" + strings.ToUpper(os.Getenv("SERF_EVENT")) + "_LTIME"))
 	if err != nil {
-		return result, os.Stdin, nil
+		return result, nil, os.Stdin, nil
 	}
-	payload, err := io.ReadAll(os.Stdin)
+	payload, err = io.ReadAll(os.Stdin)
 	if err != nil {
-		return result, nil, err
+		return result, nil, nil, err
 	}
 	result = results.Run{
 		Event: results.Digest([]byte(eventName())), Payload: results.Digest(payload), LamportTime: lamportTime,
@@ -32,7 +32,15 @@ func beginResult(handler string) (result results.Run, input *os.File, err error)
 		writer.Write(payload)
 		writer.Close()
 	}()
-	return result, input, err
+	return result, payload, input, err
+}
+
+// noteIfDeclared is for a run that has ended. Its event may have undone a declared one.
+func noteIfDeclared(result results.Run, payload []byte) {
+	name := os.Getenv("SERF_USER_EVENT")
+	if results.IsDeclared(result.Handler, name) {
+		result.NoteSent(name, masking.Mask(strings.TrimSuffix(string(payload), "\n"), masking.Secrets(), false))
+	}
 }
 
 // How many lines of each stream are recorded and logged.

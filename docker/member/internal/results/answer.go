@@ -12,6 +12,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -32,6 +33,17 @@ type question struct {
 	From, To int
 	// Empty for a mere question.
 	Action Action
+	// The events that the settings declare for the member, after Digested. Nil stands for those in its group's file.
+	Events []group.Event
+}
+
+// Digested returns the events with digests in place of their payloads, which may not fit into a datagram.
+func Digested(events []group.Event) []group.Event {
+	digested := slices.Clone(events)
+	for index, event := range digested {
+		digested[index].Payload = Digest([]byte(event.Payload))
+	}
+	return digested
 }
 
 // An Action is what a deployment wants a member to do, mostly about the declared events; see lib/cluster/events/states.ts.
@@ -55,6 +67,8 @@ type Declared struct {
 	Outdated, Due string
 	// The beginning of the payload that it has for the outdated event; empty if it has none.
 	Payload string
+	// Whether that payload is from an event that somebody has sent.
+	WasSent bool
 	// Why the last attempt has failed, masked.
 	Failure string
 	// False while the events wait for the workload's start.
@@ -65,7 +79,7 @@ type Declared struct {
 
 // A DeclaredEvents is the runner of the package declared.
 type DeclaredEvents interface {
-	Answer(Action) (*Declared, error)
+	Answer(Action, []group.Event) (*Declared, error)
 }
 
 // An Answer is what a member knows about the event of a question.
@@ -80,20 +94,21 @@ type Answer struct {
 	// Zero for Serf's default.
 	ResponseLimit int
 	Declared      *Declared
+	Loaded        *Loaded
 	// The only answer to Reload.
 	IsReloading bool
 }
 
-// More than Serf allows for an event's name.
-const maxQuestionSize = 16 << 10
+// That of any datagram.
+const maxQuestionSize = 64 << 10
 
 // Serve answers until the container stops. The path is that of the configuration which the agent has loaded.
-func Serve(connection net.PacketConn, member, configPath string, declared DeclaredEvents) {
+func Serve(connection net.PacketConn, member, configPath string, declared DeclaredEvents, loaded *LoadedRecord) {
 	for packet := make([]byte, maxQuestionSize); ; {
 		size, sender, err := connection.ReadFrom(packet)
 		if err == nil {
 			var reply []byte
-			if reply, err = replyTo(packet[:size], member, configPath, declared); reply != nil {
+			if reply, err = replyTo(packet[:size], member, configPath, declared, loaded); reply != nil {
 				_, err = connection.WriteTo(reply, sender)
 			}
 		}
@@ -102,7 +117,7 @@ func Serve(connection net.PacketConn, member, configPath string, declared Declar
 }
 
 // replyTo ignores a question for another member, which may have had this address. A reply fits only its own question.
-func replyTo(packet []byte, member, configPath string, declared DeclaredEvents) ([]byte, error) {
+func replyTo(packet []byte, member, configPath string, declared DeclaredEvents, loaded *LoadedRecord) ([]byte, error) {
 	key, err := stackKey()
 	var asked question
 	if err != nil || unseal(key, packet, []byte(member), &asked) != nil {
@@ -121,10 +136,10 @@ func replyTo(packet []byte, member, configPath string, declared DeclaredEvents) 
 	if asked.Action == Skip {
 		events.SkipUpTo(answer.Handlers, strings.TrimPrefix(asked.Event, "user:"), asked.From)
 	}
-	if answer.Declared, err = declared.Answer(asked.Action); err != nil {
+	if answer.Declared, err = declared.Answer(asked.Action, asked.Events); err != nil {
 		return nil, err
 	}
-	answer.IsBusy = events.AreHandlersBusy()
+	answer.IsBusy, answer.Loaded = events.AreHandlersBusy(), loaded.read()
 	for _, run := range runs {
 		if run.Event == event && run.LamportTime >= asked.To {
 			answer.HasLater = true

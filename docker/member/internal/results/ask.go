@@ -11,6 +11,7 @@ import (
 
 	"serf-member/internal/container"
 	"serf-member/internal/exit"
+	"serf-member/internal/group"
 	"serf-member/internal/logs"
 	"serf-member/internal/wait"
 )
@@ -32,7 +33,11 @@ type Request struct {
 }
 
 // A Member without an address is that of this container, on its host's network.
-type Member struct{ Name, Address string }
+type Member struct {
+	Name, Address string
+	// Those that the settings declare for it.
+	Events []group.Event
+}
 
 // A Reply has either an answer or an error.
 type Reply struct {
@@ -54,10 +59,10 @@ func Ask([]string) int {
 		if err := requests.Decode(&request); err != nil {
 			return exit.Of(err)
 		}
-		asked := question{request.Event, Digest(request.Payload), request.From, request.To, request.Action}
 		replies := make([]Reply, len(request.Members))
 		wait.Each(request.Members, func(index int, member Member) {
 			slots <- struct{}{}
+			asked := question{request.Event, Digest(request.Payload), request.From, request.To, request.Action, Digested(member.Events)}
 			answer, err := askMember(key, member, asked)
 			replies[index] = Reply{answer, logs.CauseOf(err)}
 			<-slots

@@ -30,8 +30,16 @@ type applyResult struct {
 	IsNew    bool   `json:"isNew"`
 }
 
-// apply makes the container's first process take the declared templates, and prints an applyResult.
-func apply() error {
+// apply makes the container's first process take the declared templates, and prints an applyResult. It takes the name of the
+// group's configuration, beside which an interrupted deployment may have left templates of another revision.
+func apply(file, revision string) error {
+	written, err := group.ReadTemplates(file)
+	if err != nil {
+		return err
+	}
+	if written.Revision != revision {
+		return json.NewEncoder(os.Stdout).Encode(applyResult{})
+	}
 	if err := disk.Remove(keptPath()); err != nil {
 		return err
 	}

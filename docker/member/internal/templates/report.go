@@ -92,8 +92,8 @@ func (t *templates) writeReport(files []*renderedFile, agentError error) {
 
 // Command prints a templateReport, or runs apply.
 func Command(arguments []string) int {
-	if slices.Equal(arguments, []string{"apply"}) {
-		return exit.Of(apply())
+	if len(arguments) == 3 && arguments[0] == "apply" {
+		return exit.Of(apply(arguments[1], arguments[2]))
 	}
 	content, err := os.ReadFile(templateReportPath())
 	if errors.Is(err, fs.ErrNotExist) {

@@ -22,6 +22,7 @@ import (
 	"serf-member/internal/disk"
 	"serf-member/internal/group"
 	"serf-member/internal/render"
+	"serf-member/internal/results"
 	"serf-member/internal/serfrpc"
 	"serf-member/internal/wait"
 	"serf-member/internal/workload"
@@ -128,6 +129,7 @@ func (t *templates) configure(holdsEditsBack bool) error {
 	}
 	previous := t.files
 	t.config, t.files = config, nil
+	t.agent.Loaded.Update(func(loaded *results.Loaded) { loaded.Templates = &config.Revision })
 	for _, template := range t.config.Files {
 		file := &renderedFile{}
 		if index := slices.IndexFunc(previous, func(f *renderedFile) bool { return f.wanted.Target == template.Target }); index >= 0 {

@@ -67,9 +67,11 @@ test("they start without a server, and take one that comes later", async () => {
 test("the check finds a mistake in the file that nginx includes", async () => {
   const misspelt = join(temporaryFolder(), "web.conf.tmpl");
   writeFileSync(misspelt, readFileSync(source, "utf8").replace("proxy_pass", "proxy_pas"));
-  await bed.configure({ groups: await groupsWith(1, misspelt) });
+  const { agents } = await bed.configure({ groups: await groupsWith(1, misspelt) });
+  const { templates } = agents.joinerGroups.find(({ group }) => group === "nginx")!;
+  const edits = { setting: "nginx", group: "nginx", ...templates! };
   const member = { name: bed.named("nginx-1"), engine: bed.engine };
-  await expect(applyTemplates(member, { setting: "nginx", startTimeout: 60 })).rejects.toThrow(
+  await expect(applyTemplates(member, edits)).rejects.toThrow(
     /its check has failed.*unknown directive "proxy_pas"/,
   );
 });

@@ -60,7 +60,7 @@ async function apply(template: object): Promise<void> {
   const { agents } = await bed.configure({ groups });
   const { templates } = agents.joinerGroups.find(({ group }) => group === "lb")!;
   const place = { setting: "lb", members: [lb], engines: [], containers: [], labels: bed.labels };
-  await applyTemplates({ name: lb, engine: bed.engine }, { setting: "lb", ...templates! });
+  await applyTemplates({ name: lb, engine: bed.engine }, { ...place, group: "lb", ...templates! });
   await awaitTemplates(bed.engine, { ...place, ...templates! });
 }
 

@@ -92,6 +92,18 @@ test("each missing or changed object gets a row", () => {
   expect(only({}, { files: new Map([...files, ["x.json", ""]]) })).toEqual([]);
 });
 
+test("files that a killed `up` has written and sealed differ from the state", () => {
+  const abandoned = new Map([...files, ["joiner.events", '[{"name":"deploy"}]']]);
+  const names = ["joiner.json", "joiner.events"];
+  abandoned.set(sealFile("joiners"), createSeal(abandoned, names, "6"));
+  expect(only({}, { files: abandoned })).toEqual([
+    "file joiner.events in serf-test-config: as written, changed",
+  ]);
+  // An earlier version may have written them so.
+  const earlier = { ...declared, hasEarlierImage: true };
+  expect(engineRows(earlier, { ...whole, files: abandoned })).toEqual([]);
+});
+
 test("for a host agent process on another machine, its member status shows whether it runs", () => {
   const [seed] = whole.members!;
   const rowsWith = (status: "alive" | "failed") => {

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { commentOf, parseReview } from "../../../../github/support/review.ts";
 import { containerType, networkType, volumeType } from "../../../../lib/naming/resourceTypes.ts";
+import type { Fact } from "../../../../lib/review/facts.ts";
 import { markdownReview, textReview } from "../../../../lib/review/markdown.ts";
 import type { Preview, PreviewStep } from "../../../../lib/review/preview.ts";
 import { randomNumbers } from "../../../support/random.ts";
@@ -257,5 +258,18 @@ test("with engines, the review warns that the agents' data on a removed engine i
   const review = reviewOf(await previewOf(await deployed(on("a", "b")), on("a")));
   expect(review).toContain(
     "The volume serf-test-data-b is deleted, with the data that the agents keep.",
+  );
+});
+
+test("what members lack is announced although no setting has changed", async () => {
+  const config = { joiners: 2, hostAgent: false };
+  const { facts = [], ...preview } = await previewOf(await deployed(config), config);
+  const withFact = (fact: Fact) => ({ ...preview, facts: [...facts, fact] });
+  const member = { kind: "difference", member: "serf-test-joiner-1", group: "joiner" } as const;
+  const hotfix = withFact({ ...member, key: "events", event: "deploy", reason: "it has a hotfix" });
+  expect(verdictOf(hotfix)).toContain("The event deploy rolls out. 1 member reloads");
+  expect(reviewOf(hotfix)).toMatch(/joiner-1 +runs the events .*it has a hotfix/);
+  expect(verdictOf(withFact({ kind: "driftedFiles", names: ["joiner.events"] }))).toContain(
+    "The file joiner.events is restored. No member is touched.",
   );
 });

@@ -1,6 +1,7 @@
 import { beforeEach, expect, test } from "vitest";
 import { sealedGeneration } from "../../../../../lib/serf/keyring.ts";
 import { updateConfigurations } from "../../../../../lib/cluster/configuration/configurations.ts";
+import { changedFiles } from "../../../../../lib/cluster/configuration/files.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 
 const place = {
@@ -130,6 +131,33 @@ test("a member keeps its ID for exactly as long as it is declared with the same 
   const last = await declare({ data: "a b c" });
   expect(Object.keys(last).filter((name) => last[name] !== first[name])).toEqual(["s-b", "s-c"]);
   expect(files().get("events")).toBe('["deploy"]');
+});
+
+test("the files differ from one input after another was written, until the first is written again", async () => {
+  const events = [{ name: "deploy", payload: "1", handlers: { run: 5 } }];
+  const roster = { prefix: "s", members: { data: "a" }, events: ["deploy"] };
+  const seed = { ...configOf("seed"), events, count: 1 };
+  const declared = { ...place, ...secrets, part: "members", groupConfigs: [seed], roster } as const;
+  const abandoned = {
+    groupConfigs: [
+      {
+        ...configOf("seed"),
+        agent: { log_level: "debug" },
+        count: 2,
+        declared: { a: [] },
+        workloadPorts: {},
+      },
+    ],
+    roster: { prefix: "s", members: { data: "a b" }, events: [] },
+  };
+  await updateConfigurations(engine, declared, secrets);
+  expect(changedFiles(declared, files())).toEqual([]);
+  await updateConfigurations(engine, { ...declared, ...abandoned }, secrets);
+  expect(changedFiles(declared, files()).join(" ")).toBe(
+    "seed.json seed.templates seed.events seed.count declared roster events",
+  );
+  await updateConfigurations(engine, declared, secrets);
+  expect(changedFiles(declared, files())).toEqual([]);
 });
 
 test("the volume does not keep a retired key", async () => {

@@ -1,10 +1,15 @@
 import { createInterface } from "node:readline";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { findEventProblems } from "../../../../../lib/cluster/events/problems.ts";
-import { sendEvents, type SentEvents } from "../../../../../lib/cluster/events/send.ts";
+import {
+  type MemberEventsInput,
+  sendEvents,
+  type SentEvents,
+} from "../../../../../lib/cluster/events/send.ts";
 import { EventStates } from "../../../../../lib/cluster/events/states.ts";
 import { closeViews } from "../../../../../lib/cluster/membership/views.ts";
+import { findTaskDifferences } from "../../../../../lib/cluster/observe/differences.ts";
 import type { Addressee, EventState, Request } from "../../../../../lib/cluster/results/relay.ts";
+import { labels } from "../../../support/cluster.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 import { runAgent } from "../../../support/fakeMembers.ts";
 
@@ -16,11 +21,15 @@ afterEach(async () => {
 });
 
 const succeeded = { Outdated: "", Due: "", Failure: "", HasBegun: true };
+const undone = { ...succeeded, Outdated: "deploy", Payload: "hotfix", WasSent: true };
 const failed = {
   ...succeeded,
   Due: "deploy",
   Failure: "handler run has failed: exit code 3: no\nsuch",
 };
+
+const alive = (name: string) =>
+  ({ name, address: "10.9.0.9", status: "alive", tags: { role: name.split("-")[0]! } }) as const;
 
 /** Members on a fake engine. */
 class Stack {
@@ -33,14 +42,19 @@ class Stack {
   /** The requests and the gossiped events. */
   log: string[] = [];
   openRelays = 0;
-  onRequest: (request: Request) => unknown = () => undefined;
+  /** The members in the cluster that are not declared. */
+  undeclared: string[] = [];
+  input: Partial<MemberEventsInput> = {};
+  onRequest: (request: Request & { members: Addressee[] }) => unknown = () => undefined;
   readonly engine = new FakeEngine();
   #sent: SentEvents = {};
 
   constructor() {
     const seed = this.addRelay("seed");
     const serveResults = seed.serve!;
-    const agent = runAgent(seed, () => []);
+    const agent = runAgent(seed, () =>
+      [...Object.keys(this.states), ...this.undeclared].map(alive),
+    );
     agent.on["stats"] = ({ answer }) => answer("", { serf: { event_time: "7" } });
     agent.on["event"] = ({ answer, body }) => {
       this.log.push(
@@ -77,8 +91,12 @@ class Stack {
   async up(...declared: string[]): Promise<string[]> {
     const events = declared.map((text) => {
       const [name = "", payload = ""] = text.split(" ");
-      return { name, payload, coalesce: false, groups: name === "deploy" ? ["web"] : [] };
+      return { name, payload, coalesce: false };
     });
+    const handled = events
+      .filter(({ name }) => name === "deploy")
+      .map(({ name, payload }) => ({ name, payload, handlers: { run: 5 } }));
+    const groups = [{ group: "web", events: handled }];
     const members = Object.keys(this.states).map((name) => ({
       name,
       group: name.split("-")[0]!,
@@ -86,7 +104,17 @@ class Stack {
     }));
     const sender = { kind: "container", name: "seed", engine: undefined } as const;
     this.log = [];
-    const input = { events, members, sender, timeout: 0.3, revision: "" };
+    const place = { others: ["guest-*"], engines: [], labels };
+    const input = {
+      events,
+      groups,
+      members,
+      sender,
+      timeout: 0.3,
+      revision: "",
+      ...place,
+      ...this.input,
+    };
     this.#sent = await sendEvents(this.engine, input, this.#sent);
     return this.log;
   }
@@ -108,6 +136,7 @@ test.each([
     "it has not got the event deploy of the last `up`, and still has 1",
   ],
   [{ ...succeeded, Due: "deploy" }, "it has not finished the event deploy"],
+  [undone, 'a sent event deploy with the payload "hotfix" has undone the declared one'],
   [null, "it does not say whether it has run the declared events"],
 ])("a member with %j fails the up before anything is sent, and is drift", async (state, reason) => {
   const stack = new Stack();
@@ -117,10 +146,44 @@ test.each([
       `The next \`up\` runs them again there.\nweb-2: ${reason}.`,
   );
   expect(stack.log).toEqual([]);
-  const members = ["web-1", "web-2"].map((name) => ({ name, address: "" }));
-  expect(await findEventProblems({ name: "seed", engine: stack.engine }, members)).toEqual([
-    { member: "web-2", reason },
+  const view = { kind: "container", name: "seed", engine: stack.engine } as const;
+  const members = Object.keys(stack.states).map(alive);
+  const found = await findTaskDifferences(view, members, [{ group: "web", hasEvents: true }]);
+  expect(found).toMatchObject([{ member: "web-2", reason }]);
+});
+
+test("the members compare their events with the declared ones, whatever their files say", async () => {
+  const stack = new Stack();
+  const payloads = new Set<string | undefined>();
+  stack.onRequest = ({ members }) =>
+    members.map(({ events }) => payloads.add(events?.[0]?.payload));
+  await stack.up("deploy 2");
+  expect([...payloads]).toEqual(["2"]);
+});
+
+test("members that are about to be removed skip a changed event, and guests do not", async () => {
+  const stack = new Stack();
+  stack.undeclared = ["web-3", "guest-1"];
+  stack.engine.addContainer("old-1", { labels: { ...labels, "serf.role": "joiner" } });
+  expect(await stack.up("deploy 2")).toEqual([
+    "web-1,web-2,old-1,web-3 skip user:deploy at 7",
+    "deploy 2",
   ]);
+});
+
+test("tasks get the declared payload back within maxUnavailable, until one fails", async () => {
+  const stack = new Stack();
+  stack.input = { swarm: { maxUnavailable: 1 } };
+  stack.states = { "web-1": succeeded, "web-2": undone, "web-3": undone, "web-4": undone };
+  const taken: string[] = [];
+  stack.onRequest = ({ action, members }) => {
+    const { name } = members[0]!;
+    if (action !== "take") return;
+    taken.push(name);
+    stack.states[name] = name === "web-3" ? failed : succeeded;
+  };
+  await expect(stack.up("deploy 1")).rejects.toThrow("web-3: for the event deploy");
+  expect(taken).toEqual(["web-2", "web-3"]);
 });
 
 test("a handler that has failed before the stack was complete gets another attempt", async () => {
@@ -135,7 +198,8 @@ test("a member is asked from its own container if the hub is down", async () => 
   const { engine } = stack;
   stack.addRelay("web-1");
   const member = { name: "web-1", address: "", container: { name: "web-1", engine } };
-  expect(await findEventProblems({ name: "gone", engine }, [member])).toEqual([]);
+  const states = new EventStates({ name: "gone", engine });
+  expect(await states.read([member]).finally(() => states.close())).toEqual([succeeded]);
 });
 
 test("an idle connection closes by itself, so that the program can end after a resource has failed", async () => {

@@ -13,6 +13,7 @@ import {
   hasSecrets,
   type ObservedCluster,
 } from "../../../../../lib/cluster/observe/observedCluster.ts";
+import type { DeclaredState } from "../../../../../lib/cluster/state/declared.ts";
 import {
   readRecordedState,
   type RecordedState,
@@ -152,6 +153,17 @@ describe("what members share", () => {
   const expected = [member("seed"), member("joiner"), member("host"), member("to be made")];
   const edit = { what: "memory", expected: "1", found: "2" };
   const secrets = { gossipKey: "key", rpcToken: "token" };
+  const hotfix = { member: "joiner", group: "joiner", key: "events", reason: "" } as const;
+
+  test("is incremented for sealed files that the state's commands have not written", () => {
+    const groupConfigs = [{ group: "web", tags: {}, join: [] }];
+    const storage = { ...secrets, groupConfigs } as Partial<DeclaredState["storage"]>;
+    const declared = { ...recorded.declared, storage } as DeclaredState;
+    const found = { inventory, ...whole };
+    expect(new Generations({ ...recorded, declared }, found).ofCluster(expected, secrets)).toBe(
+      "2",
+    );
+  });
 
   test("a missing process limit is set again without a new container", () => {
     const limit = { what: "processes", expected: "128", found: "any number" };
@@ -182,6 +194,7 @@ describe("what members share", () => {
     ["a file was changed", { files: new Map([...files, ["seed.json", "x"]]) }],
     ["one part of the files is older", { files: sealed("2", "1") }],
     ["all files are of another generation", { files: sealed("2", "2") }],
+    ["a member lacks what no diff shows", { differences: [hotfix] }],
     ["the files cannot be read", { files: undefined }],
   ])("is incremented when %s", (_, changes) => {
     expect(generations(changes).ofCluster(expected, secrets)).toBe("2");
@@ -191,6 +204,9 @@ describe("what members share", () => {
     const gone = seen({ status: "left" });
     expect(generations(gone, ["joiner"]).ofCluster(expected, secrets)).toBe("1");
     const drifted = new Map([["joiner", [edit]]]);
+    expect(generations({ differences: [hotfix] }).ofCluster(expected, secrets, ["joiner"])).toBe(
+      "1",
+    );
     expect(generations({ ...gone, drifted }).ofCluster(expected, secrets)).toBe("1");
   });
 });

@@ -39,6 +39,7 @@ test("an empty state has no last `up`", () => {
     volumes: [],
     images: [],
     agents: new Map(),
+    hasEarlierImage: false,
     host: undefined,
     keyRotation: 0,
     expected: undefined,
@@ -71,4 +72,14 @@ test("after a failed convergence check, members are expected to have the tags th
     { role: "host", b: "2" },
     { role: "removed" },
   ]);
+});
+
+test("the program, which gets only outputs, knows what the commands have written", () => {
+  const asOutputs = resources.map(({ inputs, ...resource }) => ({
+    ...resource,
+    outputs: inputs ?? {},
+  }));
+  const { storage } = readRecordedState(asOutputs).declared;
+  expect(storage?.groupConfigs).toHaveLength(2);
+  expect(storage).toEqual(readRecordedState(resources).declared.storage);
 });

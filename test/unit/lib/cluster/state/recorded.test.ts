@@ -101,7 +101,7 @@ test("a state has the generations and addresses of everything in a stack", () =>
   const members = ["seed", "joiner-1", "host"].map((name) => `serf-test-${name}`);
   expect(summaryOf(readRecordedState(state))).toEqual({
     // These resources have no inputs, as in a program. declared.test.ts covers that part.
-    declared: readRecordedState([]).declared,
+    declared: expect.objectContaining({ containers: [], networks: [], volumes: [] }) as object,
     commands: new Set(["convergence", "formation", "joiner-1-departure"]),
     project: "serf",
     identity: "own",

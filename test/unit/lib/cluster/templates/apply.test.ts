@@ -33,7 +33,14 @@ function engineWith(...answers: ((seconds: number) => string)[]): FakeEngine {
   return engine;
 }
 
-const input = { setting: "lb", revision: "new", startTimeout: 60, labels, engines: [] };
+const input = {
+  setting: "lb",
+  group: "lb",
+  revision: "new",
+  startTimeout: 60,
+  labels,
+  engines: [],
+};
 const wait = (engine: FakeEngine) =>
   awaitTemplates(engine, { ...input, members: ["lb-1", "lb-2"], containers: [] });
 const applied = () => report("new");
@@ -108,6 +115,7 @@ test("one member is given an edit, and is waited for only if the edit is new to 
   engine.addContainer("lb-2", {
     run: (command) => {
       if (!command.includes("apply")) return report(Date.now() < 3000 ? "" : revision);
+      expect(command.slice(-2)).toEqual(["lb.json", "new"]);
       const isNew = revision === "old";
       revision = "new";
       return JSON.stringify({ revision, isNew });
