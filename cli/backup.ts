@@ -6,7 +6,7 @@ import { rejoinMembers } from "../lib/cluster/data/backup/rejoin.ts";
 import { volumesToBackUp } from "../lib/cluster/data/backup/selection.ts";
 import { requireEngine } from "../lib/docker/engine.ts";
 import { dataAmong } from "../lib/docker/mounts.ts";
-import { ownCommand } from "../lib/output/advice.ts";
+import { ownCommand, stackOption } from "../lib/output/advice.ts";
 import { UserError } from "../lib/system/errors.ts";
 import { sizeOf } from "../lib/system/localFiles.ts";
 import { print, printNote } from "../lib/output/printable.ts";
@@ -28,7 +28,7 @@ await command(appCommands.backup, async ({ positionals: [group = "", typed = ""]
   }
   await requireEngine(target.engine);
   await requireOwnCluster(target, "Nothing was written");
-  const { engines, owner, prefix, provideImage } = restoreSiteOf(target);
+  const site = restoreSiteOf(target);
   // First, since they also explain why a group has nothing to back up.
   for (const note of omissionsOf(target, group)) printNote(note);
   // An `up` would start containers that are not paused.
@@ -42,8 +42,8 @@ await command(appCommands.backup, async ({ positionals: [group = "", typed = ""]
       printNote(`The backup lacks the unused volume ${name} on the engine ${engine.name!}.`);
     }
     await interruptible((signal) =>
-      writeBackup({ group, prefix, volumes, provideImage, claim }, file, signal).finally(() =>
-        rejoinMembers(engines, owner.labels, group),
+      writeBackup({ ...site, group, volumes, claim }, file, signal).finally(() =>
+        rejoinMembers(site.engines, site.owner.labels, group),
       ),
     );
     const kB = Number(sizeOf(file)) / 1024;
@@ -78,7 +78,7 @@ function omissionsOf({ stack, settings }: Stack, group: string): string[] {
     ...sharedVolumesOf(app).flatMap(({ path, owner }) =>
       owner === undefined
         ? []
-        : `A backup of ${group} lacks ${path}, which is a volume of ${owner}. ${ownCommand("backup", `--stack ${stack} ${owner} FILE`)} saves that.`,
+        : `A backup of ${group} lacks ${path}, which is a volume of ${owner}. ${ownCommand("backup", `${stackOption(stack)} ${owner} FILE`)} saves that.`,
     ),
   ];
 }

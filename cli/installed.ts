@@ -8,12 +8,17 @@ import { projectFolder } from "../lib/pulumi/projectFiles.ts";
 import { hasProxy, proxyEnvironment } from "../lib/system/proxies.mjs";
 import { isInOtherProgram } from "../lib/pulumi/usage.ts";
 import { inspectCommands, serfCommands } from "./commandLines/cluster.ts";
+import { appCommands } from "./commandLines/deploy.ts";
 import { commandList, commandsByTopic } from "./commandLines/help.ts";
 import { main } from "./setup/main.ts";
 import { requireInstallation } from "./init/installation.ts";
 
 /** These also work on the clusters of another program. The others need a project that `init` has written. */
-const clusterCommands: readonly string[] = Object.values({ ...inspectCommands, ...serfCommands })
+const clusterCommands: readonly string[] = [
+  ...Object.values({ ...inspectCommands, ...serfCommands }),
+  appCommands.backup,
+  appCommands.restore,
+]
   .map(({ name }) => name)
   .filter((name) => name !== "rotate-key");
 

@@ -2,23 +2,24 @@
 import { isNamedAfter, verifyArchive } from "../lib/cluster/data/backup/archive.ts";
 import { restoreInPlace } from "../lib/cluster/data/backup/inPlace.ts";
 import { volumesToRestore } from "../lib/cluster/data/backup/selection.ts";
+import { nameOnEngine } from "../lib/cluster/data/backup/volumeNames.ts";
 import type { Claim } from "../lib/cluster/data/claim.ts";
 import { deletedVolumes } from "../lib/cluster/data/usedVolumes.ts";
 import { stateResources } from "../lib/cluster/state/resources.ts";
 import { listContainers, readInventories } from "../lib/docker/inventory.ts";
-import { ownCommand, upCommand } from "../lib/output/advice.ts";
+import { ownCommand, stackOption, stackTitle, upCommand } from "../lib/output/advice.ts";
 import { backendName, currentUser } from "../lib/pulumi/backend.ts";
 import { UserError } from "../lib/system/errors.ts";
 import { sizeOf } from "../lib/system/localFiles.ts";
 import { print, printNote } from "../lib/output/printable.ts";
 import { labelsOf, originLabels } from "../lib/naming/labels.ts";
-import { project } from "../lib/naming/names.ts";
 import { appCommands } from "./commandLines/deploy.ts";
 import { interruptible } from "../lib/system/interruptible.ts";
 import { restoreSiteOf, withSettledData } from "./backup/killedRestore.ts";
 import { confirmReplacement, previousFileFor, replaceData } from "./backup/restoreInPlace.ts";
 import { command, resolveUserPath } from "./stack/arguments.ts";
 import { requireOwnCluster } from "./stack/engineOfStack.ts";
+import { currentProject } from "./stack/state.ts";
 
 await command(
   appCommands.restore,
@@ -40,7 +41,7 @@ await command(
       throw otherGroup;
     if (settings.swarm === "services") {
       throw new UserError(
-        `Stack ${stack} has swarm: services, where groups have no volumes, so nothing was restored.`,
+        `${stackTitle(stack)} has swarm: services, where groups have no volumes, so nothing was restored.`,
       );
     }
     const placed = manifests.map((manifest) => {
@@ -59,13 +60,17 @@ await command(
     const owner = settings.owner ?? currentUser();
     const origin = originLabels({ owner, backend: backendName(target.env), ttl: undefined });
     // Without a state's identity, like the volumes that an earlier state has left: the next `up` adopts them.
-    const labels = { ...labelsOf(project, stack), ...origin };
+    const labels = { ...labelsOf(currentProject(), stack), ...origin };
     const site = restoreSiteOf(target);
     const selected = await Promise.all(
       placed.map(async ({ engine, manifest }) => {
-        const containers = await listContainers(engine, labelsOf(project, stack));
-        const { groups } = settings;
-        return { engine, ...volumesToRestore({ labels, groups }, containers, manifest, group) };
+        const containers = await listContainers(engine, labelsOf(currentProject(), stack));
+        const stackGroups = {
+          labels,
+          groups: settings.groups,
+          resourcePrefix: site.resourcePrefix,
+        };
+        return { engine, ...volumesToRestore(stackGroups, containers, manifest, group) };
       }),
     );
     const deleted = deletedVolumes(
@@ -73,7 +78,7 @@ await command(
       await readInventories(site.engines, site.owner),
     );
     const isDeleted = (volume: { readonly name: string }) =>
-      deleted.some(({ name }) => name === `${site.prefix}-${volume.name}`);
+      deleted.some(({ name }) => name === nameOnEngine(site, group, volume.name));
     // Beside a deleted volume, the group's others have newer data than the backup.
     const isPartial = !isInPlace && selected.some(({ part }) => part.volumes.some(isDeleted));
     const parts = selected.flatMap(({ engine, part }) => {
@@ -85,7 +90,7 @@ await command(
     for (const [other, volumes] of Map.groupBy(others, (volume) => volume.group)) {
       printNote(
         `Left out, since they are the data of the group ${other}: ${volumes.map(({ name }) => name).join(", ")}. ` +
-          `${ownCommand("restore", `${other} ${typed} --stack ${stack}`)} would restore them.`,
+          `${ownCommand("restore", `${other} ${typed} ${stackOption(stack)}`)} would restore them.`,
       );
     }
     if (parts.length === 0)

@@ -10,12 +10,12 @@ import {
 } from "../../lib/cluster/data/backup/journal.ts";
 import type { Claim } from "../../lib/cluster/data/claim.ts";
 import { printNote } from "../../lib/output/printable.ts";
-import { namesOf, project } from "../../lib/naming/names.ts";
+import { namesOf } from "../../lib/naming/names.ts";
 import { attributesImage } from "./attributesImage.ts";
-import { ownerOf, type Stack } from "../stack/state.ts";
+import { currentProject, ownerOf, type Stack } from "../stack/state.ts";
 
 export function findKilledRestore({ stack, engines }: Stack): Promise<Journal | undefined> {
-  return readJournal(engines, namesOf(project, stack).prefix);
+  return readJournal(engines, namesOf(currentProject(), stack).prefix);
 }
 
 export async function noteKilledRestore(target: Stack): Promise<void> {
@@ -27,7 +27,8 @@ export function restoreSiteOf(target: Stack): Omit<RestoreSite, "claim"> {
   return {
     engines: target.engines,
     owner: ownerOf(target),
-    prefix: namesOf(project, target.stack).prefix,
+    prefix: namesOf(currentProject(), target.stack).prefix,
+    resourcePrefix: target.resourcePrefix,
     provideImage: (engine) => attributesImage(engine, target),
   };
 }

@@ -17,7 +17,7 @@ import {
 import { awaitReturn } from "../../lib/cluster/data/backup/rejoin.ts";
 import type { Claim } from "../../lib/cluster/data/claim.ts";
 import type { FoundContainer } from "../../lib/docker/found.ts";
-import { ownCommand, upCommand } from "../../lib/output/advice.ts";
+import { byUsage, ownCommand, stackOption, upCommand } from "../../lib/output/advice.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { print } from "../../lib/output/printable.ts";
 import { shellQuote } from "../../lib/system/shellQuote.ts";
@@ -39,7 +39,7 @@ export function previousFileFor(group: string, file: string): string {
 
 function inPlaceCommand({ stack }: Stack, group: string, file: string, more = ""): string {
   const word = /^[\w./-]+$/.test(file) ? file : shellQuote(file);
-  return ownCommand("restore", `--stack ${stack} ${group} ${word} --in-place${more}`);
+  return ownCommand("restore", `${stackOption(stack)} ${group} ${word} --in-place${more}`);
 }
 
 /** @throws UserError if the present data cannot be saved, or the restore would not reach it. */
@@ -76,7 +76,7 @@ export async function confirmReplacement(
       .sort()
       .join(", ");
   const summary = [
-    `In stack ${target.stack}, the backup replaces the data in ${names.join(", ")}.`,
+    `In ${byUsage("stack", "cluster")} ${target.stack}, the backup replaces the data in ${names.join(", ")}.`,
     untouched.length > 0 && `It lacks ${list(untouched)}, where the present data stays.`,
     stopped.length > 0 && `Stopped meanwhile: ${list(stopped.map(({ found }) => found))}.`,
     `Any present data is first saved in ${previousFile}.`,

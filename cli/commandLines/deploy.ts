@@ -126,6 +126,7 @@ export const appCommands = {
     example: "db db.tar.gz --stack shop",
     positionals: ["GROUP", "FILE"],
     state: "usable",
+    needsArguments: true,
     takesInvalidState: true,
   },
   restore: {
@@ -141,6 +142,7 @@ export const appCommands = {
       yes: { help: "with --in-place: does not ask" },
     },
     state: "usable",
+    needsArguments: true,
     takesInvalidState: true,
     changesStack: true,
   },

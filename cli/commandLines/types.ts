@@ -31,6 +31,8 @@ export interface CommandLine<Own extends Options = Options> {
   readonly failure?: number;
   /** The state that the command needs: any, or only one that is `usable`; see `refuseUnusable`. Default: none. */
   readonly state?: "any" | "usable";
+  /** Whether the command needs the arguments of a cluster in another program, and also takes one that is down. Default: no. */
+  readonly needsArguments?: true;
   /** Whether the command also works with a state that Pulumi refuses until it is repaired. Default: no. */
   readonly takesInvalidState?: true;
   /** Whether the state's secrets can stay encrypted, which saves a second. Default: no. */

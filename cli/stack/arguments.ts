@@ -8,7 +8,11 @@ import { enginesFrom } from "../../lib/docker/storedEngines.ts";
 import { scriptLine } from "../../lib/output/advice.ts";
 import { backendAddress, backendName, hasOrganizations } from "../../lib/pulumi/backend.ts";
 import { argumentProblem, UserError } from "../../lib/system/errors.ts";
-import { commandStackVariable, parseStackName } from "../../lib/pulumi/organization.ts";
+import {
+  adviseForStack,
+  commandStackVariable,
+  parseStackName,
+} from "../../lib/pulumi/organization.ts";
 import { print } from "../../lib/output/printable.ts";
 import { stackFileOf } from "../../lib/pulumi/projectFiles.ts";
 import { isInOtherProgram } from "../../lib/pulumi/usage.ts";
@@ -18,6 +22,7 @@ import type { CommandLine, Condition, Option, Options } from "../commandLines/ty
 import { main } from "../setup/main.ts";
 import { rejectOptionsConsumedByNpm } from "../setup/npmOptions.ts";
 import { findCluster } from "./clusters.ts";
+import { loadDeclaredCluster } from "./declaredCluster.ts";
 import { enginesOf, imageNeeds, namesEngineOrImages, pulumiEnvironment } from "./engineOfStack.ts";
 import { refuseEmptyPassphrase } from "../backend/passphrase.ts";
 import { defaultStack, followSelection, knownStacksHint } from "./selection.ts";
@@ -98,10 +103,7 @@ export function command<const Own extends Options>(
       const code = await withoutStack?.(parsed);
       if (code !== undefined) return code;
       const target = isInOtherProgram()
-        ? await loadProgramCluster(
-            await findCluster(clientEngine(), parsed.isNamed ? parsed.stack : undefined),
-            line,
-          )
+        ? await loadProgramCluster(parsed.isNamed ? parsed.stack : undefined, line)
         : await loadProjectStack(parsed, line);
       // A remote engine that hangs would be waited for twice. Setup and the program ask that one, before any change.
       const isSocket = target.engine.address.host.startsWith("unix:");
@@ -140,16 +142,30 @@ async function explainingFailure(
   }
 }
 
+async function loadProgramCluster(
+  named: string | undefined,
+  line: CommandLine,
+): Promise<CommandStack> {
+  const target = line.needsArguments
+    ? await loadDeclaredCluster(named)
+    : await loadRunningCluster(await findCluster(clientEngine(), named), line);
+  adviseForStack(target.stack);
+  return withoutSetup(target, line);
+}
+
+function withoutSetup(target: Stack, line: CommandLine): CommandStack {
+  const readAgain = async () => withoutSetup(await loadRunningCluster(target.stack, line), line);
+  return { ...target, withTools: () => Promise.resolve(target), readAgain };
+}
+
 /** Another program has no stack settings, so only commands that read the state learn of multiple engines. */
-async function loadProgramCluster(stack: string, line: CommandLine): Promise<CommandStack> {
+async function loadRunningCluster(stack: string, line: CommandLine): Promise<Stack> {
   const state = line.state === undefined ? noState : await readProgramState(stack);
   const listed = readRecordedState(state.resources).engineHosts;
   const settings = stackSettings({ [`${project}:engines`]: { value: JSON.stringify(listed) } });
   const engine = clientEngine();
   const engines = enginesFrom(settings.engines, engine);
-  const target = { ...state, stack, env: process.env, settings, engine, engines };
-  const readAgain = () => loadProgramCluster(stack, line);
-  return { ...target, withTools: () => Promise.resolve(target), readAgain };
+  return { ...state, stack, env: process.env, settings, engine, engines };
 }
 
 async function withSelectedStack<Own extends Options>(

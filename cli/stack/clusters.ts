@@ -30,10 +30,15 @@ export async function findCluster(engine: Engine, named: string | undefined): Pr
   );
 }
 
+/** Whether `--cluster` may mean the cluster with this label. */
+export function isCalled(label: string, named: string | undefined): boolean {
+  return named === undefined || label === named || label.endsWith(`-${named}`);
+}
+
 export function selectCluster(running: readonly string[], named: string | undefined): string {
   const all = [...new Set(running)].sort();
   if (named !== undefined && all.includes(named)) return named;
-  const matches = all.filter((cluster) => named === undefined || cluster.endsWith(`-${named}`));
+  const matches = all.filter((cluster) => isCalled(cluster, named));
   const [first] = matches;
   if (first !== undefined && matches.length === 1) return first;
   if (all.length === 0) {

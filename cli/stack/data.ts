@@ -9,7 +9,11 @@ export function stackData(target: Stack, namedGroup?: string): Promise<GroupVolu
   const { groups } = target.settings;
   const named = namedGroup === undefined ? [] : [{ name: namedGroup }];
   return readGroupVolumes(
-    { labels: ownerOf(target).labels, groups: [...groups, ...named] },
+    {
+      labels: ownerOf(target).labels,
+      groups: [...groups, ...named],
+      resourcePrefix: target.resourcePrefix,
+    },
     target.engines,
   );
 }

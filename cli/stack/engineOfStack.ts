@@ -8,6 +8,7 @@ import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { allowedEngineHosts } from "../../lib/docker/host.ts";
 import { listContainers, listVolumes } from "../../lib/docker/inventory.ts";
 import { listedEngine } from "../../lib/docker/storedEngines.ts";
+import { byUsage } from "../../lib/output/advice.ts";
 import { backendName, hasOrganizations, isSameBackend } from "../../lib/pulumi/backend.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { printNote } from "../../lib/output/printable.ts";
@@ -126,7 +127,7 @@ export async function requireOwnCluster(
   );
   if (foreign === undefined) return;
   throw new UserError(
-    `${outcome}: the cluster here is ${describeOwner(stack, foreign)}, which is not the current state. Name your own ` +
-      "stack with `--stack NAME`, or run this where that state is.",
+    `${outcome}: the cluster here is ${describeOwner(stack, foreign)}, which is not the current state. ` +
+      `${byUsage("Name your own stack with `--stack NAME`", "Select your own stack with `pulumi stack select`")}, or run this where that state is.`,
   );
 }

@@ -53,6 +53,8 @@ export interface ConfiguredStack extends StackState {
   readonly stack: string;
   readonly env: NodeJS.ProcessEnv;
   readonly settings: StackSettings;
+  /** In another program, the cluster's part of the names of its resources, if the command `needsArguments`. Default: none. */
+  readonly resourcePrefix?: string;
 }
 
 /** A stack with its Docker engines. */
@@ -296,9 +298,7 @@ export function keptVolumes(
  * @param cluster the cluster's `serf.stack` label.
  */
 export async function readProgramState(cluster: string): Promise<StackState> {
-  const state = await exportState(process.env, "--show-secrets").catch((error: unknown) => {
-    throw new UserError(`The state of this program cannot be read: ${reasonIn(error)}`);
-  });
+  const state = await readSelectedState();
   const clusterResources = resourcesOfCluster(state.resources, cluster);
   if (clusterResources.length === 0) {
     throw new UserError(
@@ -306,4 +306,11 @@ export async function readProgramState(cluster: string): Promise<StackState> {
     );
   }
   return { ...state, resources: clusterResources };
+}
+
+/** The whole state of another program's selected stack. */
+export function readSelectedState(): Promise<StackState> {
+  return exportState(process.env, "--show-secrets").catch((error: unknown) => {
+    throw new UserError(`The state of this program cannot be read: ${reasonIn(error)}`);
+  });
 }

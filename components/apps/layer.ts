@@ -32,7 +32,7 @@ import { wantedPorts } from "../../lib/settings/apps/ports.ts";
 import { appNotes, appWarnings, lostRouteErrors } from "../../lib/settings/apps/rules.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import { recordFact } from "../../lib/review/facts.ts";
-import { chooseBaseImage } from "../planning/images/baseImages.ts";
+import { chooseBaseImage } from "../../lib/docker/images/fallbackImages.ts";
 import { refuseLosses } from "../planning/checks/dataChecks.ts";
 import type { Layer, LayerInput } from "../planning/model/layer.ts";
 import { claimPorts } from "../planning/checks/portClaims.ts";

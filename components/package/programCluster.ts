@@ -5,6 +5,7 @@ import { maxDepth, nestingError } from "../../lib/system/json.ts";
 import { clusterLabel, namePart } from "../../lib/naming/names.ts";
 import { containerType, unknownString } from "../../lib/naming/resourceTypes.ts";
 import { deployedEngine } from "../../lib/cluster/state/recorded.ts";
+import { recordFact } from "../../lib/review/facts.ts";
 import { configurationOf, secretArguments, inputAt } from "../../lib/settings/arguments.ts";
 import type { App } from "../../lib/settings/apps/app.ts";
 import { readConfigured, selectEngines } from "../../lib/settings/settings.ts";
@@ -69,6 +70,8 @@ export async function programCluster(
   const deployed = deployedEngine(resourcesOfCluster(resources, label));
   const values = { ...(isNamed ? {} : await programEngine(inherited, deployed)), ...configured };
   const provider = isNamed ? undefined : inherited;
+  const engines = selectEngines(values);
+  recordFact(resource, { kind: "engine", cluster: label, address: engines[0].address });
   return {
     project: namePart(pulumi.getProject()),
     stack: label,
@@ -86,7 +89,7 @@ export async function programCluster(
     ownResources: (all) => resourcesOfCluster(all, label),
     gossipKey: args.gossipKey === undefined ? undefined : pulumi.output(args.gossipKey),
     configuration: { values, isSecret: (key) => secretArguments.includes(key), fileErrors },
-    engines: selectEngines(values),
+    engines,
   };
 }
 

@@ -6,9 +6,13 @@ import { commandStackVariable, inOrganization, runningStack } from "../pulumi/or
 import { isInstalled } from "../pulumi/packageFolder.ts";
 import { isInOtherProgram } from "../pulumi/usage.ts";
 
-/** Each step names its stack: pasted without it, the command would change the default or the selected stack. */
-function stackOption(stack = runningStack()): string {
-  return stack === undefined || isInOtherProgram() ? "" : `--stack ${stack}`;
+/**
+ * Each step names its stack: pasted without it, the command would change the default or the selected stack.
+ *
+ * @param stack in another program, the cluster's label. Default: that of the running script or program.
+ */
+export function stackOption(stack = runningStack()): string {
+  return stack === undefined ? "" : `${byUsage("--stack", "--cluster")} ${stack}`;
 }
 
 function words(...parts: readonly (string | undefined)[]): string {
@@ -31,7 +35,7 @@ export function stackTitle(name: string): string {
  * @param stack Default: that of the running script or program.
  */
 export function configCommand(verb: "set" | "rm", args: string, stack?: string): string {
-  const line = words("config", verb, stackOption(stack), args);
+  const line = words("config", verb, byUsage(stackOption(stack), ""), args);
   const isAfterScript = commandStackVariable in process.env && !isInOtherProgram();
   return isAfterScript ? scriptLine("pulumi", line) : `pulumi ${line}`;
 }
@@ -67,7 +71,7 @@ export function scriptLine(name: string, args?: string): string {
 
 /** As {@link scriptLine}, in backticks. It is for the stack of the running script or program, unless `args` name one. */
 export function ownCommand(name: string, args = ""): string {
-  const needsStack = !["pulumi", "stacks"].includes(name) && !/(^| )--stack /.test(args);
+  const needsStack = !["pulumi", "stacks"].includes(name) && !/(^| )--(stack|cluster) /.test(args);
   return `\`${scriptLine(name, words(needsStack ? stackOption() : "", args) || undefined)}\``;
 }
 

@@ -6,6 +6,7 @@ import { appendFileSync } from "node:fs";
 import type { Edit } from "../cluster/containers/edits.ts";
 import type { MemberDifference } from "../cluster/observe/differences.ts";
 import type { Graph } from "../cluster/rollout/graph.ts";
+import type { EngineHost } from "../docker/host.ts";
 import type { Identities } from "../naming/identity.ts";
 import type { SettingChange } from "./settings.ts";
 
@@ -38,6 +39,8 @@ interface Facts {
   readonly settings: { readonly changes?: readonly SettingChange[] | undefined };
   /** In an offline preview: a Docker engine has another address than the state records. */
   readonly engineAddress: SettingChange;
+  /** The (first) Docker engine of a cluster in another program. A preview does not list the provider that has it. */
+  readonly engine: { readonly cluster: string; readonly address: EngineHost };
   /** Gossip is encrypted where it was not, or the reverse. A new stack counts as encrypted. */
   readonly encryption: { readonly isOn: boolean; readonly isDeployed: boolean };
 }

@@ -1,6 +1,6 @@
 import type { Engine } from "../../../lib/docker/engine.ts";
 import type { FallbackImages } from "../../../lib/serf/image.ts";
-import { fallbackImages, imageNames } from "../../../lib/docker/images/fallbackImages.ts";
+import { chooseBaseImage } from "../../../lib/docker/images/fallbackImages.ts";
 import type { RecordedState } from "../../../lib/cluster/state/recorded.ts";
 
 /**
@@ -18,22 +18,4 @@ export async function chooseBaseImages(
     chooseBaseImage(engine, "runtimeImage", "SERF_RUNTIME_IMAGE", previous),
   ]);
   return { builderImage, runtimeImage };
-}
-
-type BaseImage = keyof typeof fallbackImages;
-
-/**
- * @param previous the fallback images of the last build; undefined if the stack has not built from this base image yet.
- * @returns the fallback image, or undefined for the pinned one.
- */
-export async function chooseBaseImage(
-  engine: Engine,
-  image: BaseImage,
-  variable: string,
-  previous: { readonly [Image in BaseImage]?: string | undefined } | undefined,
-): Promise<string | undefined> {
-  const chosen = process.env[variable];
-  if (chosen || process.env[`${variable}_PINNED`]) return chosen || undefined;
-  if (previous !== undefined) return previous[image];
-  return (await imageNames(engine)).find((name) => name === fallbackImages[image]);
 }

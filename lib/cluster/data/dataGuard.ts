@@ -12,7 +12,7 @@ import {
   isTemporary,
   type Mount,
 } from "../../docker/mounts.ts";
-import { ownCommand } from "../../output/advice.ts";
+import { ownCommand, stackOption } from "../../output/advice.ts";
 import { namesItsFolder } from "../../settings/program/volumes.ts";
 import { imageVolumeName } from "../../naming/volumes.ts";
 import {
@@ -55,6 +55,8 @@ export interface OrphanedVolume extends Pick<GroupVolume, "name" | "group" | "pa
 }
 
 export interface InstanceData extends Entries {
+  /** The label of its cluster, of which a program may have several. Default: the running stack. */
+  readonly stack?: string | undefined;
   /** The volumes and writable host folders of the instance's last container; undefined if there is none, as after a destroy. */
   readonly previous: readonly PreviousMount[] | undefined;
   readonly stored: readonly StoredVolume[];
@@ -114,12 +116,12 @@ export function deletedMounts(instance: InstanceData): Mount[] {
 }
 
 function deletionError({ name, path }: Mount, instance: InstanceData): string[] {
-  const { group, kind, detached } = instance;
+  const { stack, group, kind, detached } = instance;
   const key = deletionKey(name, instance);
   if (isSameFolder(detached[key] ?? "", path)) return [];
   return [
     `groups.${group}.${kind} would start without its data in ${path}, since the volume ${name} has been deleted. To restore a ` +
-      `backup, run ${ownCommand("restore", `${group} FILE`)}. To start with an empty volume, ${entryAdvice(key, path, instance)}.`,
+      `backup, run ${ownCommand("restore", `${stackOption(stack)} ${group} FILE`.trim())}. To start with an empty volume, ${entryAdvice(key, path, instance)}.`,
   ];
 }
 

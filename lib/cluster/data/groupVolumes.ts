@@ -40,7 +40,7 @@ export interface StackGroups {
     readonly workload?: Pick<Program, "volumes">;
   }[];
   /** In another program, the cluster's part of the names of its instances' volumes. Default: none. */
-  readonly resourcePrefix?: string;
+  readonly resourcePrefix?: string | undefined;
 }
 
 /** The state and a backup do not say on which engine an object is. */

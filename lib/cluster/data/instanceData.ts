@@ -6,7 +6,7 @@ import {
   isSameFolder,
   type Mount,
 } from "../../docker/mounts.ts";
-import { imageFolderLabel, pathLabel, stackLabel } from "../../naming/labels.ts";
+import { imageFolderLabel, type Labels, pathLabel, stackLabel } from "../../naming/labels.ts";
 import type { Names } from "../../naming/names.ts";
 import { scratchFolders } from "../../settings/program/volumes.ts";
 import { ownMounts } from "../containers/volumes.ts";
@@ -19,6 +19,7 @@ import type { LastContainer, StackData } from "./stackData.ts";
 
 interface DataContext {
   readonly data: StackData;
+  readonly labels?: Labels;
   readonly names: Pick<Names, "prefix">;
   readonly nameOf: (resource: string) => string;
   readonly settings: {
@@ -113,6 +114,7 @@ export function instanceData(context: DataContext, instance: Instance): Instance
   const hasMoved = last?.engine !== undefined && engine !== undefined && last.engine !== engine;
   return {
     ...own,
+    stack: context.labels?.[stackLabel],
     engine,
     stackPrefix,
     groupKeys,

@@ -8,7 +8,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { FoundContainer } from "../../docker/found.ts";
-import { byUsage, configCommand, ownCommand } from "../../output/advice.ts";
+import { byUsage, configCommand, ownCommand, stackOption } from "../../output/advice.ts";
 import { stackLabel } from "../../naming/labels.ts";
 import type { Member } from "../../serf/members.ts";
 import { gossipEndpoint } from "../../serf/start.ts";
@@ -126,5 +126,5 @@ function commandFor(
   name: string,
   args: string,
 ): string {
-  return ownCommand(name, `${byUsage("--stack", "--cluster")} ${labels[stackLabel]!} ${args}`);
+  return ownCommand(name, `${stackOption(labels[stackLabel])} ${args}`);
 }

@@ -17,3 +17,21 @@ export async function imageNames(engine: Engine): Promise<string[]> {
   const images = (await engine.client.request(request)) as EngineImage[];
   return images.flatMap(({ RepoTags, RepoDigests }) => [RepoTags ?? [], RepoDigests ?? []].flat());
 }
+
+type BaseImage = keyof typeof fallbackImages;
+
+/**
+ * @param previous the fallback images of the last build; undefined if the stack has not built from this base image yet.
+ * @returns the fallback image, or undefined for the pinned one.
+ */
+export async function chooseBaseImage(
+  engine: Engine,
+  image: BaseImage,
+  variable: string,
+  previous: { readonly [Image in BaseImage]?: string | undefined } | undefined,
+): Promise<string | undefined> {
+  const chosen = process.env[variable];
+  if (chosen || process.env[`${variable}_PINNED`]) return chosen || undefined;
+  if (previous !== undefined) return previous[image];
+  return (await imageNames(engine)).find((name) => name === fallbackImages[image]);
+}

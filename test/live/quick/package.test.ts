@@ -14,6 +14,7 @@ const programs = [
   programFor("packaged-commonjs"),
   programFor("packaged-workspace"),
   programFor("packaged-tested"),
+  programFor("packaged-data"),
 ] as const;
 let file: string;
 
@@ -104,6 +105,56 @@ test("a program has two clusters, a site in one of them, and a container of its 
   expect(await program.command("drift", "--cluster", "two")).toContain("nothing differs");
   await program.pulumi("refresh", "--yes", "--skip-preview", "--expect-no-changes");
   await program.takeDown();
+});
+
+test("a failing resource costs no member, and the data is restored as the errors advise", async () => {
+  const [, , , , , program] = programs;
+  await program.install(file, "index.js");
+  const declare = (version: number, create: string) =>
+    program.declare(`
+      const { local } = require("@pulumi/command");
+      const { SerfCluster } = require("serf-cluster");
+
+      new local.Command("own", { create: "${create}" });
+      const workload = {
+        image: process.env.SERF_RUNTIME_IMAGE ?? "busybox:1.37",
+        command: ["sleep", "${version}000"],
+        preStopCommand: "echo stopped > /data/rows",
+        volumes: { data: "/data" },
+        minUptime: 0,
+        stopTimeout: 1,
+      };
+      new SerfCluster("shop", { joiners: 0, groups: { db: { count: 1, workload } } });
+      new SerfCluster("other", { joiners: 0, limits: { memory: ${version}00 } });
+    `);
+  const up = () => program.pulumi("up", "--yes", "--skip-preview");
+  const [db, volume] = ["packaged-data-test-shop-db-1", "packaged-data-test-shop-shop-db-1-data"];
+  const rows = () => docker(["exec", db, "cat", "/data/rows"]);
+  const containers = () => docker(["ps", "--quiet", "--filter=label=serf.project=packaged-data"]);
+  declare(1, "true");
+  await program.pulumi("stack", "init", "test");
+  await up();
+  await docker(["exec", db, "sh", "-c", "echo first > /data/rows"]);
+
+  const before = await containers();
+  declare(2, "sleep 15; false");
+  await expect(up()).rejects.toThrow("sleep 15; false");
+  expect([await containers(), await rows()]).toEqual([before, "first\n"]);
+
+  declare(1, "true");
+  await program.command("backup", "db", "FILE", "--cluster", "shop");
+  await docker(["rm", "--force", db]);
+  await docker(["volume", "rm", volume]);
+  const [, advice] = /run `npx serf-cluster (restore [^`]+)`/.exec(await up().catch(String))!;
+  await program.command(...advice!.split(" "));
+  await up();
+  expect(await rows()).toBe("first\n");
+
+  await program.pulumi("destroy", "--yes", "--skip-preview");
+  await docker(["volume", "rm", ...(await program.remains())]);
+  const restored = await program.command("restore", "db", "FILE", "--cluster", "shop");
+  expect(restored).toContain(`Restored ${volume}.`);
+  await docker(["volume", "rm", volume]);
 });
 
 test("an inline Automation API program creates a cluster, and gets validation errors", async () => {

@@ -17,6 +17,7 @@ import { omissionsOf, runAttributes, withoutAcl } from "./attributes.ts";
 import { parseIdMap } from "./owners.ts";
 import { editEntries } from "./tarEntries.ts";
 import { copy, type VolumeAccess, withVolumes } from "./transfer.ts";
+import { archivedName } from "./volumeNames.ts";
 import { whilePaused } from "./writers.ts";
 
 export interface BackupSource extends VolumeAccess {
@@ -76,8 +77,6 @@ interface Part {
 /** A part with the container through which it is copied. */
 type OpenPart = Part & { readonly container: string };
 
-const shortName = ({ prefix }: BackupSource, name: string) => name.slice(prefix.length + 1);
-
 async function writeArchive(
   source: BackupSource,
   file: string,
@@ -120,7 +119,7 @@ function withContainers<T>(
   return withVolumes(
     engine,
     source.claim,
-    new Map(volumes.map(({ name }) => [shortName(source, name), name])),
+    new Map(volumes.map(({ name }) => [archivedName(source, source.group, name), name])),
     (container) =>
       withContainers(source, others, (open) => work([{ ...part, container }, ...open])),
     image instanceof Error ? undefined : { image, command: ["save"] },
@@ -147,7 +146,7 @@ async function copyPart(
     group,
     engine: engine.name,
     volumes: volumes.map(({ name, labels }) => ({
-      name: shortName(source, name),
+      name: archivedName(source, group, name),
       path: labels[pathLabel],
       imageFolder: labels[imageFolderLabel],
       group,

@@ -34,6 +34,7 @@ import {
   type RestoredPart,
   type RestoreTarget,
 } from "./restore.ts";
+import { namesOnEngine } from "./volumeNames.ts";
 import { whilePaused } from "./writers.ts";
 
 export interface Replacement
@@ -51,11 +52,9 @@ interface Affected extends Omit<JournalPart, "users"> {
 
 /** @throws UserError if a volume is another stack's, or a container that is not this state's could use one. */
 export async function findAffected(replacement: Replacement): Promise<Affected[]> {
-  const { parts, prefix, labels } = replacement;
+  const { parts, labels } = replacement;
   const affected = [...Map.groupBy(parts, ({ engine }) => engine)].map(async ([engine, parts]) => {
-    const names = parts.flatMap(({ manifest }) =>
-      manifest.volumes.map(({ name }) => `${prefix}-${name}`),
-    );
+    const names = parts.flatMap(({ manifest }) => namesOnEngine(replacement, manifest));
     const volumes = await existingVolumes(engine, names, labels);
     const replaced = volumes.map(({ name }) => name);
     const added = names.filter((name) => !replaced.includes(name));

@@ -26,6 +26,7 @@ import { describeFiles, runAttributes, withoutAcl } from "./attributes.ts";
 import { containerId, inferIdMaps, nobody } from "./owners.ts";
 import { editEntries, type FileOwner, type TarEntry } from "./tarEntries.ts";
 import { copy, type VolumeAccess, withVolumes } from "./transfer.ts";
+import { nameOnEngine, namesOnEngine } from "./volumeNames.ts";
 
 export interface RestoreTarget extends VolumeAccess {
   /** The labels of new volumes. */
@@ -43,11 +44,13 @@ export interface RestoredPart {
 export async function restoreBackup(
   file: string,
   parts: readonly RestoredPart[],
-  { prefix, labels, provideImage, claim }: RestoreTarget,
+  { labels, provideImage, claim, ...prefixes }: RestoreTarget,
   signal: AbortSignal,
 ): Promise<void> {
   for (const { engine, manifest } of parts) {
-    const volumes = new Map(manifest.volumes.map(({ name }) => [name, `${prefix}-${name}`]));
+    const volumes = new Map(
+      manifest.volumes.map(({ name }) => [name, nameOnEngine(prefixes, manifest.group, name)]),
+    );
     const image = manifest.hasAttributes ? await provideImage(engine) : undefined;
     for (const { name, path, imageFolder } of manifest.volumes) {
       await createVolume(engine, volumes.get(name)!, {
@@ -150,9 +153,9 @@ export async function existingVolumes(
 /** @throws UserError if a volume that the part would fill has data, or is in use. */
 export async function refuseUnlessEmpty(
   { engine, manifest }: RestoredPart,
-  { prefix, labels, claim }: RestoreTarget,
+  { labels, claim, ...prefixes }: RestoreTarget,
 ): Promise<void> {
-  const names = manifest.volumes.map(({ name }) => `${prefix}-${name}`);
+  const names = namesOnEngine(prefixes, manifest);
   const used: string[] = [];
   const filled: string[] = [];
   for (const { name: volume } of await existingVolumes(engine, names, labels)) {

@@ -1,6 +1,6 @@
 /** Decides which volumes go into a backup, and which come out of it. */
 import { isAnonymous } from "../../../docker/mounts.ts";
-import { destroyCommand, upCommand } from "../../../output/advice.ts";
+import { byUsage, destroyCommand, upCommand } from "../../../output/advice.ts";
 import { UserError } from "../../../system/errors.ts";
 import { groupLabel, pathLabel } from "../../../naming/labels.ts";
 import { namesFromLabels } from "../../../naming/names.ts";
@@ -12,6 +12,7 @@ import {
   type StackGroups,
 } from "../groupVolumes.ts";
 import type { Manifest } from "./archive.ts";
+import { nameOnEngine } from "./volumeNames.ts";
 
 /**
  * The volumes of a group that a backup takes, and those that it leaves out: the unused ones on an engine from which
@@ -23,7 +24,9 @@ import type { Manifest } from "./archive.ts";
 export function volumesToBackUp(stack: string, group: string, all: readonly GroupVolume[]) {
   const own = all.filter((volume) => volume.group === group);
   if (own.length === 0) {
-    throw new UserError(`GROUP must have volumes of its own in stack ${stack}, but is "${group}".`);
+    throw new UserError(
+      `GROUP must have volumes of its own in ${byUsage("stack", "cluster")} ${stack}, but is "${group}".`,
+    );
   }
   if (own.some(({ name }) => isAnonymous(name))) {
     throw new UserError(
@@ -63,9 +66,9 @@ export function volumesToRestore(
   manifest: Manifest,
   group: string,
 ): { readonly part: Manifest; readonly others: readonly GroupVolume<KnownVolume>[] } {
-  const { prefix } = namesFromLabels(stack.labels);
+  const prefixes = { ...stack, prefix: namesFromLabels(stack.labels).prefix };
   const wouldBe = manifest.volumes.map(({ name, path, group: archivedGroup }) => ({
-    name: `${prefix}-${name}`,
+    name: nameOnEngine(prefixes, group, name),
     labels: {
       ...stack.labels,
       ...(path !== undefined && { [pathLabel]: path }),
@@ -84,7 +87,8 @@ export function volumesToRestore(
   }
   // A backup that names the group of its volumes is never that of another group.
   const volumes = manifest.volumes.filter(
-    (volume) => (volume.group ?? group) === group && isOwn(`${prefix}-${volume.name}`),
+    (volume) =>
+      (volume.group ?? group) === group && isOwn(nameOnEngine(prefixes, group, volume.name)),
   );
   return { part: { ...manifest, group, volumes }, others };
 }

@@ -11,11 +11,10 @@ import { copierLabel } from "../../../naming/labels.ts";
 import type { Claim } from "../claim.ts";
 import { volumesFolder } from "./archive.ts";
 import type { ProvideImage } from "./attributes.ts";
+import type { VolumePrefixes } from "./volumeNames.ts";
 
 /** What a backup or a restore needs to reach the volumes of a stack. */
-export interface VolumeAccess {
-  /** The stack's prefix of names. */
-  readonly prefix: string;
+export interface VolumeAccess extends VolumePrefixes {
   readonly provideImage: ProvideImage;
   readonly claim: Claim;
 }

@@ -99,6 +99,20 @@ test("each step names the stack of the running command", () => {
   expect(advice.ownCommand("stacks", "--prune")).toBe("`npm run stacks -- --prune`");
 });
 
+test("in another program, a command names the cluster, and Pulumi's commands do not", () => {
+  vi.stubEnv(commandStackVariable, "dev-app");
+  usage.isInstalled = true;
+  expect([
+    advice.ownCommand("logs", "db"),
+    advice.ownCommand("restore", `${advice.stackOption("dev-shop")} db FILE`),
+    advice.configCommand("rm", "key"),
+  ]).toEqual([
+    "`npx serf-cluster logs --cluster dev-app db`",
+    "`npx serf-cluster restore --cluster dev-shop db FILE`",
+    "pulumi config rm key",
+  ]);
+});
+
 test("advice keeps the organization of the running command's stack", () => {
   vi.stubEnv(commandStackVariable, "acme/prod");
   expect([
