@@ -139,6 +139,12 @@ test("a saved plan fixes it, and each member runs the new version once", async (
   await project.succeed("event", "--stack", stack, "deploy", "1.2.6", "--wait", "--no-coalesce");
   for (const member of ["seed", "host", "joiner-1", "lb-1", "web-2"])
     expect(await inMember(member, 'grep -F 1.2.5 "$SERF_DATA/runs"'), member).toBe("1.2.5\n");
+}, 900_000);
+
+test("the version that was sent is drift, and an up restores the declared one", async () => {
+  expect(await project.exit(1, "status", "--stack", stack)).toContain('the payload "1.2.6"');
+  await up();
+  expect(await versions("web-1", "web-2")).toEqual(["1.2.5", "1.2.5"]);
   await project.succeed("status", "--stack", stack);
   await project.expectNoChange(stack);
 }, 900_000);

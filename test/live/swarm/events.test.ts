@@ -85,5 +85,15 @@ for (const kind of ["services", "engines"] as const) {
       expect((await versions()).map((all) => all.at(-1))).toEqual(Array(5).fill("2"));
       await onBed.expectNoChange();
     }, 900_000);
+
+    test("a sent payload is drift, and an up restores the declared one", async () => {
+      declare("2", { maxUnavailable: 1 });
+      await onBed.up(whole);
+      await project.succeed("event", "--stack", stack, "deploy", "7", "--wait");
+      expect(await project.exit(1, "status", "--stack", stack)).toContain('the payload "7"');
+      await onBed.up(whole);
+      expect((await versions()).map((all) => all.slice(-3))).toEqual(Array(5).fill("7 2"));
+      await onBed.expectNoChange();
+    }, 900_000);
   });
 }
