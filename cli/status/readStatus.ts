@@ -2,7 +2,7 @@
 import { findUnretired } from "../../lib/apps/compose/containers.ts";
 import { describeOwner } from "../../lib/cluster/observe/leftovers.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
-import { ownCommand, upCommand } from "../../lib/output/advice.ts";
+import { destroyCommand, ownCommand, upCommand } from "../../lib/output/advice.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { formatTable } from "../../lib/output/table.ts";
 import {
@@ -80,7 +80,7 @@ async function incompleteError(target: Stack): Promise<UserError> {
     [
       `The first \`up\` of stack ${stack} has not completed.`,
       rows.length > 0 ? formatTable([["CONTAINER", "STATE"], ...rows]) : "It has no members yet.",
-      `Fix the error that it reported, and run ${upCommand(stack)} again; ${ownCommand("stop", `--stack ${stack}`)} removes the stack.`,
+      `Fix the error that it reported, and run ${upCommand(stack)} again; ${destroyCommand(stack)} removes the stack.`,
     ].join("\n\n"),
   );
 }

@@ -55,7 +55,10 @@ function startWatch(): Watch {
     }, idleTime);
   };
   interceptRegistrations(async ({ type, name, hasProvider }, register) => {
-    if (!hasProvider) return void (await register());
+    if (!hasProvider) {
+      await register();
+      return;
+    }
     const cluster = clusters.get(`${type}::${name}`);
     const work = async () => {
       if (!(await register())) tasks.end();

@@ -80,8 +80,9 @@ export function upCommand(stack?: string): string {
   return byUsage(ownCommand("start", stack && `--stack ${stack}`), "`pulumi up`");
 }
 
-export function destroyCommand(): string {
-  return byUsage(ownCommand("stop"), "`pulumi destroy`");
+/** @param stack Default: that of the running script or program. */
+export function destroyCommand(stack?: string): string {
+  return byUsage(ownCommand("stop", stack && `--stack ${stack}`), "`pulumi destroy`");
 }
 
 export function rollbackCommand(apps: readonly string[]): string {
