@@ -1,6 +1,7 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import type { AppImagePlan, BuiltImagePlan } from "../../lib/apps/plan/images.ts";
+import { registryImageName } from "../../lib/docker/images/registry.ts";
 import { perEngineName } from "../../lib/naming/names.ts";
 import { declareImageBuild, declareImageCopy } from "../cluster/imageBuild.ts";
 import { PushedImage } from "../cluster/pushedImage.ts";
@@ -37,10 +38,11 @@ export function declareAppImage(
   }
   const { image, reference } = buildAndPush(name, plan, parent);
   if (reference === undefined) return { idOn: () => image.imageId, built: image };
+  const pushed = registryImageName(plan.registry!, plan.ref);
   const ids = perEngine((engine) => {
     const id = perEngineName(engine, `${name}-pulled`);
-    const target = { engine, labels: plan.build.labels };
-    if (!plan.isVersioned) return declareImageCopy(id, reference, target, { parent }).imageId;
+    const copy = { image: pushed, reference, engine, labels: plan.build.labels };
+    if (!plan.isVersioned) return declareImageCopy(id, copy, { parent }).imageId;
     // The release removes the versions that no rollback needs.
     const options = { parent, provider: engine.link.providers.docker };
     return new docker.RemoteImage(id, { name: reference, keepLocally: true }, options).imageId;

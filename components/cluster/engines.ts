@@ -106,11 +106,11 @@ function pullImages(
   link: EngineLink,
 ): docker.RemoteImage[] {
   const ids = pulledImageIds(plan, engine, images.refs);
-  const target = { engine: { ...engine, link }, labels: plan.labels };
-  const options = { ...plan.cluster.options, dependsOn: images.ready };
-  return images.refs.map((ref, index) =>
-    identify(declareImageCopy(ids[index]!, ref, target, options), { role: "pulledImage" }),
-  );
+  const target = { engine: { ...engine, link }, labels: plan.labels, after: images.ready };
+  return images.refs.map((image, index) => {
+    const copy = declareImageCopy(ids[index]!, { ...target, image }, plan.cluster.options);
+    return identify(copy, { role: "pulledImage" });
+  });
 }
 
 /** An image keeps its resource when others are added or removed, since a replaced resource takes its image with it. */

@@ -11,7 +11,7 @@ import {
 import { storedVariables } from "../../lib/docker/storedEngines.ts";
 import { generationLabel, type Labels } from "../../lib/naming/labels.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
-import { runScript, type ScriptArgs, type ScriptInput } from "../runtime/runScript.ts";
+import { runScript, type ScriptArgs } from "../runtime/runScript.ts";
 import type { ImageEngine } from "./pulledImage.ts";
 
 /** Declares an image that is built on the engine, and removed with the stack. */
@@ -93,46 +93,43 @@ function clientBuild(
   };
 }
 
+interface ImageCopyArgs {
+  /** Its name with the tag, in the registry. */
+  readonly image: string;
+  /** What the engine pulls. Default: that name. */
+  readonly reference?: pulumi.Input<string>;
+  readonly engine: ImageEngine;
+  readonly labels: Labels;
+  /** Default: only what provides the reference. */
+  readonly after?: readonly pulumi.Resource[];
+}
+
 /**
  * Declares one of the stack's own images on an engine that pulls it from the registry. The provider never removes an
  * image: it would fail on one that containers still use after a revert, and so would every later `up`.
  */
 export function declareImageCopy(
   name: string,
-  image: pulumi.Input<string>,
-  { engine, labels }: { readonly engine: ImageEngine; readonly labels: Labels },
-  {
-    dependsOn = [],
-    ...opts
-  }: Omit<pulumi.ResourceOptions, "dependsOn"> & {
-    readonly dependsOn?: readonly pulumi.Resource[];
-  },
+  { image, reference = image, engine, labels, after = [] }: ImageCopyArgs,
+  opts: pulumi.ResourceOptions,
 ): docker.RemoteImage {
   const provider = engine.link.providers.docker;
   // Through its dependency, the command is dropped from the state with a lost engine.
-  const removal = declareImageRemoval(
-    name,
-    image,
-    labels,
-    { ...opts, dependsOn: provider },
-    engine,
-  );
-  return new docker.RemoteImage(
-    name,
-    { name: image, keepLocally: true },
-    { ...opts, provider, dependsOn: [...dependsOn, removal] },
-  );
+  const options = { ...opts, dependsOn: provider };
+  const dependsOn = [...after, declareImageRemoval(name, image, labels, options, engine)];
+  const args = { name: reference, keepLocally: true };
+  return new docker.RemoteImage(name, args, { ...opts, provider, dependsOn });
 }
 
 /** @param engine default: that of the parent. */
 export function declareImageRemoval(
   name: string,
-  image: pulumi.Input<string>,
+  image: string,
   labels: Labels,
   opts: pulumi.CustomResourceOptions,
   engine?: Engine,
 ): pulumi.Resource {
-  const input: ScriptInput<ImageRemovalInput> = { image, labels };
+  const input: ImageRemovalInput = { image, labels };
   const run: ScriptArgs = {
     identity: { role: "imageRemoval", engine: engine?.name },
     delete: "imageRemoval",

@@ -41,7 +41,8 @@ export class PushedImage extends pulumi.ComponentResource {
         authConfig: { address, username, password: pulumi.secret(password) },
         triggers: { image: image.id },
       },
-      { parent: this },
+      // The provider would delete the old one first, and Pulumi before it all containers that have its image.
+      { parent: this, deleteBeforeReplace: false },
     );
     this.reference = pulumi.interpolate`${registry.repository}@${pushed.sha256Digest}`;
     this.registerOutputs({ reference: this.reference });

@@ -1,6 +1,8 @@
+import type * as pulumi from "@pulumi/pulumi";
 import { describe, expect, test } from "vitest";
+import { registryImageType } from "../../lib/naming/resourceTypes.ts";
 import { type Declared, labelsIn, ofType, stateOf, told, types } from "./support/mocks.ts";
-import { deploy, names } from "./support/program.ts";
+import { deploy, deployWatched, names } from "./support/program.ts";
 
 const engines = ["a", "b"].map((name) => ({ name, host: `tcp://${name}.example:2375` }));
 const config = {
@@ -179,10 +181,18 @@ test("the provider removes no image, since it fails on one that is still in use 
 
   const copies = images.filter(({ name }) => /^(group\.proxy|clock)-image-pulled-/.test(name));
   expect(copies).toHaveLength(3);
-  for (const { name, inputs, provider } of copies) {
+  for (const { name, provider } of copies) {
     const { host } = engines.find((engine) => provider === `engine-${engine.name}`)!;
     const removal = ofType(declared, types.command)[`${name}-removal`]!;
     expect(removal.inputs["environment"]).toMatchObject({ DOCKER_HOST: host });
-    expect(told(declared, removal.name)["image"]).toBe(inputs["name"]);
+    expect(told(declared, removal.name)["image"]).toMatch(/^registry\.example:5000\/serf:/);
   }
+});
+
+test("a new push deletes no container before its successor's image exists", async () => {
+  const options: pulumi.CustomResourceOptions[] = [];
+  const spy: pulumi.ResourceTransformation = ({ type, opts }) =>
+    void (type === registryImageType && options.push(opts));
+  await deployWatched(spy, { config });
+  expect(options).toEqual([expect.objectContaining({ deleteBeforeReplace: false })]);
 });
