@@ -191,8 +191,10 @@ test("the provider removes no image, since it fails on one that is still in use 
 
 test("a new push deletes no container before its successor's image exists", async () => {
   const options: pulumi.CustomResourceOptions[] = [];
-  const spy: pulumi.ResourceTransformation = ({ type, opts }) =>
-    void (type === registryImageType && options.push(opts));
+  const spy: pulumi.ResourceTransformation = ({ type, opts }) => {
+    if (type === registryImageType) options.push(opts);
+    return undefined;
+  };
   await deployWatched(spy, { config });
   expect(options).toEqual([expect.objectContaining({ deleteBeforeReplace: false })]);
 });

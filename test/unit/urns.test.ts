@@ -37,6 +37,7 @@ test("only the readers of the state, and code that has no state, get the parts o
   const readers = ["lib/cluster/state/resources.ts", "lib/migrations/resourceNames.ts"];
   // Pulumi names the resources of a preview and of a saved plan only by their URNs.
   const withoutState = [
+    "cli/stack/declaredCluster.ts",
     "components/planning/checks/exclusions.ts",
     "lib/docker/images/savedPlan.ts",
     "lib/review/preview.ts",
