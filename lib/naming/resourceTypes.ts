@@ -32,6 +32,7 @@ export const memberEventsType = "serf:cluster:MemberEvents";
 export const neighbourTableType = "serf:cluster:NeighbourTable";
 export const noticeType = "serf:cluster:Notice";
 export const ownershipType = "serf:cluster:Lease";
+export const renderedTemplatesType = "serf:cluster:RenderedTemplates";
 export const protectionType = "serf:cluster:Protection";
 export const releaseType = "serf:cluster:Release";
 export const resourceRecordType = "serf:cluster:ResourceRecord";

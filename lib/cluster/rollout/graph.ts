@@ -10,6 +10,10 @@ export interface GraphMember {
   readonly isExpected?: boolean;
   /** Whether `--target` or `--exclude` certainly leaves it out. Pulumi may leave out others too. Default: false. */
   readonly isSkipped?: boolean;
+  /** Whether it runs, and has reported other events, templates or settings than are declared. Default: false. */
+  readonly isBehind?: boolean;
+  /** When its container was created, by its engine's clock. Default: it has none. */
+  readonly createdAt?: number | undefined;
   /** Whether it was paused before this `up`, which repairs that. Default: false. */
   readonly wasPaused?: boolean;
   /** Whether its container was not running before this `up`. Default: false. */
@@ -67,6 +71,8 @@ export interface GraphGroup {
   readonly minUptime?: number;
   /** Whether the expected members return to a version that another member had before them. Default: false. */
   readonly isReverted?: boolean;
+  /** Whether its events and templates are those with which an `up` has last succeeded. Default: false. */
+  readonly hasProvenEdits?: boolean;
 }
 
 /** Resources that may fail, such as a release. Pulumi then stops wherever it is, even between deleting and creating a member. */

@@ -48,17 +48,35 @@ export function candidatesOf(group: Group, now: number): ScheduledMember[] {
 }
 
 /**
- * Whether the user is reverting a bad version that has made the other members fail. It runs on at most half of the group, or
- * on the members of one step.
+ * Whether the user is reverting a bad change that has made the other members fail. It has reached at most half of the group,
+ * or the members of one step.
  */
-function isToBlame({ members, permits, isReverted = false }: Group, now: number): boolean {
-  const others = members.filter((member) => !isWaiting(member));
+function isToBlame(group: Group, now: number): boolean {
+  const waiting = group.members.filter(isWaiting);
+  const others = group.members.filter((member) => !isWaiting(member));
   return (
-    isReverted &&
     others.length > 0 &&
-    members.length - others.length <= Math.max(others.length, permits) &&
-    others.every((other) => other.isDown && other.isOverdue(now))
+    waiting.length <= Math.max(others.length, group.permits) &&
+    others.every((other) => other.isDown && other.isOverdue(now)) &&
+    (group.isReverted === true || revertsUnexpected(group, waiting, others))
   );
+}
+
+/**
+ * Whether the waiting members would get back what another has had all along, although their spec stays. That is so if only
+ * they lack the proven events and templates, or if a transform has replaced them since Pulumi created one that it keeps.
+ */
+function revertsUnexpected(
+  { hasProvenEdits = false }: Group,
+  waiting: readonly ScheduledMember[],
+  others: readonly ScheduledMember[],
+): boolean {
+  const isAhead = ({ planned: own, isChanged }: ScheduledMember) =>
+    waiting.every(({ planned }) => {
+      const isNewer = !isChanged && (planned.createdAt ?? 0) > (own.createdAt ?? Infinity);
+      return !planned.isExpected && (isNewer || (planned.isBehind && !own.isBehind));
+    });
+  return hasProvenEdits && others.some((other) => !other.planned.isSkipped && isAhead(other));
 }
 
 /** The expected members come first in their stage, so that those which Pulumi leaves as they are do not shorten a step. */

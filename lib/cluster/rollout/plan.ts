@@ -1,11 +1,12 @@
 /** Builds the graph of a change from the members that the program has declared. */
 import { UserError } from "../../system/errors.ts";
 import { specLabel } from "../../naming/labels.ts";
-import { containerType, recordedContainer } from "../../naming/resourceTypes.ts";
+import { containerType, memberEventsType, recordedContainer, renderedTemplatesType } from "../../naming/resourceTypes.ts";
 import { isLeftOut, matchesUrn, type PulumiCommand } from "../../pulumi/pulumiCommand.ts";
 import { runningHostAgent } from "../../serf/process.ts";
 import { startArguments } from "../../serf/start.ts";
 import { hasEngineList } from "../../settings/engines.ts";
+import type { DeclaredEvent } from "../../settings/events.ts";
 import { eventsOf, runTimeOf } from "../../settings/groupEvents.ts";
 import { scratchFolders } from "../../settings/program/volumes.ts";
 import type { Workload } from "../../settings/program/workload.ts";
@@ -15,6 +16,7 @@ import { anonymousVolumesOf } from "../../migrations/anonymousVolumes.ts";
 import type { Generations } from "../observe/generations.ts";
 import { containersOf, type PlannedMember, specOf } from "../plan/agents.ts";
 import { hasRecordedData, leavingMembers, leavingSteps } from "./leaveOrder.ts";
+import { commandInputs } from "../state/commands.ts";
 import { select } from "../state/resources.ts";
 import type { DesiredStack } from "../desiredStack.ts";
 import {
@@ -116,6 +118,7 @@ export function planGraph(
         ...(workload && {
           minUptime: workload.minUptime ?? defaultMinUptime,
           isReverted: isReverted(own, generations),
+          hasProvenEdits: hasProvenEdits(input, name),
         }),
       };
     },
@@ -223,6 +226,8 @@ function planMember(
     isAdded: isNew && !generations.recorded.containers.has(name),
     isExpected: !isUpToDate || Boolean(isForced),
     isSkipped: command !== undefined && isLeftOut(command, id, urn),
+    isBehind: generations.runs(name) && !generations.hasReportedSettings(name),
+    createdAt: found?.created,
     wasPaused: found?.state === "paused",
     wasStopped: found !== undefined && !found.isRunning,
     ...(displaces.length > 0 && { displaces }),
@@ -261,4 +266,15 @@ function isReverted(members: readonly PlannedMember[], generations: Generations)
     generations.container(member.name)?.labels[specLabel] === specOf(member.container) &&
     replaced.every((other) => createdAt(other) > createdAt(member));
   return replaced.length > 0 && members.some(isOlder);
+}
+
+/** The state gets the inputs of these commands only when all members have succeeded. */
+function hasProvenEdits({ agents, recorded, settings }: ChangeInput, group: string): boolean {
+  const [sent] = commandInputs(recorded.resources, memberEventsType);
+  const [rendered] = commandInputs(recorded.resources, renderedTemplatesType, { group });
+  const { templates } = agents.joinerGroups.find((config) => config.group === group) ?? {};
+  const proven = (sent?.["events"] ?? []) as readonly DeclaredEvent[];
+  const isProven = ({ name, payload }: DeclaredEvent) =>
+    proven.some((event) => event.name === name && event.payload === payload);
+  return settings.events.every(isProven) && rendered?.revision === templates?.revision;
 }

@@ -9,6 +9,7 @@ import {
   keyRotationType,
   memberEventsType,
   type Outputs,
+  renderedTemplatesType,
   storageType,
 } from "../../naming/resourceTypes.ts";
 import type { LabelledVolume } from "../../naming/volumes.ts";
@@ -30,6 +31,7 @@ interface CommandInputs {
   /** The gossip key. */
   readonly [keyRotationType]: string;
   readonly [memberEventsType]: Outputs;
+  readonly [renderedTemplatesType]: { readonly revision: string };
   readonly [storageType]: Secrets;
   readonly imageBuild: ImageBuild;
   readonly leave: { readonly name: string; readonly handover?: object };

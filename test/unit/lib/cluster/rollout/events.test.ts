@@ -49,6 +49,17 @@ describe("a changed payload", () => {
     expect(having(v1)).toHaveLength(3);
   });
 
+  test("that takes the member's peers down is reverted, and one that takes the member down does not spread", async () => {
+    const config = { maxUnavailable: 1, groups: { web: { ...web, count: 2 } } };
+    await model().up({ ...config, payload: v1 });
+    for (let attempt = 0; attempt < 2; attempt++) await model().up({ ...config, payload: breaking });
+    expect(having(breaking)).toEqual(["web-1"]);
+    await model().up({ ...config, payload: v1 });
+    expect(await model().up({ ...config, payload: { ...v2, flaw: "poisons" } })).toBeDefined();
+    expect(await model().up({ ...config, payload: v1 })).toBeUndefined();
+    expect(having(v1)).toHaveLength(2);
+  });
+
   test("that fails ends a change in which no member is watched", async () => {
     const config = { maxUnavailable: Infinity, groups: { web: { ...web, isPlain: true } } };
     await model().up({ ...config, payload: v1 });

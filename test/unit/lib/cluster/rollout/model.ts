@@ -29,6 +29,7 @@ import { listContainers } from "../../../../../lib/docker/inventory.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
 import { containerType } from "../../../../../lib/naming/resourceTypes.ts";
 import { parsePulumiArguments } from "../../../../../lib/pulumi/pulumiCommand.ts";
+import type { DeclaredEvent } from "../../../../../lib/settings/events.ts";
 import {
   interruptionVariable,
   requestInterruption,
@@ -46,7 +47,7 @@ import {
 } from "./model/config.ts";
 import { Members, seconds } from "./model/members.ts";
 import { setListening } from "./model/sockets.ts";
-import { labelsOf, type RecordedMember, resourcesOf, urnOf } from "./model/state.ts";
+import { eventsResource, labelsOf, type RecordedMember, resourcesOf, urnOf } from "./model/state.ts";
 
 export type { Config, Group, Payload, UserResource, Version } from "./model/config.ts";
 
@@ -179,6 +180,7 @@ class Model extends Members {
   onUserResource: () => unknown = () => undefined;
   announced: string[] = [];
   readonly #state = new Map<string, RecordedMember>();
+  #confirmedEvents: readonly DeclaredEvent[] = [];
   /** By group, the image that the program declares for each version. */
   readonly #images = new Map<string, Map<Version, string>>();
   readonly #seedVersions: Version[] = [];
@@ -240,7 +242,8 @@ class Model extends Members {
       engines: [run.engineOf(this.engine)] as const,
       extension: { ...base.extension, groups: new Map(extensions) },
     };
-    const recorded = readRecordedState([...this.#state.values()].flatMap(resourcesOf));
+    const members = [...this.#state.values()].flatMap(resourcesOf);
+    const recorded = readRecordedState([...members, eventsResource(this.#confirmedEvents)]);
     const agents = planAgents(input, recorded);
     const seed = withImage(agents.seed, this.#imageOf("seed", config));
     return {
@@ -250,11 +253,11 @@ class Model extends Members {
       owner: { labels, recorded: recorded.ids },
       services: [],
       workloadImages: new Map<string, never>(),
-      generations: new Generations(recorded, await this.#observe(input.engines[0])),
+      generations: new Generations(recorded, await this.#observe(input.engines[0], config)),
     };
   }
 
-  async #observe(engine: Engine) {
+  async #observe(engine: Engine, { payload }: Config) {
     const { failingRequests, observations } = this;
     this.failingRequests = 0;
     const listed = listContainers(engine, labels);
@@ -262,6 +265,7 @@ class Model extends Members {
     const silent = this.all.filter(({ isSilent }) => isSilent);
     return {
       inventory: await withCrashLoopsDown({ ...emptyInventory, containers: await listed }),
+      asDeclared: this.all.flatMap(({ name }) => (this.hasRun(name, payload) ? prefix + name : [])),
       drifted: new Map(silent.map(({ name }) => [prefix + name, [agentDrift.silent]])),
     };
   }
@@ -316,6 +320,7 @@ class Model extends Members {
       run.userResources.push(this.#runUserResource(resource, userTasks, run));
     this.graph = planGraph(plan, [seed, ...joiners]);
     await change.run(base, undefined);
+    if (this.included.length === resources.size) this.#confirmedEvents = plan.settings.events;
     // Pulumi deletes the rest.
     const declared = [seed, ...joiners].map(({ id }) => id);
     const surplus = this.graph.leaving!.flat().map(({ name }) => name.slice(prefix.length));

@@ -114,6 +114,18 @@ describe("after a failed change", () => {
     expect(await up({ db: db(first) })).toBeUndefined();
   });
 
+  test("that holds for a transform too, whose version otherwise reaches no further member", async () => {
+    const transformed = (version: Version) =>
+      model().up({ groups: { web: web(version) }, maxUnavailable: 1, isUnexpected: true });
+    await transformed(first);
+    await transformed(neverReady);
+    await transformed(neverReady);
+    expect(taken()).toEqual([]);
+    await transformed(first);
+    expect(await transformed({ poisons: true })).toMatch(/has stopped/);
+    expect(await transformed(first)).toBeUndefined();
+  });
+
   test("that holds also if one step has given it to most of the group", async () => {
     await up({ web: web(first, 3) }, 2);
     expect(await up({ web: web({ poisons: true }, 3) }, 2)).toMatch(/has stopped/);

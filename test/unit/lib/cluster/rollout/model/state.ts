@@ -8,8 +8,10 @@ import { leaveResourceName, stopResourceName } from "../../../../../../lib/namin
 import {
   commandType,
   containerType,
+  memberEventsType,
   type RecordedResource,
 } from "../../../../../../lib/naming/resourceTypes.ts";
+import type { DeclaredEvent } from "../../../../../../lib/settings/events.ts";
 import { labels, type Version } from "./config.ts";
 
 export interface RecordedMember {
@@ -29,6 +31,12 @@ export function labelsOf({ group, container }: PlannedMember, generation: string
   const role = group === "seed" ? "seed" : "joiner";
   const marks = { role, group, generation, engine: undefined } as const;
   return containerLabels(labels, describeContainer(container), marks);
+}
+
+/** The command that confirms the declared events. */
+export function eventsResource(events: readonly DeclaredEvent[]): RecordedResource {
+  const urn = `urn:pulumi:test::serf::${memberEventsType}$${commandType}::events`;
+  return { urn, type: commandType, outputs: { stdin: JSON.stringify({ events }) } };
 }
 
 export function resourcesOf(recorded: RecordedMember): RecordedResource[] {
