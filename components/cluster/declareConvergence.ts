@@ -78,7 +78,9 @@ export function declareConvergence(
   const early = first === all ? undefined : check("agents-convergence", first, agentsCheck);
   if (early) identify(early, { role: "agentsConvergence" });
   const whole = check("convergence", all, early ? finalCheck : agentsCheck);
-  const ids = containers.map(({ resource }) => resource.id);
+  // A handler may need an app, so the events are confirmed after the releases.
+  const { ready } = plan.change.slotOf(finalCheck);
+  const ids = ready.then(() => containers.map(({ resource }) => resource.id));
   const events = declareEvents(plan, { ...eventRoute(plan), containers: ids }, whole);
   const presence = whole.presence();
   return {

@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { TemplatesInput } from "../../lib/cluster/templates/apply.ts";
 import { storedEngines } from "../../lib/docker/storedEngines.ts";
+import { renderedTemplatesType } from "../../lib/naming/resourceTypes.ts";
 import { identify } from "../runtime/resourceRecord.ts";
 import { ScriptComponent, type ScriptInput } from "../runtime/runScript.ts";
 import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
@@ -34,7 +35,7 @@ export function declareRenderedTemplates(
     const name = nameOf(`${group}-templates`);
     const run = { create: "templates await", input, foldsInput: true };
     const component = new ScriptComponent(
-      "serf:cluster:RenderedTemplates",
+      renderedTemplatesType,
       name,
       run,
       optionsAfter(plan, formed),

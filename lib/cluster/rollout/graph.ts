@@ -80,6 +80,8 @@ export interface GraphTask {
   readonly name: string;
   /** The apps that it starts, by the names that `after` has for them. Default: none. */
   readonly starts?: readonly string[];
+  /** Whether one of those has a container that is down. Default: false. */
+  readonly isRepair?: boolean;
   readonly after: readonly string[];
 }
 

@@ -1,7 +1,12 @@
 /** Builds the graph of a change from the members that the program has declared. */
 import { UserError } from "../../system/errors.ts";
 import { specLabel } from "../../naming/labels.ts";
-import { containerType, memberEventsType, recordedContainer, renderedTemplatesType } from "../../naming/resourceTypes.ts";
+import {
+  containerType,
+  memberEventsType,
+  recordedContainer,
+  renderedTemplatesType,
+} from "../../naming/resourceTypes.ts";
 import { isLeftOut, matchesUrn, type PulumiCommand } from "../../pulumi/pulumiCommand.ts";
 import { runningHostAgent } from "../../serf/process.ts";
 import { startArguments } from "../../serf/start.ts";
@@ -42,7 +47,7 @@ export interface ChangeInput extends Pick<
 
 /** The convergence check that apps wait for. The space keeps such names apart from those of groups. */
 export const agentsCheck = "agents check";
-/** The convergence check at the end of a stack with a start order. Any other stack has only the first. */
+/** What follows all else: the last step of the events, and in a stack with a start order a second convergence check. */
 export const finalCheck = "final check";
 
 /** Only a member's present container shows whether it has data in a folder of its image. */
@@ -131,12 +136,22 @@ export function planGraph(
       name: agentsCheck,
       after: namesOf(groups.filter(({ hasWorkload }) => !hasWorkload || !isOrdered)),
     },
-    ...layerTasks.map((task) => ({ ...task, after: [agentsCheck, ...task.after] })),
+    ...layerTasks.map((task) => ({
+      ...task,
+      after: [agentsCheck, ...task.after],
+      isRepair: hasDownApp(input, task),
+    })),
   ];
-  if (isOrdered) tasks.push({ name: finalCheck, after: namesOf([...groups, ...tasks]) });
+  tasks.push({ name: finalCheck, after: namesOf([...groups, ...tasks]) });
   const { maxUnavailable } = settings;
   const leaving = leavingSteps(leavingAtTheEnd(input, members, groups), maxUnavailable);
   return { maxUnavailable, groups, tasks, leaving };
+}
+
+function hasDownApp({ generations, recorded }: ChangeInput, { starts = [] }: GraphTask): boolean {
+  return starts
+    .flatMap((group) => select(recorded.resources, { type: containerType, role: "app", group }))
+    .some(({ outputs }) => !generations.runs(String(outputs["name"])));
 }
 
 /**

@@ -178,13 +178,15 @@ export class Schedule {
   }
 
   /**
-   * The repair of a workload may wait for the members without one, whose handlers may need that workload. So those members
+   * The repair of a workload or an app may wait for the plain members, whose handlers may need it. So those members
    * run their events in a second turn, when the repairs have succeeded or one has failed.
    */
   #deferOrResumeEvents(now: number): void {
     const repairs = this.members.filter(({ needsRepair }) => needsRepair);
+    const repairsApp = this.tasks.some(({ isRepair, phase }) => isRepair && phase !== "done");
     const isRepairing =
-      repairs.length > 0 && !repairs.some((member) => hasFailure(member) || member.isOverdue(now));
+      (repairs.length > 0 || repairsApp) &&
+      !repairs.some((member) => hasFailure(member) || member.isOverdue(now));
     for (const member of this.members) {
       const { group, events, phase, isChanged } = member;
       if (group.hasWorkload || !group.hasEvents || events === "resumed" || isChanged) continue;

@@ -52,7 +52,8 @@ describe("a changed payload", () => {
   test("that takes the member's peers down is reverted, and one that takes the member down does not spread", async () => {
     const config = { maxUnavailable: 1, groups: { web: { ...web, count: 2 } } };
     await model().up({ ...config, payload: v1 });
-    for (let attempt = 0; attempt < 2; attempt++) await model().up({ ...config, payload: breaking });
+    for (let attempt = 0; attempt < 2; attempt++)
+      await model().up({ ...config, payload: breaking });
     expect(having(breaking)).toEqual(["web-1"]);
     await model().up({ ...config, payload: v1 });
     expect(await model().up({ ...config, payload: { ...v2, flaw: "poisons" } })).toBeDefined();

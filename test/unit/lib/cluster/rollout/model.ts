@@ -47,7 +47,13 @@ import {
 } from "./model/config.ts";
 import { Members, seconds } from "./model/members.ts";
 import { setListening } from "./model/sockets.ts";
-import { eventsResource, labelsOf, type RecordedMember, resourcesOf, urnOf } from "./model/state.ts";
+import {
+  eventsResource,
+  labelsOf,
+  type RecordedMember,
+  resourcesOf,
+  urnOf,
+} from "./model/state.ts";
 
 export type { Config, Group, Payload, UserResource, Version } from "./model/config.ts";
 

@@ -189,3 +189,24 @@ test("the steps are the batches that `up` takes in a healthy cluster", () => {
     );
   }
 });
+
+test("a member runs its events after the release that repairs an app, and before the last step", () => {
+  const members = [{ name: "seed" }];
+  const seed = { name: "seed", members, hasWorkload: false, hasEvents: true, isSerial: false };
+  const schedule = new Schedule({
+    maxUnavailable: undefined,
+    groups: [{ ...seed, after: [], stage: 0, timeout: 60 }],
+    tasks: [
+      { name: "release", after: ["seed"], isRepair: true },
+      { name: "last", after: ["release"] },
+    ],
+  });
+  const order: string[] = [];
+  for (let now = 0; now < 6; now++) {
+    const { members, tasks } = schedule.next(now);
+    order.push(...members.map(({ events }) => events), ...tasks.map(({ name }) => name));
+    for (const member of members) schedule.finish(member, "unchanged", now);
+    for (const task of tasks) schedule.finishTask(task, true, now);
+  }
+  expect(order).toEqual(["deferred", "release", "resumed", "last"]);
+});

@@ -5,9 +5,12 @@ import { type Config, type Payload, useModel, type Version } from "./model.ts";
 
 const model = useModel();
 
+/** These later ones have found errors. */
+const keptSeeds = [66, 105, 107, 146];
+const count = Number(process.env["SERF_WALK_STEPS"] ?? 30);
 const seeds = process.env["SERF_RANDOM_SEED"]
   ? [Number(process.env["SERF_RANDOM_SEED"])]
-  : Array.from({ length: Number(process.env["SERF_WALK_STEPS"] ?? 40) }, (_, index) => index + 1);
+  : [...new Set([...Array.from({ length: count }, (_, index) => index + 1), ...keptSeeds])];
 
 type Pick = <T>(...choices: T[]) => T;
 
