@@ -38,6 +38,13 @@ test("one that fails for a transform keeps its member, and strands no other", as
   expect([model().steps, model().isReady("web-1")]).toEqual(["web-1", true]);
 });
 
+test("one that fails keeps its member also in the `up` that adds it", async () => {
+  await up({ db: { ...db(), hasPreStopCommand: false } });
+  model().onPreStop = () => expect.fail("no replica");
+  expect(await up({ db: db() })).toMatch(/^db-1 stays, .*no replica/s);
+  expect(model().steps).toBe("");
+});
+
 test("it does not run when Pulumi replaces the network", async () => {
   await up({ db: db() });
   const ran: string[] = [];
