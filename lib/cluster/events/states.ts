@@ -92,7 +92,7 @@ export function hasFailed(state: KnownState): boolean {
 /** A sentence about a member that has not succeeded, without its period. */
 export function describeState(state: KnownState): string {
   if (state === undefined) return "it does not say whether it has run the declared events";
-  const { Outdated: outdated, Payload: payload, Due: due, Failure: failure } = state;
+  const { Outdated: outdated, Payload: payload = "", Due: due, Failure: failure } = state;
   if (hasFailed(state)) return onOneLine(`for the event ${due}, its ${failure}`);
   if (outdated === "") return onOneLine(`it has not finished the event ${due}`);
   if (state.WasSent)

@@ -34,13 +34,10 @@ import { listContainers, listOwnContainers } from "../../docker/inventory.ts";
 import { withContainer } from "../../docker/temporary.ts";
 import { printNote } from "../../output/printable.ts";
 import type { Secrets } from "../configuration/configurations.ts";
-import {
-  loadedByHostAgent,
-  recordDeclaredTags,
-  reloadHostAgent,
-} from "../membership/hostReload.ts";
+import { recordDeclaredTags, reloadHostAgent } from "../membership/hostReload.ts";
 import { ownAddressAdvice } from "../membership/peers.ts";
 import { withAgent, type HostView, membersSeenBy } from "../membership/views.ts";
+import type { Loaded } from "../results/relay.ts";
 
 export interface HostAgentInput
   extends
@@ -109,6 +106,22 @@ function configOf({
 }: HostAgentInput): string {
   const keyringPath = gossipKey === noKey ? "" : basename(agentFiles(".").keyring);
   return groupConfig({ tags, join: [join], agent }, rpcToken, { rpcPort, keyringPath });
+}
+
+/** What the host agent has been given; undefined unless it runs in this folder. */
+export function loadedByHostAgent(dir: string): Loaded | undefined {
+  if (readRunningAgent(dir) === undefined) return undefined;
+  const files = agentFiles(dir);
+  const read = (file: string) =>
+    (parseJson(tryReadFile(file) ?? "") ?? {}) as Record<string, string>;
+  const LogLevel = read(files.config)["log_level"] ?? "";
+  return {
+    Tags: read(files.declaredTags),
+    EventHandlers: [],
+    LogLevel,
+    Edition: "",
+    Templates: null,
+  };
 }
 
 /** Whether the running agent is as {@link startHostAgent} leaves it for this input. */

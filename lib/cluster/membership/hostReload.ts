@@ -1,11 +1,8 @@
 /** Reloads the host agent process, which keeps the tags that were set at run time. */
 import { readFile, writeFile } from "node:fs/promises";
 import type { ReloadableConfig } from "../../serf/config.ts";
-import { agentFiles, readRunningAgent, reloadAgentConfig } from "../../serf/process.ts";
+import { agentFiles, reloadAgentConfig } from "../../serf/process.ts";
 import { mergeTags } from "../../serf/tags.ts";
-import { parseJson } from "../../system/json.ts";
-import { tryReadFile } from "../../system/optionalFiles.ts";
-import type { Loaded } from "../results/relay.ts";
 import { hostProcessIn } from "./own.ts";
 import { type HostView, membersSeenBy } from "./views.ts";
 
@@ -28,22 +25,6 @@ export async function reloadHostAgent(view: HostView, config?: string): Promise<
   await writeFile(files.config, JSON.stringify({ ...next, tags }), { mode: 0o600 });
   reloadAgentConfig(view.dir);
   await recordDeclaredTags(view.dir, next.tags);
-}
-
-/** What the host agent has been given; undefined unless it runs in this folder. */
-export function loadedByHostAgent(dir: string): Loaded | undefined {
-  if (readRunningAgent(dir) === undefined) return undefined;
-  const files = agentFiles(dir);
-  const read = (file: string) =>
-    (parseJson(tryReadFile(file) ?? "") ?? {}) as Record<string, string>;
-  const LogLevel = read(files.config)["log_level"] ?? "";
-  return {
-    Tags: read(files.declaredTags),
-    EventHandlers: [],
-    LogLevel,
-    Edition: "",
-    Templates: null,
-  };
 }
 
 export async function recordDeclaredTags(dir: string, tags: Config["tags"]): Promise<void> {

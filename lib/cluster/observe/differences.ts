@@ -10,7 +10,7 @@ import { type GroupSettings, rpcPort } from "../../serf/config.ts";
 import { type Member, summarizeNames } from "../../serf/members.ts";
 import { roleTag } from "../../serf/tags.ts";
 import { isCopyOf } from "../editions/volume.ts";
-import { withEvents } from "../events/members.ts";
+import { withEvents } from "../events/declared.ts";
 import { describeState, type EventMember, EventStates, hasSucceeded } from "../events/states.ts";
 import type { View } from "../membership/views.ts";
 import { foundMember, hubOf } from "../results/addressees.ts";

@@ -6,7 +6,7 @@ import { poll, retry } from "../../system/poll.ts";
 import { reloadAgents } from "../configuration/reload.ts";
 import { agentContainersOn } from "../containers/lifecycle.ts";
 import type { DesiredStack } from "../desiredStack.ts";
-import { loadedByHostAgent } from "../membership/hostReload.ts";
+import { loadedByHostAgent } from "../hostAgent/hostAgent.ts";
 import {
   compareLoaded,
   findDifferences,
