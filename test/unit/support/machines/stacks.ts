@@ -21,6 +21,7 @@ import {
   clusterSecretsType,
   commandType,
   type RecordedResource,
+  storageType,
 } from "../../../../lib/naming/resourceTypes.ts";
 import { newKey } from "../../../../lib/serf/keyring.ts";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
@@ -86,7 +87,12 @@ export class Stack {
       type,
     });
     return [
-      { ...named(commandType, "storage"), inputs, outputs: inputs },
+      {
+        ...named(`${storageType}$${commandType}`, "storage"),
+        type: commandType,
+        inputs,
+        outputs: inputs,
+      },
       { ...named(clusterSecretsType, "secrets"), outputs: { usedKeys: this.#usedKeys } },
     ];
   }
