@@ -1,11 +1,12 @@
 /** One `up`, with all that the checks need to know about it. */
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { poll } from "../../../lib/system/poll.ts";
 import { runDocker } from "../../../lib/docker/engine.ts";
 import { allProcesses, isRunning, killTree, processOf } from "../support/hosts/processes.ts";
 import type { Config, Result } from "../support/project.ts";
 import type { Disturbance, Moment } from "./disturbances.ts";
 import type { Deployment } from "./modes/deployment.ts";
+import { stopFile } from "./modes/programEdits.ts";
 import { type Snapshot, takeSnapshot } from "./snapshot.ts";
 import { type Happening, Timeline } from "./timeline.ts";
 
@@ -43,6 +44,10 @@ export async function attemptUp(
   const review = mode === "component" || isPartial ? undefined : await writeReview(deployment);
   const before = await takeSnapshot(deployment);
   const timeline = new Timeline(deployment.setup, before);
+  rmSync(deployment.path(stopFile), { force: true });
+  timeline.on("happening", ({ what }) => {
+    if (what === "stop") writeFileSync(deployment.path(stopFile), "");
+  });
   try {
     const running = deployment.startPulumi("up", "--yes", "--suppress-outputs", ...options);
     const moment = signal && reach(signal.moment, running, timeline).then(() => true);

@@ -48,8 +48,8 @@ export function withSecrets(settings: Config, replace: (name: SecretName) => unk
 export interface ProgramEdits {
   /** Whether a transform gives the containers of the group `db` a variable. */
   readonly hasTransform?: boolean;
-  /** Seconds after which a resource of the user's fails. Default: there is none. */
-  readonly failsAfter?: number;
+  /** Whether a resource of the user's fails, as soon as a container is being stopped. */
+  readonly hasFailure?: boolean;
 }
 
 export function splitProgram({ program = {}, ...settings }: Config) {

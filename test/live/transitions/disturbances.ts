@@ -57,7 +57,7 @@ export function disturbancesIn(mode: Mode): string[][] {
     // Swarm services get their files from Swarm.
     ...(mode === "services" ? [] : [atMoments("kill", ["write"])]),
     Object.keys(partialRuns).flatMap((run) => targets.map((target) => `${run}@${target}`)),
-    ["hotfix", "hotfix", ...[2, 5, 8].map((seconds) => `failure@${seconds}`)],
+    ["hotfix", "failure"],
   ];
 }
 
@@ -65,7 +65,7 @@ export function disturbanceNamed(name: string, mode: Mode): Disturbance {
   const [kind = "", detail = ""] = name.split("@");
   if (kind === "none") return {};
   if (kind === "hotfix") return { isHotfix: true };
-  if (kind === "failure") return { defect: { "program.failsAfter": Number(detail) } };
+  if (kind === "failure") return { defect: { "program.hasFailure": true } };
   if (kind in defects) return { defect: defects[kind]! };
   if (kind in partialRuns) {
     const type = mode === "services" ? "Service" : "Container";

@@ -42,7 +42,7 @@ export const everyday = [
   "workload.environment",
   "template.source",
   "app.environment",
-  "app.after/two-releases",
+  "app.environment/two-releases",
   "transform",
 ];
 
@@ -244,10 +244,13 @@ function appExamples(place: Place): Examples {
     ...own("ports", [`${port(place, 7)}:8000`]),
     ...own("aliases", ["www"]),
     ...own("after", ["db"]),
-    "app.after/two-releases": set(
-      `${app}.after`,
-      ["db"],
-      routed({ "groups.api": { count: 1, app: { ...other, check: "/passwd", path: "/group" } } }),
+    "app.environment/two-releases": set(
+      "groups.api.app.environment",
+      { MODE: "fast" },
+      routed({
+        [`${app}.after`]: ["db"],
+        "groups.api": { count: 1, app: { ...other, check: "/passwd", path: "/group" } },
+      }),
     ),
     ...own("release", ["true"]),
     ...own("releaseTimeout", 100, { [`${app}.release`]: ["true"] }),

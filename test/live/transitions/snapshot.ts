@@ -106,6 +106,7 @@ const memberReport = `${fileReport}
   report scripts sh -c 'md5sum /etc/serf/handlers/*'
   report configuration cat "/etc/serf/config/$2.json"
   report keys cat /run/serf/keyring /serf/keyring
+  report balancing sh -c 'cat /etc/serf/private/*.cfg'
   report count cat /run/serf/count
   report template cat ${renderedFile}
   report data cat /data/mark

@@ -11,7 +11,7 @@ export type Fingerprint = ReadonlyMap<string, string>;
 const historyLabels = /^(serf\.(state|generation|spec|secrets-revision)|com\.docker\.swarm\..*)$/;
 
 /** Files that record a stack's history. */
-const historyFiles = /\/(seal-.*|stack-id|rpc-token|roster.*|released.*)$/;
+const historyFiles = /\/(seal-.*|stack-id|rpc-token|roster.*|release.*)$/;
 
 export function fingerprintOf(snapshot: Snapshot, settings: Config): Fingerprint {
   const { members, others, files, alive, networks } = snapshot;

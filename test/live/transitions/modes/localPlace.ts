@@ -4,9 +4,10 @@ import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { files, type Place } from "../baseStack.ts";
 
-/** The images and the address of this machine's engine. The second image stays there for the next run. */
+/** The images and the address of this machine's engine. The images stay there for the next run. */
 export async function localPlace(): Promise<Pick<Place, "images" | "address">> {
-  const images = [await busyboxImage(), "serf-e2e-transitions:other"] as const;
+  const images = ["serf-e2e-transitions:first", "serf-e2e-transitions:other"] as const;
+  await docker(["tag", await busyboxImage(), images[0]]);
   await buildImage(clientEngine(), {
     image: images[1],
     context: `${files}/other-image`,
