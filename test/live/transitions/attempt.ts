@@ -1,5 +1,6 @@
 /** One `up`, with all that the checks need to know about it. */
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { isAgentRole } from "../../../lib/naming/labels.ts";
 import { poll } from "../../../lib/system/poll.ts";
 import { runDocker } from "../../../lib/docker/engine.ts";
 import { allProcesses, isRunning, killTree, processOf } from "../support/hosts/processes.ts";
@@ -45,8 +46,8 @@ export async function attemptUp(
   const before = await takeSnapshot(deployment);
   const timeline = new Timeline(deployment.setup, before);
   rmSync(deployment.path(stopFile), { force: true });
-  timeline.on("happening", ({ what }) => {
-    if (what === "stop") writeFileSync(deployment.path(stopFile), "");
+  timeline.on("happening", ({ what, role }) => {
+    if (what === "stop" && isAgentRole(role)) writeFileSync(deployment.path(stopFile), "");
   });
   try {
     const running = deployment.startPulumi("up", "--yes", "--suppress-outputs", ...options);

@@ -48,7 +48,7 @@ export function withSecrets(settings: Config, replace: (name: SecretName) => unk
 export interface ProgramEdits {
   /** Whether a transform gives the containers of the group `db` a variable. */
   readonly hasTransform?: boolean;
-  /** Whether a resource of the user's fails, as soon as a container is being stopped. */
+  /** Whether a resource of the user's fails, as soon as a member is being stopped. */
   readonly hasFailure?: boolean;
 }
 

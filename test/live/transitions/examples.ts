@@ -39,6 +39,7 @@ export const everyday = [
   "agent",
   "limits.memory",
   "keyRotation",
+  "gossipKey",
   "workload.environment",
   "template.source",
   "app.environment",

@@ -105,8 +105,8 @@ const memberReport = `${fileReport}
   report version cat "$data/version"
   report scripts sh -c 'md5sum /etc/serf/handlers/*'
   report configuration cat "/etc/serf/config/$2.json"
-  report keys cat /run/serf/keyring /serf/keyring
-  report balancing sh -c 'cat /etc/serf/private/*.cfg'
+  report keys sh -c 'cat /run/serf/keyring /serf/keyring | tr -d " \\n"'
+  report balancing cat /etc/serf/private/haproxy.json
   report count cat /run/serf/count
   report template cat ${renderedFile}
   report data cat /data/mark

@@ -1,6 +1,6 @@
 import type { ProgramEdits } from "../baseStack.ts";
 
-/** The file that appears when an `up` stops its first container. */
+/** The file that appears when an `up` stops its first member. */
 export const stopFile = "stopped";
 
 /** The code that a user adds at the top of a program. */
