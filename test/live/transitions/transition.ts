@@ -80,7 +80,7 @@ export function errorsOf(config: Config, { mode }: Place): string[] {
 }
 
 /** Whether a transition changes something, and the mode accepts all its settings. */
-export function isPossible(transition: Transition, place: Place): boolean {
+function isPossible(transition: Transition, place: Place): boolean {
   const { from, to, attempted } = settingsOf(transition, place);
   if (JSON.stringify(from) === JSON.stringify(to)) return false;
   return [from, to, attempted].every((settings) => errorsOf(settings, place).length === 0);

@@ -47,7 +47,8 @@ export function announcedFindings(attempt: Attempt): string[] {
   ];
   if (!isDeepStrictEqual(before.neighbours, after.neighbours))
     findings.push("the containers of the other cluster have changed");
-  if (preview?.includes("SerfCluster (shop-db):")) findings.push("the preview announces a change of the other cluster");
+  if (preview?.includes("SerfCluster (shop-db):"))
+    findings.push("the preview announces a change of the other cluster");
   return findings;
 }
 

@@ -2,12 +2,19 @@
 import { isAgentRole } from "../../../../lib/naming/labels.ts";
 import { type Attempt, isWhole } from "../attempt.ts";
 import { payloadOf, valueAt } from "../baseStack.ts";
+import type { Unit } from "../snapshot.ts";
 import type { Happening } from "../timeline.ts";
 
 export function containedFindings(attempt: Attempt): string[] {
-  return [budget, spread, writers, stopCommands, payloads, strandedMembers].flatMap((check) =>
-    check(attempt),
-  );
+  return [
+    budget,
+    spread,
+    writers,
+    stopCommands,
+    payloads,
+    strandedMembers,
+    appsKeepRunning,
+  ].flatMap((check) => check(attempt));
 }
 
 const ofMembers = ({ happenings }: Attempt) => happenings.filter(({ role }) => isAgentRole(role));
@@ -165,4 +172,35 @@ function strandedMembers({ before, after, code, wasSignalled, output }: Attempt)
   return [...before.members.keys()]
     .filter((name) => !after.members.has(name) && isReplaced(name))
     .map((name) => `the failure has left ${name} deleted`);
+}
+
+/** An app that need not stop first always has an instance. */
+function appsKeepRunning(attempt: Attempt): string[] {
+  const { before, settings, happenings } = attempt;
+  const instances = [...before.others.values()].filter(
+    ({ role, isRunning }) => role === "app" && isRunning,
+  );
+  const isExclusive = ({ container }: Unit) =>
+    "serf.stop-first" in container!.labels || container!.data!.length > 0;
+  const mayStop = (group: string) => {
+    const valueOf = (path: string) => valueAt(settings, `groups.${group}.${path}`);
+    return (
+      !valueOf("app") ||
+      valueOf("count") === 0 ||
+      ["stopFirst", "volumes"].some((key) => valueOf(`app.${key}`))
+    );
+  };
+  if (replacesNetwork(attempt)) return [];
+  return [...Map.groupBy(instances, ({ group }) => group)].flatMap(([group, own]) => {
+    if (mayStop(group) || own.some(isExclusive)) return [];
+    const running = new Set(own.map(({ id }) => id));
+    for (const { id, what } of happenings.filter(
+      (other) => other.role === "app" && other.group === group,
+    )) {
+      if (what === "start") running.add(id);
+      if (what === "die") running.delete(id);
+      if (running.size === 0) return `the app ${group} had no running instance`;
+    }
+    return [];
+  });
 }

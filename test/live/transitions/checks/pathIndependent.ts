@@ -87,6 +87,7 @@ function maskFor({ members, others, files }: Snapshot, settings: Config): (text:
         /editions\/[\da-f]{12}/g,
         (edition) => `<edition ${hashOfEdition(edition) ?? "missing"}>`,
       )
+      .replaceAll(/serf-bed\d*-\d/g, "<node that Swarm has chosen>")
       .replaceAll(/("rpc_auth":")[^"]+/g, "$1<token>")
       .replaceAll(/\b[\da-z]{25}\b/g, "<ID in the Swarm>")
       .replaceAll(/\b[\da-f]{64}\b/g, "<ID>");
