@@ -1,5 +1,6 @@
 /** What may happen to the `up` of a transition. Each disturbance has a name, by which a failure is repeated. */
-import type { Change, Mode } from "./baseStack.ts";
+import type { Config } from "../support/project.ts";
+import { type Change, type Mode, valueAt } from "./baseStack.ts";
 
 /**
  * When a signal is sent: at Pulumi's Nth step, at our Nth write of files into a volume, when Docker stops, removes, creates
@@ -29,6 +30,14 @@ const defects: Readonly<Record<string, Change>> = {
     "groups.db.workload.preStopCommand": "exit 1",
   },
 };
+
+/** Whether a bad version has something to fail on. True for any other disturbance. */
+export function canFail(name: string, from: Config, to: Config): boolean {
+  if (name === "bad-app") return valueAt(to, "groups.web.count") !== 0;
+  if (name !== "bad-stop") return true;
+  // A new network stops all members without their commands.
+  return valueAt(from, "groups.db.workload") !== undefined && from["subnet"] === to["subnet"];
+}
 
 const partialRuns: Readonly<Record<string, (urn: string) => string[]>> = {
   target: (urn) => ["--target", urn],

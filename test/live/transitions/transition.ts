@@ -13,7 +13,7 @@ import {
   stackName,
   withSecrets,
 } from "./baseStack.ts";
-import { disturbanceNamed, disturbancesIn } from "./disturbances.ts";
+import { canFail, disturbanceNamed, disturbancesIn } from "./disturbances.ts";
 import { everyday, type Example, examplesAt } from "./examples.ts";
 
 export interface Transition {
@@ -83,6 +83,7 @@ export function errorsOf(config: Config, { mode }: Place): string[] {
 function isPossible(transition: Transition, place: Place): boolean {
   const { from, to, attempted } = settingsOf(transition, place);
   if (JSON.stringify(from) === JSON.stringify(to)) return false;
+  if (!canFail(transition.disturbance, from, to)) return false;
   return [from, to, attempted].every((settings) => errorsOf(settings, place).length === 0);
 }
 

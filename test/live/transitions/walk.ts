@@ -193,7 +193,9 @@ export class Walk {
         await deployment.pulumi("preview", "--expect-no-changes", "--suppress-outputs"),
       ],
     ]);
-    for (const cluster of deployment.setup.clusters)
+    const [own, ...neighbours] = deployment.setup.clusters;
+    // The other cluster's containers and headline are checked in every `up`.
+    for (const cluster of this.history.length === 1 ? [own, ...neighbours] : [own])
       for (const name of ["status", "drift"])
         results.set(`\`${name}\` of ${cluster}`, await deployment.command(name, [], cluster));
     const failed = [...results].filter(([, { code }]) => code !== 0);

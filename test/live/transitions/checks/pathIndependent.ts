@@ -62,7 +62,7 @@ function textOf(value: unknown): string {
     : String(value);
 }
 
-function maskFor({ members, others, files }: Snapshot, settings: Config): (text: string) => string {
+function maskFor({ members, others }: Snapshot, settings: Config): (text: string) => string {
   const declared = JSON.stringify(settings);
   const unlessDeclared = (placeholder: string) => (found: string) =>
     declared.includes(found) ? found : placeholder;
@@ -74,19 +74,13 @@ function maskFor({ members, others, files }: Snapshot, settings: Config): (text:
   const seed = [...members.values()].find(({ role }) => role === "seed");
   const key = seed?.report["keys"]?.match(/"([^"]+)"/)?.[1];
   const configured = Object.entries(secretValues).find(([, value]) => value === key)?.[0];
-  // An edition of the handlers has a random name, and is read as a hash of its files.
-  const hashOfEdition = (edition: string) =>
-    [...files].find(([name]) => name.endsWith(edition))?.[1];
   return (text) =>
     text
       .replaceAll(key ?? "<no key>", `<key ${configured ?? "generated"}>`)
       .replaceAll(/\b10\.(83|213)\.\d+\.\d+\b/g, (address) => owners.get(address) ?? address)
       .replaceAll(/\b10\.(83|213)\.\d+\./g, unlessDeclared("<subnet>."))
       .replaceAll(/\b2[3-7]\d{3}\b/g, unlessDeclared("<port>"))
-      .replaceAll(
-        /editions\/[\da-f]{12}/g,
-        (edition) => `<edition ${hashOfEdition(edition) ?? "missing"}>`,
-      )
+      .replaceAll(/(editions\/[\da-f]{12})-[\da-f]{12}/g, "$1-<copy>")
       .replaceAll(/serf-bed\d*-\d/g, "<node that Swarm has chosen>")
       .replaceAll(/("rpc_auth":")[^"]+/g, "$1<token>")
       .replaceAll(/\b[\da-z]{25}\b/g, "<ID in the Swarm>")
