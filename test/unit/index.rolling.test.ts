@@ -47,6 +47,7 @@ describe("with maxUnavailable", () => {
       addMember(engine, "joiner", "joiner-1", "172.30.0.3"),
       addMember(engine, "joiner", "joiner-2", "172.30.0.4"),
       ["serf:cluster:Seed", "seed", { endpoint: "127.0.0.1:7946" }],
+      ["serf:cluster:HostAgent", "host", { generation: "1" }],
     ]);
     return { state, engines: [engine] };
   }

@@ -238,7 +238,7 @@ function planMember(
   return {
     name,
     isNew: isNew && displaces.length === 0,
-    isAdded: isNew && !generations.recorded.containers.has(name),
+    isAdded: isNew && !isRecorded && !generations.recorded.containers.has(name),
     isExpected: !isUpToDate || Boolean(isForced),
     isSkipped: command !== undefined && isLeftOut(command, id, urn),
     isBehind: generations.runs(name) && !generations.hasReportedSettings(name),
