@@ -1,5 +1,5 @@
 /** What a failed release says about the site. It claims only what it has checked. */
-import { ownCommand, rollbackCommand } from "../../output/advice.ts";
+import { byUsage, ownCommand, rollbackCommand } from "../../output/advice.ts";
 import type { Refusal } from "./site.ts";
 
 /** A previous version that runs on data that the failed release may have changed. */
@@ -64,8 +64,8 @@ export function rollbackError(cause: unknown, isInterrupted: boolean, outcome: O
     ...outcome.unfinished.map(
       (group) =>
         `${group} may be down, and is not rolled back, since its new image may have changed its data. An instance that has not ` +
-        "exited keeps running, in case it needs more time. If the previous image can read that data, set it again, or run " +
-        `${rollbackCommand([group])}.`,
+        "exited keeps running, in case it needs more time. If the previous image can read that data, set it again" +
+        byUsage(`, or run ${rollbackCommand([group])}.`, "."),
     ),
   ];
   if ("error" in outcome) {

@@ -10,7 +10,7 @@
  * An app that takes over data is the exception. Its new version may have upgraded or initialized the data, so it is never
  * rolled back once it is healthy, or once another image has started on the data.
  */
-import { ownCommand } from "../../output/advice.ts";
+import { byUsage, ownCommand } from "../../output/advice.ts";
 import { type Outcome, refusalError, rollbackError } from "./outcome.ts";
 import { idsOf, Progress, runAll } from "./progress.ts";
 import type { ReleasedApp, Site } from "./site.ts";
@@ -105,9 +105,11 @@ class Release {
     const results = await Promise.all(this.#watched.map((id) => this.#site.recheck(id)));
     const exits = results.flatMap((refusal) => (refusal?.hasExited ? [refusal] : []));
     if (exits.length === 0) return;
+    // A `SerfCluster` has no such command.
+    const alternative = byUsage(`; ${ownCommand("rollback")} returns to the previous image`, "");
     throw refusalError(exits, [
       "It was too late to switch back, so the new version is released, and Docker restarts it. Fix the setting or the app, and " +
-        `run \`up\` again; ${ownCommand("rollback")} returns to the previous image.`,
+        `run \`up\` again${alternative}.`,
     ]);
   }
 
