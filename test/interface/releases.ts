@@ -6,7 +6,7 @@ import { run } from "../../lib/system/run.ts";
 import { extractInterface } from "./extract.ts";
 
 /** The commit of the last release, which is the only one whose interface is promised. */
-const release = "726e2d24";
+const release = "4dc0e040";
 
 const root = resolve(import.meta.dirname, "../..");
 

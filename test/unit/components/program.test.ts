@@ -3,7 +3,7 @@ import { setTimeout } from "node:timers/promises";
 import { describe, expect, test, vi } from "vitest";
 import { declare, type Declared, told } from "../support/mocks.ts";
 import { deploy, deployProgram, joinersIn } from "../support/program.ts";
-import released from "../../interface/released/726e2d24.index.ts";
+import released from "../../interface/released/4dc0e040.index.ts";
 import { Joiners, type JoinersArgs } from "../../../components/cluster/joiners.ts";
 import { editedProgram } from "../support/editedProgram.ts";
 
