@@ -57,13 +57,13 @@ function exampleNamed(name: string, place: Place): Example {
 }
 
 /** Why a mode refuses these settings; empty if it accepts them. */
-export function errorsOf(config: Config, { mode }: Place): string[] {
+function errorsOf(config: Config, { mode }: Place): string[] {
   const { settings, edits } = splitProgram(withSecrets(config, (name) => secretValues[name]));
   const errors = mode === "services" && edits.hasTransform ? ["Services have no containers."] : [];
   const values =
     mode === "component"
       ? configurationOf(settings, (error) => errors.push(error))
-      : Object.fromEntries(Object.entries(settings).map(([key, value]) => [key, asText(value)!]));
+      : Object.fromEntries(Object.entries(settings).map(([key, value]) => [key, asText(value)]));
   const handlerFiles = ["load", "deploy", "ping"].map((name) => ({ name, isExecutable: true }));
   try {
     parseSettings(values, {
@@ -80,25 +80,16 @@ export function errorsOf(config: Config, { mode }: Place): string[] {
 }
 
 /** Whether a transition changes something, and the mode accepts all its settings. */
-function isPossible(transition: Transition, place: Place): boolean {
+export function isPossible(transition: Transition, place: Place): boolean {
   const { from, to, attempted } = settingsOf(transition, place);
   if (JSON.stringify(from) === JSON.stringify(to)) return false;
   if (!canFail(transition.disturbance, from, to)) return false;
   return [from, to, attempted].every((settings) => errorsOf(settings, place).length === 0);
 }
 
-/** The names of the examples that a mode accepts. */
-export function examplesIn(place: Place): string[] {
-  const usual = {
-    direction: "forward",
-    pace: "default",
-    disturbance: "none",
-    ending: "complete",
-  } as const;
-  return Object.entries(examplesAt(place))
-    .filter(([, example]) => typeof example === "object")
-    .map(([name]) => name)
-    .filter((name) => isPossible({ ...usual, examples: [name] }, place));
+export function exampleNames(place: Place): string[] {
+  const examples = Object.entries(examplesAt(place));
+  return examples.filter(([, example]) => typeof example === "object").map(([name]) => name);
 }
 
 /**
@@ -108,16 +99,15 @@ export function examplesIn(place: Place): string[] {
 export function drawTransitions(seed: number, count: number, place: Place): Transition[] {
   const random = randomNumbers(seed);
   const pick = <T>(choices: readonly T[]): T => choices[Math.floor(random() * choices.length)]!;
-  const all = examplesIn(place);
-  const common = all.filter((name) => everyday.includes(name));
+  const all = exampleNames(place);
   const disturbances = disturbancesIn(place.mode);
   const drawn: Transition[] = [];
   let pace = pick(["rolling", "default"] as const);
 
   const drawExamples = () => {
-    const first = pick(random() < 0.5 ? common : all);
+    const first = pick(random() < 0.5 ? everyday : all);
     // A new payload reaches every member, so it meets whatever else changes.
-    const second = random() < 0.5 ? "events" : pick(common);
+    const second = random() < 0.5 ? "events" : pick(everyday);
     return random() < 0.4 && second !== first ? [first, second] : [first];
   };
   while (drawn.length < count) {

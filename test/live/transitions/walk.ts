@@ -58,9 +58,8 @@ export class Walk {
     const marks = await this.#markData();
 
     const claims: Claim[] = [];
-    const first = disturbance.isHotfix
-      ? await this.#sendHotfix()
-      : await this.#up(attempted, disturbance);
+    if (disturbance.isHotfix) await this.#sendHotfix();
+    const first = disturbance.isHotfix ? undefined : await this.#up(attempted, disturbance);
     const isDone = first !== undefined && isWhole(first);
     if (first) this.#checkExitCode(first, disturbance);
     if (!isDone) claims.push(...(await this.#askMidway(first ? final : from, [from, to])));
@@ -141,7 +140,7 @@ export class Walk {
     ]);
   }
 
-  async #sendHotfix(): Promise<undefined> {
+  async #sendHotfix(): Promise<void> {
     const { members } = await this.#snapshot();
     const { engine, id } = [...members.values()].find(({ role }) => role === "seed")!.container!;
     await execute(engine, id, ["serf", "event", "-coalesce=false", "deploy", "hotfix"]);

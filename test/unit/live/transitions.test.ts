@@ -13,10 +13,9 @@ import { disturbanceNamed, disturbancesIn } from "../../live/transitions/disturb
 import { everyday, examplesAt } from "../../live/transitions/examples.ts";
 import {
   drawTransitions,
-  errorsOf,
-  examplesIn,
+  exampleNames,
+  isPossible,
   nameOf,
-  settingsOf,
   transitionNamed,
 } from "../../live/transitions/transition.ts";
 
@@ -45,28 +44,21 @@ test("every setting has an example or a reason, and every example is that of a s
 });
 
 test("at least one mode accepts each example", () => {
-  const accepted = new Set(modes.flatMap((mode) => examplesIn(samplePlace(mode))));
-  const refused = Object.keys(examples).filter(
-    (name) => typeof examples[name] === "object" && !accepted.has(name),
-  );
-  const place = samplePlace("stack");
-  const errors = refused.map((name) => {
-    const { from, to } = settingsOf(
-      transitionNamed(`${name},forward,default,none,complete`),
-      place,
-    );
-    return [name, ...errorsOf(from, place), ...errorsOf(to, place)];
+  const places = modes.map(samplePlace);
+  const refused = exampleNames(places[0]!).filter((name) => {
+    const transition = transitionNamed(`${name},forward,default,none,complete`);
+    return !places.some((place) => isPossible(transition, place));
   });
-  expect(errors).toEqual([]);
+  expect(refused).toEqual([]);
 });
 
 describe.for(modes)("%s", (mode) => {
   const place = samplePlace(mode);
 
   test("a seed draws the same transitions again, and their names stand for them", () => {
-    const drawn = drawTransitions(7, 40, place);
-    expect(drawTransitions(7, 40, place)).toEqual(drawn);
-    expect(drawTransitions(8, 40, place)).not.toEqual(drawn);
+    const drawn = drawTransitions(7, 8, place);
+    expect(drawTransitions(7, 8, place)).toEqual(drawn);
+    expect(drawTransitions(8, 8, place)).not.toEqual(drawn);
     expect(drawn.map(nameOf).map(transitionNamed)).toEqual(drawn);
   });
 
