@@ -121,7 +121,8 @@ async function query(members: readonly Simulated[], args: string[], guests: stri
   });
   const type = "command:local:Command";
   const outputs = { stdin: JSON.stringify({ expected }) };
-  const resources = [{ type, urn: `urn:pulumi:test::serf::${type}::convergence`, outputs }];
+  const urn = `urn:pulumi:test::serf::serf:cluster:Convergence$${type}::convergence`;
+  const resources = [{ type, urn, outputs }];
   const printed = vi.spyOn(console, "log").mockClear().mockReturnValue();
   const error = await invoke("query", ["ask", "--json", ...args], { engines: [engine], resources })
     .then(() => undefined)
