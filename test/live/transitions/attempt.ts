@@ -34,15 +34,18 @@ export const [reviewFile, planFile] = ["review.md", "plan.json"];
 /** Where the output of `pulumi up` passes from its preview to the update. */
 const updateHeading = /^Updating \(/m;
 
+/** @param isReviewed whether a review comes first. Swarm services always get one, since they have no headline. */
 export async function attemptUp(
   deployment: Deployment,
   settings: Config,
-  { options = [], signal }: Disturbance = {},
+  { options = [], signal }: Disturbance,
+  isReviewed: boolean,
 ): Promise<Attempt> {
   const { mode } = deployment.setup.place;
   const isPartial = options.length > 0;
   deployment.declare(settings);
-  const review = mode === "component" || isPartial ? undefined : await writeReview(deployment);
+  const hasReview = (isReviewed || mode === "services") && mode !== "component" && !isPartial;
+  const review = hasReview ? await writeReview(deployment) : undefined;
   const before = await takeSnapshot(deployment);
   const timeline = new Timeline(deployment.setup, before);
   rmSync(deployment.path(stopFile), { force: true });

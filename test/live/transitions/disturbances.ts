@@ -17,8 +17,8 @@ export interface Disturbance {
   /** The options of a partial run. */
   readonly options?: readonly string[];
   readonly signal?: { readonly name: "SIGINT" | "SIGKILL"; readonly moment: Moment };
-  /** Whether somebody sends the declared event by hand, with another payload, in place of that `up`. */
-  readonly isHotfix?: boolean;
+  /** Somebody sends the declared event by hand, with another payload, in place of that `up`. A stopped member misses it. */
+  readonly hotfix?: { readonly stopped?: string };
 }
 
 const defects: Readonly<Record<string, Change>> = {
@@ -66,14 +66,15 @@ export function disturbancesIn(mode: Mode): string[][] {
     // Swarm services get their files from Swarm.
     ...(mode === "services" ? [] : [atMoments("kill", ["write"])]),
     Object.keys(partialRuns).flatMap((run) => targets.map((target) => `${run}@${target}`)),
-    ["hotfix", "failure"],
+    // Swarm would start a stopped task again.
+    ["hotfix", "failure", ...(mode === "services" ? [] : ["hotfix@joiner-1", "hotfix@db-1"])],
   ];
 }
 
 export function disturbanceNamed(name: string, mode: Mode): Disturbance {
   const [kind = "", detail = ""] = name.split("@");
   if (kind === "none") return {};
-  if (kind === "hotfix") return { isHotfix: true };
+  if (kind === "hotfix") return { hotfix: detail ? { stopped: detail } : {} };
   if (kind === "failure") return { defect: { "program.hasFailure": true } };
   if (kind in defects) return { defect: defects[kind]! };
   if (kind in partialRuns) {

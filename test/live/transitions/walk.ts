@@ -1,6 +1,7 @@
 /** Takes one stack through transitions, and applies the same checks to each. */
 import { randomUUID } from "node:crypto";
 import { execute } from "../../../lib/docker/exec.ts";
+import { stopContainer } from "../../../lib/docker/requests.ts";
 import { poll } from "../../../lib/system/poll.ts";
 import type { Config, Result } from "../support/project.ts";
 import { type Attempt, attemptUp, isWhole } from "./attempt.ts";
@@ -58,12 +59,14 @@ export class Walk {
     const marks = await this.#markData();
 
     const claims: Claim[] = [];
-    if (disturbance.isHotfix) await this.#sendHotfix();
-    const first = disturbance.isHotfix ? undefined : await this.#up(attempted, disturbance);
+    if (disturbance.hotfix) await this.#sendHotfix(disturbance.hotfix.stopped);
+    const first = disturbance.hotfix ? undefined : await this.#up(attempted, disturbance);
     const isDone = first !== undefined && isWhole(first);
     if (first) this.#checkExitCode(first, disturbance);
     if (!isDone) claims.push(...(await this.#askMidway(first ? final : from, [from, to])));
-    const last = isDone && keyOf(attempted) === keyOf(final) ? first : await this.#up(final);
+    const isFinal = isDone && keyOf(attempted) === keyOf(final);
+    // A review takes longer than an `up`, and has the same facts as the headline.
+    const last = isFinal ? first : await this.#up(final, {}, first === undefined);
     if (last.code === 0) claims.push(await this.#checkSettled(marks));
     else this.#note("Repairable", [`\`up\` with good settings ${reasonOf(last)}`]);
     this.#note("Silent about secrets", leakFindings(this.#deployment, this.#snapshots, began));
@@ -123,8 +126,8 @@ export class Walk {
     return marks;
   }
 
-  async #up(settings: Config, disturbance?: Disturbance): Promise<Attempt> {
-    const attempt = await attemptUp(this.#deployment, settings, disturbance);
+  async #up(settings: Config, disturbance: Disturbance, isReviewed = true): Promise<Attempt> {
+    const attempt = await attemptUp(this.#deployment, settings, disturbance, isReviewed);
     this.#snapshots.push(attempt.after);
     this.#note("Announced", announcedFindings(attempt));
     this.#note("Contained", containedFindings(attempt));
@@ -140,13 +143,16 @@ export class Walk {
     ]);
   }
 
-  async #sendHotfix(): Promise<void> {
+  async #sendHotfix(stopped: string | undefined): Promise<void> {
     const { members } = await this.#snapshot();
+    const { project, clusters } = this.#deployment.setup;
+    const absent = members.get(`${project}-${clusters[0]}-${stopped ?? ""}`)?.container;
+    if (absent) await stopContainer(absent.engine, absent.id);
     const { engine, id } = [...members.values()].find(({ role }) => role === "seed")!.container!;
     await execute(engine, id, ["serf", "event", "-coalesce=false", "deploy", "hotfix"]);
     const hasArrived = (snapshot: Snapshot) =>
       [...snapshot.members.values()].every(
-        ({ container, report }) => !container || report["version"] === "hotfix",
+        ({ container, report }) => !container?.isRunning || report["version"] === "hotfix",
       );
     const snapshot = await poll(() => takeSnapshot(this.#deployment), {
       until: hasArrived,

@@ -25,7 +25,7 @@ export function asComponent(): () => Promise<Setup> {
       place: { ...(await localPlace()), mode: "component", settings: {} },
       engines: [clientEngine()],
       dir: program.folder,
-      env: program.shell,
+      env: { ...program.shell, NODE_COMPILE_CACHE: join(program.folder, "compiled") },
       stateDir: join(program.folder, "state"),
       project,
       clusters: [`${stackName}-shop`, `${stackName}-shop-db`],
