@@ -38,6 +38,25 @@ func TestAPositionLastsAsLongAsItsMemberIsDeclared(t *testing.T) {
 	testStack{addedAgain}.expectEvents("before", "after")
 }
 
+func TestAReturningMemberCatchesUpOnNoEventThatIsDeclared(t *testing.T) {
+	inSandbox(t)
+	stack := newStack(t, 1).local()
+	seed, joiner := stack[0], stack[1]
+	joiner.write(container.ConfigFolder+"/events", toJSON([]string{"deploy"}), 0o444)
+	stack.start().send(seed, "before")
+	joiner.stop()
+	stack[:1].send(seed, "deploy")
+	stack[:1].send(seed, "meanwhile")
+	// Until gossip has given up on the events.
+	time.Sleep(2 * time.Second)
+	joiner.start()
+	stack.settle()
+	stack.send(seed, "after")
+	stack[1:].expectEvents("before", "meanwhile", "after")
+	stack.send(seed, "deploy")
+	stack[1:].expectEvents("before", "meanwhile", "after", "deploy")
+}
+
 func TestANewMemberRunsNoEarlierEventEvenIfTheSeedJoinsItFirst(t *testing.T) {
 	inSandbox(t)
 	stack := newStack(t, 1).local()

@@ -34,7 +34,7 @@ func (a *Agent) prepareEventClock(position events.Position) error {
 	}
 	a.position = position
 	appendLineToSnapshot(a.snapshotPath(), fmt.Sprint("event-clock: ", position.Settled-1))
-	return events.CreateRecord(position)
+	return events.CreateRecord(position, a.resumesEvents)
 }
 
 // forgetEvents keeps a member that was removed from catching up on the events since then.
@@ -58,9 +58,11 @@ func (a *Agent) followEventClock() {
 	rpc := serfrpc.NewSession()
 	previous := events.RecordClock(rpc, 0)
 	unsettled, since := previous, time.Now()
+	isAway := a.resumesEvents
 	// A new member leaps when it joins its stack, whose deployment may send events right afterwards.
 	for pause := events.ClockInterval / 20; !wait.ClosesWithin(a.Exited, pause); pause = min(pause+pause/50, events.ClockInterval) {
 		clock := events.RecordClock(rpc, previous)
+		isAway = isAway && events.RecordReturn(rpc)
 		if events.IsLeap(previous, clock) {
 			// From now on the agent drops earlier events itself, and without a warning for each.
 			go joinAny([]string{a.argument("bind")}, false)

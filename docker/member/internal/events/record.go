@@ -42,6 +42,16 @@ type eventRecord struct {
 	Earlier map[string]int
 	// The Lamport times that it has leapt over, each range without its end. Events from before a leap may still wait for a handler.
 	Skipped [][2]int
+	// A member runs the declared events when it starts, and so must not catch up on the payloads that were sent before. These are
+	// whether it has yet to return to its cluster, and the cluster's clock when it did.
+	IsAway     bool
+	ReturnedAt int
+}
+
+func (r *eventRecord) noteReturn(stats serfrpc.Stats) {
+	if members, _ := strconv.Atoi(stats.Serf["members"]); r.IsAway && members > 1 {
+		r.IsAway, r.ReturnedAt = false, stats.EventClock
+	}
 }
 
 func (r *eventRecord) advance(clock int) {
@@ -63,13 +73,14 @@ func (r *eventRecord) skips(lamportTime int) bool {
 // The record is in memory, so that a full disk cannot make every event look like a leap. Only its Position is saved.
 func eventRecordPath() string { return container.RunPath("events") }
 
-func CreateRecord(position Position) error {
+// CreateRecord takes whether the member has been in its cluster before, and may catch up on events.
+func CreateRecord(position Position, isAway bool) error {
 	if position.Handled == nil {
 		position.Handled = map[string]int{}
 	}
 	position.save()
 	logs.WarnOf(disk.Remove(migrations.ClockPath()), "an outdated event clock stays")
-	record := eventRecord{Position: position, Earlier: position.Handled}
+	record := eventRecord{Position: position, Earlier: position.Handled, IsAway: isAway}
 	return errors.Join(os.WriteFile(handlersPath(), nil, 0o600), disk.WriteJSON(eventRecordPath(), record, 0o600))
 }
 
@@ -105,7 +116,7 @@ func Admit(handler string) bool {
 	}
 	name, isAdmitted := os.Getenv("SERF_USER_EVENT"), true
 	updateEventRecord(func(record *eventRecord) {
-		if IsLeap(record.Clock, lamportTime) {
+		if IsLeap(record.Clock, lamportTime) || record.IsAway && isDeclared(name) {
 			// The agent takes the other side's clock before the first of its events.
 			stats, err := serfrpc.Local().Stats()
 			if err != nil {
@@ -113,12 +124,14 @@ func Admit(handler string) bool {
 				return
 			}
 			record.advance(stats.EventClock)
+			record.noteReturn(stats)
 		}
 		key := keyOf(handler, name)
 		record.Handled[key] = max(record.Handled[key], lamportTime)
 		record.advance(lamportTime + 1)
 		isAdmitted = !record.skips(lamportTime) && lamportTime > record.Earlier[key]
 		if isAdmitted && isDeclared(name) {
+			isAdmitted = lamportTime >= record.ReturnedAt
 			// Two senders can give their events one time.
 			record.Earlier[key] = lamportTime - 1
 		}
@@ -156,6 +169,16 @@ func RecordClock(rpc *serfrpc.Client, previous int) int {
 		updateEventRecord(func(record *eventRecord) { record.advance(clock) })
 	}
 	return max(clock, previous)
+}
+
+// RecordReturn returns whether the member is still away from its cluster.
+func RecordReturn(rpc *serfrpc.Client) (isAway bool) {
+	stats, _ := rpc.Stats()
+	updateEventRecord(func(record *eventRecord) {
+		record.noteReturn(stats)
+		isAway = record.IsAway
+	})
+	return isAway
 }
 
 // NewClock puts an older stack ahead, so that a new machine does not disturb a cluster. The random part separates the
