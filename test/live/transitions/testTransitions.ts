@@ -36,6 +36,8 @@ export function testTransitions(
 
   test.for(transitions.map((transition) => [nameOf(transition), transition] as const))(
     "%s",
+    // It may include two new stacks.
+    { timeout: 30 * 60_000 },
     async ([name, transition]) => {
       const findings = await walk.take(transition).catch((error: unknown) => [String(error)]);
       const names = walk.history.at(-1) === name ? walk.history : [...walk.history, name];

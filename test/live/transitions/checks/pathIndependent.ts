@@ -82,6 +82,7 @@ function maskFor({ members, others }: Snapshot, settings: Config): (text: string
       .replaceAll(/\b2[3-7]\d{3}\b/g, unlessDeclared("<port>"))
       .replaceAll(/(editions\/[\da-f]{12})-[\da-f]{12}/g, "$1-<copy>")
       .replaceAll(/serf-bed\d*-\d/g, "<node that Swarm has chosen>")
+      .replaceAll(/("host":")[\da-f]{12}"/g, '$1<ID>"')
       .replaceAll(/("rpc_auth":")[^"]+/g, "$1<token>")
       .replaceAll(/\b[\da-z]{25}\b/g, "<ID in the Swarm>")
       .replaceAll(/\b[\da-f]{64}\b/g, "<ID>");
