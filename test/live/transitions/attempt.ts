@@ -16,7 +16,7 @@ export interface Attempt extends Result {
   readonly before: Snapshot;
   readonly after: Snapshot;
   readonly happenings: readonly Happening[];
-  readonly dataVolumes: ReadonlyMap<string, string>;
+  readonly ownVolumes: Timeline["ownVolumes"];
   /** What the preview of `pulumi up` has printed; undefined for Swarm services, which have no headline. */
   readonly preview: string | undefined;
   /** The review for a pull request; undefined for a component or a partial run, which have none. */
@@ -69,14 +69,14 @@ export async function attemptUp(
     for (const { time, name, what } of happenings)
       deployment.log(`${new Date(time).toISOString()} ${name}: ${what}`);
     const preview = mode === "services" ? undefined : diagnosticsOfPreview(result.output);
-    const { dataVolumes } = timeline;
+    const { ownVolumes } = timeline;
     return {
       ...result,
       settings,
       before,
       after,
       happenings,
-      dataVolumes,
+      ownVolumes,
       preview,
       review,
       isPartial,

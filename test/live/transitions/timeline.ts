@@ -8,6 +8,9 @@ import { isAgentRole } from "../../../lib/naming/labels.ts";
 import type { Setup } from "./modes/deployment.ts";
 import { type Snapshot, stableName } from "./snapshot.ts";
 
+/** Where the base stack and the examples mount volumes. */
+const dataFolders = ["/data", "/more", "/files"];
+
 interface Subject {
   readonly id: string;
   /** As in a snapshot. */
@@ -30,8 +33,8 @@ interface DockerEvent {
 }
 
 export class Timeline extends EventEmitter<{ happening: [Happening] }> {
-  /** The volume at `/data`, by container ID. */
-  readonly dataVolumes = new Map<string, string>();
+  /** By container ID, the data volumes that belong to one member or instance. */
+  readonly ownVolumes = new Map<string, readonly string[]>();
   readonly #happenings: Happening[] = [];
   readonly #followers: ChildProcess[] = [];
 
@@ -47,7 +50,7 @@ export class Timeline extends EventEmitter<{ happening: [Happening] }> {
       this.#follow(engine, ["events", since, ...filters, "--format={{json .}}"], (line) => {
         if (line.startsWith("{")) this.#onEvent(engine, JSON.parse(line) as DockerEvent);
       });
-    for (const [name, { id, role, group, container }] of before.members)
+    for (const [name, { id, role, group, container }] of [...before.members, ...before.others])
       if (container?.isRunning) this.#watch(container.engine, { id, name, role, group }, since);
   }
 
@@ -62,15 +65,24 @@ export class Timeline extends EventEmitter<{ happening: [Happening] }> {
     const subject = { id, name: stableName(name, Attributes), role, group };
     const what = Action === "kill" && ["9", "15"].includes(signal) ? "stop" : actions[Action];
     if (what !== undefined) this.#add({ ...subject, what, time: timeNano / 1e6 });
-    if (what === "start" && isAgentRole(role))
-      this.#watch(engine, subject, `--since=${timeNano / 1e9 - 0.5}`);
+    if (what === "start") this.#watch(engine, subject, `--since=${timeNano / 1e9 - 0.5}`);
   }
 
   #watch(engine: Engine, subject: Subject, since: string): void {
+    const isMember = isAgentRole(subject.role);
+    if (!isMember && subject.role !== "app") return;
     void inspectIfExists(engine, subject.id).then((inspected) => {
-      const volume = inspected?.Mounts.find(({ Destination }) => Destination === "/data")?.Name;
-      if (volume) this.dataVolumes.set(subject.id, `${volume} on ${engine.name ?? "the engine"}`);
+      const mounts = (inspected?.Mounts ?? []).filter(({ Destination }) =>
+        dataFolders.includes(Destination),
+      );
+      // A shared volume has the index 0.
+      const names = mounts.map(({ Name = "" }) => Name).filter((name) => !/-0-\w+$/.test(name));
+      this.ownVolumes.set(
+        subject.id,
+        names.map((name) => `${name} on ${engine.name ?? "the engine"}`),
+      );
     });
+    if (!isMember) return;
     this.#follow(engine, ["logs", "--follow", "--timestamps", since, subject.id], (line) => {
       const [, time, what] = /^(\S+) .*?note: (\w+(?: \w+)?)$/.exec(line) ?? [];
       if (what !== undefined) this.#add({ ...subject, what, time: Date.parse(time!) });
