@@ -294,7 +294,7 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     ...["seed", "host", "joiner-1"].map(
       (member) => `replace ${member} (image, labels[5], labels[6])`,
     ),
-    "replace api-1 (image, labels[5], labels[8])",
+    "replace api-1 (image, labels[5], labels[8], volumes)",
     ...["cache-1", "db-1"].map(
       (member) => `replace ${member} (image, labels[5], labels[7], volumes)`,
     ),
