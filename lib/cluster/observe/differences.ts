@@ -25,7 +25,7 @@ export interface MemberDifference {
   /** The name of its container. */
   readonly member: string;
   readonly group: string;
-  /** The key of the group's configuration. Undefined if the member has not answered, so that nothing is known. */
+  /** The key of the group's configuration. Undefined if the member has not answered, or if its container differs. */
   readonly key: DifferingKey | undefined;
   /** The name of the event that is to run. Default: the difference is another. */
   readonly event?: string;

@@ -1,6 +1,7 @@
 /** The last step of an `up`. It runs in the program, since Pulumi may see no reason to run any command. */
 import { engineRetries } from "../../docker/api.ts";
 import type { FoundContainer } from "../../docker/found.ts";
+import { specLabel } from "../../naming/labels.ts";
 import { agentOptionsOf } from "../../settings/groups.ts";
 import { poll, retry } from "../../system/poll.ts";
 import { reloadAgents } from "../configuration/reload.ts";
@@ -13,7 +14,7 @@ import {
   isReloadable,
   type MemberDifference,
 } from "../observe/differences.ts";
-import { containersOf, declaredGroups } from "../plan/agents.ts";
+import { containersOf, declaredGroups, specOf } from "../plan/agents.ts";
 
 type Stack = Pick<DesiredStack, "agents" | "engines" | "names" | "owner" | "settings">;
 
@@ -22,8 +23,21 @@ const patience = 15_000;
 
 /** What the members lack after a partial run, once they have had a moment to reload. It changes nothing. */
 export async function readDifferences(stack: Stack): Promise<MemberDifference[]> {
-  const { differences } = await poll(() => inspect(stack), { until: isAsDeclared, attempts: 3 });
-  return differences;
+  const found = await poll(() => inspect(stack), { until: isAsDeclared, attempts: 3 });
+  return [...containerDifferences(stack, found.containers), ...found.differences];
+}
+
+/** The members that Pulumi has left out. */
+function containerDifferences(
+  { agents }: Stack,
+  found: readonly FoundContainer[],
+): MemberDifference[] {
+  return [...containersOf(agents)].flatMap(([member, declared]) => {
+    const container = found.find(({ name }) => name === member);
+    if (container?.labels[specLabel] === specOf(declared)) return [];
+    const reason = container ? "it still has its previous container" : "it has no container";
+    return { member, group: declared.group, key: undefined, reason };
+  });
 }
 
 /**
