@@ -135,8 +135,8 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
   for (const text of describeTemplateProblems(templateProblems)) addNote(text);
   if (eventProblems.length > 0) {
     addNote(
-      "The declared events are not complete on these members. A new payload stops at the first member that fails it, or is " +
-        `not ready with it. Fix or revert that, and run ${upCommand()}:`,
+      `These members do not run the declared events, which ${upCommand()} rolls out. If a member fails a payload, or is ` +
+        "not ready with it, first fix or revert that:",
       eventProblems.map(({ member, reason }) => `${member}: ${reason}`),
     );
   }

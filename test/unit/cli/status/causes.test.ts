@@ -106,7 +106,9 @@ test("healthy members that a payload has not reached are listed with the reason,
   const eventProblems = [{ member: "web-1", reason: "it still has v1" }];
   const [note, ...others] = statusNotes({ ...statusOf([healthy]), eventProblems }, false);
   expect(others).toEqual([]);
-  expect(note?.text).toMatch(/stops at the first member that fails it.* run `npm start`:$/);
+  expect(note?.text).toMatch(
+    /which `npm start` rolls out\. If a member fails a payload.* revert that:$/,
+  );
   expect(note?.details).toEqual(["web-1: it still has v1"]);
 });
 
