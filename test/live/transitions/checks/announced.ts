@@ -99,6 +99,8 @@ function reviewFindings(attempt: Attempt, review: string): string[] {
   const rowOf = (member: string) => announced.get(isOfServices ? member.split(".")[0]! : member);
   const unannounced = [...done].filter(([name, effect]) => {
     const row = rowOf(name);
+    // The table has a row only for a service that changes.
+    if (isOfServices && effect === "reloads") return !review.includes("The event deploy rolls out");
     if (row === undefined) return !removesUnrecorded(attempt.output);
     if (isOfServices) return row.includes("its tasks stay");
     return isExact ? !phrases[effect].test(row) : effect !== "reloads" && phrases.reloads.test(row);
