@@ -38,23 +38,32 @@ func TestAPositionLastsAsLongAsItsMemberIsDeclared(t *testing.T) {
 	testStack{addedAgain}.expectEvents("before", "after")
 }
 
-func TestAReturningMemberCatchesUpOnNoEventThatIsDeclared(t *testing.T) {
+func TestOnlyANewContainerSkipsThePayloadsOfADeclaredEventThatItHasMissed(t *testing.T) {
 	inSandbox(t)
-	stack := newStack(t, 1).local()
-	seed, joiner := stack[0], stack[1]
-	joiner.write(container.ConfigFolder+"/events", toJSON([]string{"deploy"}), 0o444)
+	stack := newStack(t, 2).local()
+	seed, restarted, replaced := stack[0], stack[1], stack[2]
+	for _, member := range stack[1:] {
+		member.write(container.ConfigFolder+"/events", toJSON([]string{"deploy"}), 0o444)
+		member.write("/.dockerenv", "", 0o644)
+	}
 	stack.start().send(seed, "before")
-	joiner.stop()
+	restarted.stop()
+	replaced.stop()
 	stack[:1].send(seed, "deploy")
 	stack[:1].send(seed, "meanwhile")
 	// Until gossip has given up on the events.
 	time.Sleep(2 * time.Second)
-	joiner.start()
+	replaced.write("/.dockerenv", "", 0o644)
+	restarted.start()
+	// The other one may take its clock from this one.
+	stack[:2].settle()
+	replaced.start()
 	stack.settle()
 	stack.send(seed, "after")
-	stack[1:].expectEvents("before", "meanwhile", "after")
-	stack.send(seed, "deploy")
-	stack[1:].expectEvents("before", "meanwhile", "after", "deploy")
+	testStack{restarted}.expectEvents("before", "deploy", "meanwhile", "after")
+	testStack{replaced}.expectEvents("before", "meanwhile", "after")
+	testStack{replaced}.send(seed, "deploy")
+	testStack{replaced}.expectEvents("before", "meanwhile", "after", "deploy")
 }
 
 func TestANewMemberRunsNoEarlierEventEvenIfTheSeedJoinsItFirst(t *testing.T) {

@@ -86,22 +86,13 @@ const keptName = ".kept-events"
 
 func keptPath() string { return container.DataPath(keptName) }
 
-// containerStamp tells this container from earlier ones with the same data folder. Docker creates the file with the container.
-func containerStamp() int64 {
-	info, err := os.Stat("/.dockerenv")
-	if err != nil {
-		return 0
-	}
-	return info.ModTime().UnixNano()
-}
-
 func keep(events eventList) {
-	logs.WarnOf(disk.WriteJSON(keptPath(), keptEvents{containerStamp(), events}, 0o644), "a restart will run the declared events")
+	logs.WarnOf(disk.WriteJSON(keptPath(), keptEvents{container.Stamp(), events}, 0o644), "a restart will run the declared events")
 }
 
 func keptOr(declared eventList) eventList {
 	var kept keptEvents
-	if disk.ReadJSON(keptPath(), &kept) != nil || kept.Container == 0 || kept.Container != containerStamp() {
+	if disk.ReadJSON(keptPath(), &kept) != nil || kept.Container == 0 || kept.Container != container.Stamp() {
 		return declared
 	}
 	return kept.Events.within(declared)

@@ -15,6 +15,8 @@ import (
 type Position struct {
 	// The member's entry in the roster.
 	ID string
+	// The stamp of its last container.
+	Container int64
 	// The latest clock that the member has seen.
 	Clock int
 	// No event before this Lamport time still waits for a handler.

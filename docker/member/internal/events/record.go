@@ -42,8 +42,8 @@ type eventRecord struct {
 	Earlier map[string]int
 	// The Lamport times that it has leapt over, each range without its end. Events from before a leap may still wait for a handler.
 	Skipped [][2]int
-	// A member runs the declared events when it starts, and so must not catch up on the payloads that were sent before. These are
-	// whether it has yet to return to its cluster, and the cluster's clock when it did.
+	// A deployment gives a new container the declared events, which the payloads that were sent before must not undo. These are
+	// whether such a container has yet to return to its cluster, and the cluster's clock when it did.
 	IsAway     bool
 	ReturnedAt int
 }
@@ -74,7 +74,9 @@ func (r *eventRecord) skips(lamportTime int) bool {
 func eventRecordPath() string { return container.RunPath("events") }
 
 // CreateRecord takes whether the member has been in its cluster before, and may catch up on events.
-func CreateRecord(position Position, isAway bool) error {
+func CreateRecord(position Position, hasBeenMember bool) error {
+	isAway := hasBeenMember && position.Container != container.Stamp()
+	position.Container = container.Stamp()
 	if position.Handled == nil {
 		position.Handled = map[string]int{}
 	}
