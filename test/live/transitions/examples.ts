@@ -26,7 +26,7 @@ const set = (path: string, value: unknown, needs: Change = {}): Example => ({
   needs,
 });
 
-/** What people change every week. Half of all transitions have one of these. */
+/** What people change every week. Transitions draw these more often. */
 export const everyday = [
   "events",
   "joiners",
@@ -85,7 +85,7 @@ function clusterExamples(place: Place): Examples {
     groups: set("groups.plain", { count: 1 }),
     "groups/without-db": set("groups.db", undefined),
     tags: set("tags", { zone: "north" }),
-    profile: set("profile", "local"),
+    profile: set("profile", "wan"),
     agent: set("agent", { log_level: "debug" }),
     "agent/restart": set("agent", { tombstone_timeout: "10m" }),
     limits: set("limits", { memory: 160, cpus: 2 }),

@@ -2,8 +2,9 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { walkSteps } from "../support/walks.ts";
 import { type Mode, modes, samplePlace } from "./baseStack.ts";
+import { drawTransitions } from "./draw.ts";
 import { Deployment, type Setup } from "./modes/deployment.ts";
-import { drawTransitions, nameOf, type Transition, transitionNamed } from "./transition.ts";
+import { nameOf, type Transition, transitionNamed } from "./transition.ts";
 import { Walk } from "./walk.ts";
 
 /** The transitions in `SERF_TRANSITIONS`, or else those of `SERF_RANDOM_SEED`. */

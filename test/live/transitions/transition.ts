@@ -1,8 +1,7 @@
-/** What a transition consists of, its name, and how a seed chooses transitions. */
+/** What a transition consists of, and its name. */
 import { configurationOf, secretArguments } from "../../../lib/settings/arguments.ts";
 import { parseSettings, SettingsError } from "../../../lib/settings/settings.ts";
 import { asText } from "../../../lib/settings/values/reader.ts";
-import { randomNumbers } from "../../support/random.ts";
 import type { Config } from "../support/project.ts";
 import {
   baseSettings,
@@ -13,8 +12,8 @@ import {
   stackName,
   withSecrets,
 } from "./baseStack.ts";
-import { canFail, disturbanceNamed, disturbancesIn } from "./disturbances.ts";
-import { everyday, type Example, examplesAt } from "./examples.ts";
+import { canFail, disturbanceNamed } from "./disturbances.ts";
+import { type Example, examplesAt } from "./examples.ts";
 
 export interface Transition {
   /** The names of one or two examples, which change in the same `up`. */
@@ -90,38 +89,4 @@ export function isPossible(transition: Transition, place: Place): boolean {
 export function exampleNames(place: Place): string[] {
   const examples = Object.entries(examplesAt(place));
   return examples.filter(([, example]) => typeof example === "object").map(([name]) => name);
-}
-
-/**
- * Most transitions begin with the settings on which the previous one has ended, since a new stack costs as much as a
- * transition. So one that is completed is followed by its reverse.
- */
-export function drawTransitions(seed: number, count: number, place: Place): Transition[] {
-  const random = randomNumbers(seed);
-  const pick = <T>(choices: readonly T[]): T => choices[Math.floor(random() * choices.length)]!;
-  const all = exampleNames(place);
-  const disturbances = disturbancesIn(place.mode);
-  const drawn: Transition[] = [];
-  let pace = pick(["rolling", "default"] as const);
-
-  const drawExamples = () => {
-    const first = pick(random() < 0.5 ? everyday : all);
-    // A new payload reaches every member, so it meets whatever else changes.
-    const second = random() < 0.5 ? "events" : pick(everyday);
-    return random() < 0.4 && second !== first ? [first, second] : [first];
-  };
-  while (drawn.length < count) {
-    const last = drawn.at(-1);
-    const isReturn = last?.direction === "forward" && last.ending === "complete";
-    if (!isReturn && random() < 0.15) pace = pace === "rolling" ? "default" : "rolling";
-    const transition: Transition = {
-      examples: isReturn ? last.examples : drawExamples(),
-      direction: isReturn ? "back" : "forward",
-      pace: isReturn ? last.pace : pace,
-      disturbance: pick(pick(disturbances)),
-      ending: random() < (isReturn ? 0.8 : 0.4) ? "complete" : "revert",
-    };
-    if (isPossible(transition, place)) drawn.push(transition);
-  }
-  return drawn;
 }

@@ -10,9 +10,9 @@ import { groupKeys } from "../../../lib/settings/readGroups.ts";
 import { table } from "../../../lib/settings/table.ts";
 import { modes, samplePlace } from "../../live/transitions/baseStack.ts";
 import { disturbanceNamed, disturbancesIn } from "../../live/transitions/disturbances.ts";
+import { drawTransitions } from "../../live/transitions/draw.ts";
 import { everyday, examplesAt } from "../../live/transitions/examples.ts";
 import {
-  drawTransitions,
   exampleNames,
   isPossible,
   nameOf,
