@@ -17,6 +17,8 @@ export interface Example {
   readonly change: Change;
   /** What the stack has before and after it. */
   readonly needs: Change;
+  /** Whether the previous value is refused afterwards, so that the change can only be completed. Default: false. */
+  readonly isOneWay?: boolean;
 }
 
 type Examples = Readonly<Record<string, Example | string>>;
@@ -92,7 +94,11 @@ function clusterExamples(place: Place): Examples {
     "limits.memory": set("limits.memory", 96),
     "limits.cpus": set("limits.cpus", 2),
     secrets: set("secrets.password", secret("newPassword")),
-    gossipKey: set("gossipKey", secret("newKey"), { gossipKey: secret("key") }),
+    // A key that has been retired must not return.
+    gossipKey: {
+      ...set("gossipKey", secret("newKey"), { gossipKey: secret("key") }),
+      isOneWay: true,
+    },
     keyRotation: set("keyRotation", 1),
     requireGossipKey: set("requireGossipKey", true, { gossipKey: secret("key") }),
     maxUnavailable: set("maxUnavailable", 2),

@@ -82,6 +82,9 @@ function errorsOf(config: Config, { mode }: Place): string[] {
 export function isPossible(transition: Transition, place: Place): boolean {
   const { from, to, attempted } = settingsOf(transition, place);
   if (JSON.stringify(from) === JSON.stringify(to)) return false;
+  const returns = transition.direction === "back" || transition.ending === "revert";
+  if (returns && transition.examples.some((name) => exampleNamed(name, place).isOneWay))
+    return false;
   if (!canFail(transition.disturbance, from, to)) return false;
   return [from, to, attempted].every((settings) => errorsOf(settings, place).length === 0);
 }
