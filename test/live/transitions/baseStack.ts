@@ -90,7 +90,7 @@ export function baseSettings({ mode, settings, images: [image] }: Place): Config
     joiners: 2,
     convergenceTimeout: 120,
     handlerFolder: `./${files}/handlers`,
-    handlers: { deploy: { on: "user:deploy", timeout: 20 } },
+    handlers: { deploy: { on: "user:deploy", timeout: 20 }, last: "query:last" },
     events: [{ name: "deploy", payload: "v1" }],
     secrets: { password: secret("password"), token: secret("token") },
     groups: {

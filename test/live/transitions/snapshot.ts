@@ -49,7 +49,11 @@ export function stableName(name: string, labels: Readonly<Record<string, string>
   return name;
 }
 
-export async function takeSnapshot(deployment: Deployment): Promise<Snapshot> {
+/** @param asksHandlers whether to find out which handlers run, which a fingerprint needs. */
+export async function takeSnapshot(
+  deployment: Deployment,
+  asksHandlers = false,
+): Promise<Snapshot> {
   const { engines, project, clusters } = deployment.setup;
   const [own, ...neighbours] = await Promise.all(
     clusters.map((cluster) =>
@@ -60,7 +64,7 @@ export async function takeSnapshot(deployment: Deployment): Promise<Snapshot> {
   const lasting = own!
     .filter(isLasting)
     .toSorted((a, b) => Number(b.isRunning) - Number(a.isRunning));
-  for (const unit of await Promise.all(lasting.map(readUnit))) {
+  for (const unit of await Promise.all(lasting.map((found) => readUnit(found, asksHandlers)))) {
     const name = stableName(unit.container!.name, unit.container!.labels);
     units.set(units.has(name) ? `another ${name}` : name, unit);
   }
@@ -112,10 +116,23 @@ const memberReport = `${fileReport}
   report data cat /data/mark
   report agent serf info -format=json`;
 
-async function readUnit(container: FoundContainer): Promise<Unit> {
+/**
+ * `serf info` has the handlers with which the agent has started. So the member sends itself two queries. Handlers run in
+ * order, and every member has one for the second.
+ */
+const handlerReport = `
+  mark=$(cat /proc/sys/kernel/random/uuid)
+  self=$(serf info | sed -n 's/^.name = //p')
+  for query in ping last; do serf query -node="$self" -timeout=1ms $query $mark > /dev/null; done
+  for try in $(seq 200); do grep -qs $mark "$data/last" && break; sleep 0.1; done
+  report "handles ping" sh -c "grep -qs $mark $data/ping && echo yes"`;
+
+async function readUnit(container: FoundContainer, asksHandlers: boolean): Promise<Unit> {
   const { id, name, engine, isRunning, labels } = container;
   const { "serf.role": role = "", "serf.group": group = "" } = labels;
-  const script = isAgentRole(role) ? memberReport : role === "app" && fileReport;
+  const script = isAgentRole(role)
+    ? memberReport + (asksHandlers ? handlerReport : "")
+    : role === "app" && fileReport;
   const [inspected, printed] = await Promise.all([
     inspectIfExists(engine, id),
     // It may have crashed meanwhile, which an empty report shows.
@@ -140,9 +157,8 @@ function parseReport(printed: string): Unit["report"] {
     sections.map((section) => [section.split("\n", 1)[0]!, section.replace(/.*\n/, "").trim()]),
   );
   if (!agent) return report;
-  const info = JSON.parse(agent) as { tags: object; event_handlers?: object };
-  const sorted = (map: object = {}) => JSON.stringify(Object.entries(map).sort());
-  return { ...report, tags: sorted(info.tags), handlers: sorted(info.event_handlers) };
+  const { tags } = JSON.parse(agent) as { tags: object };
+  return { ...report, tags: JSON.stringify(Object.entries(tags).sort()) };
 }
 
 function readHostProcess(deployment: Deployment): Unit | undefined {

@@ -63,7 +63,10 @@ function errorsOf(config: Config, { mode }: Place): string[] {
     mode === "component"
       ? configurationOf(settings, (error) => errors.push(error))
       : Object.fromEntries(Object.entries(settings).map(([key, value]) => [key, asText(value)]));
-  const handlerFiles = ["load", "deploy", "ping"].map((name) => ({ name, isExecutable: true }));
+  const handlerFiles = ["load", "deploy", "ping", "last"].map((name) => ({
+    name,
+    isExecutable: true,
+  }));
   try {
     parseSettings(values, {
       stack: stackName,

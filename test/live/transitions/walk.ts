@@ -83,8 +83,8 @@ export class Walk {
     this.#findings.push(...findings.map((finding) => `${check}: ${finding}`));
   }
 
-  async #snapshot(): Promise<Snapshot> {
-    const snapshot = await takeSnapshot(this.#deployment);
+  async #snapshot(asksHandlers = false): Promise<Snapshot> {
+    const snapshot = await takeSnapshot(this.#deployment, asksHandlers);
     this.#snapshots.push(snapshot);
     return snapshot;
   }
@@ -101,7 +101,7 @@ export class Walk {
 
   /** Gossip and templates follow the last change within a few seconds. */
   async #stableFingerprint(settings: Config): Promise<Fingerprint> {
-    const read = async () => fingerprintOf(await takeSnapshot(this.#deployment), settings);
+    const read = async () => fingerprintOf(await takeSnapshot(this.#deployment, true), settings);
     let previous = await read();
     const isStable = (next: Fingerprint) => {
       const isSame = differences(next, previous).length === 0;
@@ -171,7 +171,7 @@ export class Walk {
     const deployment = this.#deployment;
     deployment.declare(settings);
     const [status, drift] = [await deployment.command("status"), await deployment.command("drift")];
-    const snapshot = await this.#snapshot();
+    const snapshot = await this.#snapshot(drift.code === 0);
     const versions = new Set(
       [...snapshot.members.values()].flatMap(({ container, report }) =>
         container ? (report["version"] ?? "nothing") : [],
@@ -208,7 +208,7 @@ export class Walk {
       "Settled",
       failed.map(([title, result]) => `after the \`up\`, ${title} ${reasonOf(result)}`),
     );
-    const snapshot = await this.#snapshot();
+    const snapshot = await this.#snapshot(true);
     const lost = [...snapshot.members].filter(
       ([name, { report }]) => marks.has(name) && marks.get(name) !== report["data"],
     );

@@ -18,7 +18,7 @@ const phrases: Readonly<Record<Effect, RegExp>> = {
 /** What a member that keeps running changes only if it is told to. Its template and its readiness follow other members. */
 function toldPart({ report }: Unit): unknown[] {
   const tags = report["tags"]?.replace(/,?\["(ready|app)","[^"]*"\]/g, "");
-  return [tags, report["handlers"], report["version"], report["scripts"]];
+  return [tags, report["version"], report["scripts"]];
 }
 
 function effectOn(before: Unit | undefined, after: Unit | undefined): Effect | undefined {
