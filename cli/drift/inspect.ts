@@ -203,7 +203,7 @@ export async function inspectServices(
     balancers: runningAgentContainers(
       error === undefined ? await listContainers(engine, balancerLabels) : [],
     ),
-    faults: swarmRows(observation, apps),
+    faults: swarmRows(observation, declared.services, apps),
   };
 }
 

@@ -4,7 +4,7 @@ import { resourcesOfCluster } from "../../lib/cluster/state/resources.ts";
 import { isInOtherProgram } from "../../lib/pulumi/usage.ts";
 import { keyringPath, tokenPath } from "../../lib/serf/config.ts";
 import { keyringFile, sealedGeneration } from "../../lib/serf/keyring.ts";
-import { jobRole, roleLabel } from "../../lib/naming/labels.ts";
+import { jobRole, roleLabel, specLabel } from "../../lib/naming/labels.ts";
 import type { SwarmObservation } from "../../lib/cluster/swarm/convergence.ts";
 import { driftedFiles, type ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import { compareMembers, findUnexpectedMembers } from "../../lib/cluster/membership/compare.ts";
@@ -226,11 +226,12 @@ export function keyRows(
 /** Differences between a Swarm's services and their tasks, and between the tasks and the members. */
 export function swarmRows(
   observation: SwarmObservation,
+  services: readonly DeclaredService[],
   apps: readonly DeclaredService[],
 ): DriftRow[] {
   const { expected, undeclared, swarm, views, error } = observation;
   if (error !== undefined) return [engineRow("Swarm", "answering", error)];
-  const rows = serviceRows(observation);
+  const rows = [...serviceRows(observation), ...unfinishedRows(observation, services)];
   const add = (...row: Parameters<typeof membershipRow>) => rows.push(membershipRow(...row));
   for (const { view, error } of views) {
     if (error !== undefined) add(`agent ${view.name}`, "answering", error);
@@ -246,6 +247,21 @@ export function swarmRows(
     if (!isNew) add(`member ${name}`, "not expected", status);
   }
   return [...rows, ...serviceRows(compareSwarm(apps, swarm))];
+}
+
+/** @param services as the last `up` that has succeeded has declared them. One that stopped halfway has changed only some. */
+function unfinishedRows(
+  { swarm, refused }: SwarmObservation,
+  services: readonly DeclaredService[],
+): DriftRow[] {
+  const isChanged = ({ name, spec }: DeclaredService) =>
+    swarm.services.some((found) => found.name === name && found.labels[specLabel] !== spec);
+  return services
+    .filter(isChanged)
+    .filter(({ name }) => !refused.some(({ service }) => service === name))
+    .map(({ name }) =>
+      engineRow(`service ${name}`, "as deployed", "changed by an unfinished `up`"),
+    );
 }
 
 function serviceRows({ refused, pending }: SwarmComparison): DriftRow[] {

@@ -173,5 +173,32 @@ test("the same holds for the tasks of services", () => {
     ],
     error: undefined,
   };
-  expect(swarmRows(situation, []).map(({ what }) => what)).toEqual(["member x"]);
+  expect(swarmRows(situation, [], []).map(({ what }) => what)).toEqual(["member x"]);
+});
+
+test("a service differs if an `up` has changed it, and has stopped before the others", () => {
+  const specs = { seed: "first", web: "second" };
+  const declared = Object.keys(specs).map((name) => ({
+    name,
+    group: name,
+    replicas: 1,
+    tags: {},
+    spec: "first",
+  }));
+  const services = Object.entries(specs).map(([name, spec]) => ({
+    kind: "service" as const,
+    id: name,
+    name,
+    created: 0,
+    labels: { "serf.spec": spec },
+  }));
+  const view = containerView(found.containers[0]!);
+  const situation = {
+    ...{ expected: [], undeclared: [], paused: [], pending: [], refused: [], error: undefined },
+    swarm: { services, tasks: [], nodes: [] },
+    views: [{ view, members: [], differences: [], error: undefined }],
+  };
+  expect(swarmRows(situation, declared, [])).toMatchObject([
+    { what: "service web", found: "changed by an unfinished `up`" },
+  ]);
 });
