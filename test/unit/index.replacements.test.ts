@@ -99,8 +99,8 @@ function isSafe({ type, name, outputs, opts }: Resource): boolean {
   switch (type) {
     case types.command:
       if (outputs["delete"] === undefined) return !name.endsWith("rpc-token");
-      // The script removes one member, which the command or what is `deletedWith` it creates again.
-      return opts.deleteBeforeReplace === true && /^host(-cleanup)?$|-\d+-departure$/.test(name);
+      // The script stops the host agent, which the command starts again. A joiner's would not wait for its permit.
+      return opts.deleteBeforeReplace === true && /^host(-cleanup)?$/.test(name);
     case types.container:
       // Two containers cannot have one name, and only the release may start an instance beside another.
       return "name" in outputs ? opts.deleteBeforeReplace === true : outputs["start"] === false;

@@ -16,8 +16,8 @@ import type { StateResource } from "../state/resources.ts";
 /** The command line of a helper script, in a clone or in the installed package; see `scriptCommand`. */
 const helperScript = /\bprograms\/|serf-cluster\/run/;
 
-/** The delete commands that remove only one member, which Pulumi creates again because it is `deletedWith` them. */
-const memberRemoval = /\b(hostAgent(\.ts)? stop|converge(\.ts)? leave)$/;
+/** The delete command that only stops the host agent, which its replacement starts again. */
+const hostAgentStop = /\bhostAgent(\.ts)? stop$/;
 
 const providerReason = "all Docker objects, including the volumes, belong to their provider";
 
@@ -27,9 +27,10 @@ function whyIrreplaceable({ identity, type, outputs }: StateResource): string | 
   switch (type) {
     case commandType: {
       if (identity.role === "rpcToken") return "the running agents accept only their RPC token";
+      if (identity.role === "leave") return "a member would leave without waiting for its permit";
       const { delete: line } = outputs;
       const isTeardown =
-        typeof line === "string" && helperScript.test(line) && !memberRemoval.test(line);
+        typeof line === "string" && helperScript.test(line) && !hostAgentStop.test(line);
       return isTeardown ? "a step of the destroy would run on the live cluster" : undefined;
     }
     case volumeType:
