@@ -31,8 +31,10 @@ const defects: Readonly<Record<string, Change>> = {
   },
 };
 
-/** Whether a bad version has something to fail on. True for any other disturbance. */
-export function canFail(name: string, from: Config, to: Config): boolean {
+/** Whether a disturbance fits a change. A bad version, for example, needs something to fail on. */
+export function fitsChange(name: string, from: Config, to: Config): boolean {
+  // A member that somebody has stopped cannot hand over its data, and so is not removed.
+  if (name === "hotfix@db-1") return valueAt(to, "groups.db") !== undefined;
   if (name === "bad-app") return valueAt(to, "groups.web.count") !== 0;
   if (name !== "bad-stop") return true;
   // A new network stops all members without their commands.

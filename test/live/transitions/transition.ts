@@ -12,7 +12,7 @@ import {
   stackName,
   withSecrets,
 } from "./baseStack.ts";
-import { canFail, disturbanceNamed } from "./disturbances.ts";
+import { disturbanceNamed, fitsChange } from "./disturbances.ts";
 import { type Example, examplesAt } from "./examples.ts";
 
 export interface Transition {
@@ -88,7 +88,7 @@ export function isPossible(transition: Transition, place: Place): boolean {
   const returns = transition.direction === "back" || transition.ending === "revert";
   if (returns && transition.examples.some((name) => exampleNamed(name, place).isOneWay))
     return false;
-  if (!canFail(transition.disturbance, from, to)) return false;
+  if (!fitsChange(transition.disturbance, from, to)) return false;
   return [from, to, attempted].every((settings) => errorsOf(settings, place).length === 0);
 }
 
