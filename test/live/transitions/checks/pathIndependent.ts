@@ -74,8 +74,13 @@ function maskFor({ members, others }: Snapshot, settings: Config): (text: string
   const seed = [...members.values()].find(({ role }) => role === "seed");
   const key = seed?.report["keys"]?.match(/"([^"]+)"/)?.[1];
   const configured = Object.entries(secretValues).find(([, value]) => value === key)?.[0];
+  // A joiner stays on the engine that it got when it was added, unless its group chooses one.
+  const withoutEngine = (text: string) =>
+    declared.includes('"on":')
+      ? text
+      : text.replaceAll(/(?<=-config-|-data-)[ab]\b|(?<=\[)[ab](?=, serf\.engine)/g, "<engine>");
   return (text) =>
-    text
+    withoutEngine(text)
       .replaceAll(key ?? "<no key>", `<key ${configured ?? "generated"}>`)
       .replaceAll(/\b10\.(83|213)\.\d+\.\d+\b/g, (address) => owners.get(address) ?? address)
       .replaceAll(/\b10\.(83|213)\.\d+\./g, unlessDeclared("<subnet>."))
