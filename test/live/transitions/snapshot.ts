@@ -156,7 +156,8 @@ function parseReport(printed: string): Unit["report"] {
   const { agent, ...report } = Object.fromEntries(
     sections.map((section) => [section.split("\n", 1)[0]!, section.replace(/.*\n/, "").trim()]),
   );
-  if (!agent) return report;
+  // An agent that is leaving no longer answers.
+  if (!agent?.startsWith("{")) return report;
   const { tags } = JSON.parse(agent) as { tags: object };
   return { ...report, tags: JSON.stringify(Object.entries(tags).sort()) };
 }
