@@ -75,8 +75,9 @@ function maskFor({ members, others }: Snapshot, settings: Config): (text: string
   const key = seed?.report["keys"]?.match(/"([^"]+)"/)?.[1];
   const configured = Object.entries(secretValues).find(([, value]) => value === key)?.[0];
   // A joiner stays on the engine that it got when it was added, unless its group chooses one.
+  const hasPlacement = Object.values(settings["groups"] as object).some((group) => "on" in group);
   const withoutEngine = (text: string) =>
-    declared.includes('"on":')
+    hasPlacement
       ? text
       : text.replaceAll(/(?<=-config-|-data-)[ab]\b|(?<=\[)[ab](?=, serf\.engine)/g, "<engine>");
   return (text) =>
