@@ -194,7 +194,12 @@ test("a service differs if an `up` has changed it, and has stopped before the ot
   }));
   const view = containerView(found.containers[0]!);
   const situation = {
-    ...{ expected: [], undeclared: [], paused: [], pending: [], refused: [], error: undefined },
+    expected: [],
+    undeclared: [],
+    paused: [],
+    pending: [],
+    refused: [],
+    error: undefined,
     swarm: { services, tasks: [], nodes: [] },
     views: [{ view, members: [], differences: [], error: undefined }],
   };
