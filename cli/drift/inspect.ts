@@ -55,6 +55,7 @@ import {
   membershipRows,
   stateRow,
   swarmRows,
+  unfinishedEventRows,
 } from "./rows.ts";
 
 /** The observed state of a cluster. */
@@ -176,7 +177,8 @@ async function differencesIn(
   const isAlive = ({ member }: MemberDifference) =>
     members.some(({ name, status }) => name === member && status === "alive");
   const others = found.filter((difference) => !events.includes(difference) && isAlive(difference));
-  return { eventProblems: asEventProblems(events), rows: differenceRows(others) };
+  const rows = [...differenceRows(others), ...unfinishedEventRows(groups)];
+  return { eventProblems: asEventProblems(events), rows };
 }
 
 function asEventProblems(differences: readonly MemberDifference[]): EventProblem[] {

@@ -2,7 +2,7 @@
 import { basename } from "node:path";
 import { resourcesOfCluster } from "../../lib/cluster/state/resources.ts";
 import { isInOtherProgram } from "../../lib/pulumi/usage.ts";
-import { keyringPath, tokenPath } from "../../lib/serf/config.ts";
+import { type GroupConfig, keyringPath, tokenPath } from "../../lib/serf/config.ts";
 import { keyringFile, sealedGeneration } from "../../lib/serf/keyring.ts";
 import { jobRole, roleLabel, specLabel } from "../../lib/naming/labels.ts";
 import type { SwarmObservation } from "../../lib/cluster/swarm/convergence.ts";
@@ -221,6 +221,21 @@ export function keyRows(
   if (count >= alive) return rows;
   const found = keys ? `on ${count}` : "unknown";
   return [membershipRow("gossip key", `on all ${alive} members`, found), ...rows];
+}
+
+/** The seed's configuration is written before the others, so an `up` may stop with a new payload in only some of them. */
+export function unfinishedEventRows(groups: readonly Pick<GroupConfig, "events">[]): DriftRow[] {
+  const names = new Set(groups.flatMap(({ events = [] }) => events.map(({ name }) => name)));
+  const hasSeveralVersions = (wanted: string) => {
+    const payloads = groups
+      .map(({ events = [] }) => events.filter(({ name }) => name === wanted))
+      .filter((named) => named.length > 0)
+      .map((named) => JSON.stringify(named.map(({ payload }) => payload)));
+    return new Set(payloads).size > 1;
+  };
+  return [...names]
+    .filter(hasSeveralVersions)
+    .map((name) => stateRow(`event ${name}`, "as deployed", "changed by an unfinished `up`"));
 }
 
 /** Differences between a Swarm's services and their tasks, and between the tasks and the members. */

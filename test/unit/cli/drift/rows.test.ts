@@ -1,5 +1,11 @@
 import { expect, test } from "vitest";
-import { engineRows, keyRows, membershipRows, swarmRows } from "../../../../cli/drift/rows.ts";
+import {
+  engineRows,
+  keyRows,
+  membershipRows,
+  swarmRows,
+  unfinishedEventRows,
+} from "../../../../cli/drift/rows.ts";
 import { groupConfig } from "../../../../lib/serf/config.ts";
 import { sealFile, createSeal } from "../../../../lib/serf/keyring.ts";
 import type { AgentContainer } from "../../../../lib/cluster/containers/description.ts";
@@ -205,5 +211,15 @@ test("a service differs if an `up` has changed it, and has stopped before the ot
   };
   expect(swarmRows(situation, declared, [])).toMatchObject([
     { what: "service web", found: "changed by an unfinished `up`" },
+  ]);
+});
+
+test("an event differs if an `up` has given its new payload to only some groups", () => {
+  const withPayloads = (...payloads: string[]) => ({
+    events: payloads.map((payload) => ({ name: "deploy", payload, handlers: {} })),
+  });
+  expect(unfinishedEventRows([withPayloads("1", "2"), withPayloads("1", "2"), {}])).toEqual([]);
+  expect(unfinishedEventRows([withPayloads("2"), withPayloads("1")])).toMatchObject([
+    { what: "event deploy" },
   ]);
 });
