@@ -75,8 +75,8 @@ config:
     description: "Seconds to wait for the cluster to converge: a whole number from 1 to 3600."
     default: "60"
   maxUnavailable:
-    description: "The maximum number of members that can be unavailable during an update: a whole number from 1 to 1000, or all."
-    default: all
+    description: "The maximum number of members that can be unavailable during an update: a whole number from 1 to 1000, all, or auto for one member and then a quarter at a time, in each group with a workload or a declared event."
+    default: auto
   tags:
     description: "Tags to set on every member, in addition to the role tag: a map from names to strings, at most 512 bytes in total."
     default: {}
@@ -87,7 +87,7 @@ config:
     description: "The directory that contains your own handler scripts: a relative path inside the project, for example ./handlers. Default: none; only the scripts in docker/handlers are available."
     default: ""
   events:
-    description: "Events that each member runs, in order, before it counts as up: a list of maps with name, payload and coalesce."
+    description: "Events that each member runs, in order, before it counts as up: a list of maps with name, payload, canary and coalesce."
     default: []
   guests:
     description: "The names of agents that you run yourself, which may join the cluster but which deployments do not wait for: a list of member names, in which * stands for any characters, for example monitor-*."

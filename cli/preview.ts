@@ -51,7 +51,7 @@ await command(deployCommands.preview, preview, {
 async function preview(
   invocation: Arguments<typeof deployCommands.preview.options> & CommandStack,
 ): Promise<number> {
-  const { stack, settings, exists, options } = invocation;
+  const { stack, exists, options } = invocation;
   const { offline = false, summary = false, markdown } = options;
   const writeReview = reviewWriter(markdown);
   const plan = await preparePlan(invocation, options["save-plan"]);
@@ -79,7 +79,6 @@ async function preview(
     throw new UserError(reviewed.error);
   const reviewOptions = {
     stack,
-    maxUnavailable: settings.maxUnavailable,
     cautions: await behindBaseCautions(target),
   } as const;
   await writeReview(markdownReview(reviewed, reviewOptions));

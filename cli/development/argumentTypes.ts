@@ -91,6 +91,11 @@ export const parts: Readonly<Record<string, Arguments>> = {
       description: "The payload that is passed to the handlers",
       meaning: "empty",
     },
+    canary: {
+      argument: "string",
+      description: "The payload for the first member of each group that has two or more",
+      meaning: "the same as for the others",
+    },
     coalesce: {
       argument: "boolean",
       description:

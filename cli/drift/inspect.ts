@@ -14,8 +14,10 @@ import {
   withoutVolumes,
 } from "../../lib/cluster/observe/leftovers.ts";
 import {
-  findDifferences,
-  findTaskDifferences,
+  askContainers,
+  askTasks,
+  differencesIn,
+  type MemberReport,
   type MemberDifference,
 } from "../../lib/cluster/observe/differences.ts";
 import { observeCluster } from "../../lib/cluster/observe/observe.ts";
@@ -74,6 +76,8 @@ export interface DriftObservation {
   readonly peers?: readonly PeerStatus[];
   /** The files of templates that are not up to date, or leave out members. Default: none. */
   readonly templateProblems?: readonly TemplateProblem[];
+  /** What the members say that they run. Default: they were not asked. */
+  readonly reports?: readonly MemberReport[];
   /** The members that have not succeeded on the declared events. Default: none. */
   readonly eventProblems?: readonly EventProblem[];
   /** The containers; for Swarm services, the tasks that should be running on any node. */
@@ -138,13 +142,14 @@ export async function inspectContainers(
     peers: listed,
     paused: pausedByBackup,
   });
-  const { eventProblems, rows } = await differencesIn(containers, declared, members);
+  const { reports, eventProblems, rows } = await compareReports(containers, declared, members);
   return {
     expected,
     members,
     others,
     peers,
     templateProblems: await findTemplateProblems(containers, declared.storage?.groupConfigs),
+    reports,
     eventProblems,
     containers,
     pausedByBackup,
@@ -162,7 +167,7 @@ export async function inspectContainers(
 }
 
 /** What the members report in place of what the last `up` has declared. */
-async function differencesIn(
+async function compareReports(
   containers: readonly FoundContainer[],
   { storage, hasEarlierImage }: DeclaredState,
   members: readonly Member[] = [],
@@ -171,14 +176,15 @@ async function differencesIn(
   const hasEvents = (name: string) => groups.some(({ group, events }) => events && group === name);
   // Only those members of an earlier version are known to answer.
   const asked = groups.filter(({ group }) => !hasEarlierImage || hasEvents(group));
-  const found = await findDifferences(containers, asked);
+  const reports = await askContainers(containers, asked);
+  const found = differencesIn(reports);
   const events = found.filter(({ key, group }) => key === "events" || (!key && hasEvents(group)));
   // Other rows say why a member that is not alive does not answer.
   const isAlive = ({ member }: MemberDifference) =>
     members.some(({ name, status }) => name === member && status === "alive");
   const others = found.filter((difference) => !events.includes(difference) && isAlive(difference));
   const rows = [...differenceRows(others), ...unfinishedEventRows(groups)];
-  return { eventProblems: asEventProblems(events), rows };
+  return { reports, eventProblems: asEventProblems(events), rows };
 }
 
 function asEventProblems(differences: readonly MemberDifference[]): EventProblem[] {
@@ -194,11 +200,12 @@ export async function inspectServices(
   const { expected, swarm, views, error } = observation;
   const balancerLabels = { ...declared.labels, [groupLabel]: balancerGroup };
   const { view, members } = views.find(({ error }) => error === undefined) ?? {};
-  const differences = await findTaskDifferences(view, members ?? [], declared.services);
+  const reports = await askTasks(view, members ?? [], declared.services);
   return {
     expected,
     members,
-    eventProblems: asEventProblems(differences),
+    reports,
+    eventProblems: asEventProblems(differencesIn(reports)),
     containers: swarm.tasks.filter(({ isWanted }) => isWanted),
     views: views.map(({ view }) => view),
     // Balancers on other nodes are not reachable from here.

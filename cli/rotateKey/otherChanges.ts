@@ -14,7 +14,7 @@ import { planRefreshOptions } from "../start/up.ts";
  * @throws UserError if an `up` would change more than the gossip key, or if that cannot be determined.
  */
 export async function hasPendingKeyChange(target: Stack): Promise<boolean> {
-  const { stack, settings } = target;
+  const { stack } = target;
   const preview = await previewForReview(target, await planRefreshOptions(target));
   if (preview.error !== undefined) {
     throw new UserError(
@@ -26,7 +26,7 @@ export async function hasPendingKeyChange(target: Stack): Promise<boolean> {
     [
       "The gossip key was not rotated, because its `up` would also deploy this:",
       "",
-      textReview(preview, { stack, maxUnavailable: settings.maxUnavailable }),
+      textReview(preview, { stack }),
       "",
       `Nothing was changed. Do one of these, and then run ${ownCommand("rotate-key", `--stack ${stack}`)} again:`,
       "  - to leave edits out: `git stash`, or check out the commit that is deployed. Undo edits by hand in files that Git does not track, such as `.env`",

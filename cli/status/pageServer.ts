@@ -153,6 +153,7 @@ export function pageState(
       ...note,
       text: printable(note.text),
     })),
-    status: result,
+    // Every user of this machine can open the page.
+    status: { ...result, payloads: [] },
   };
 }

@@ -32,6 +32,7 @@ import { jobsOf } from "./jobs.ts";
 import { membersOf } from "./members.ts";
 import { measureReachability } from "./reachability.ts";
 import type { Status } from "./types.ts";
+import { runningPayloads } from "./payloads.ts";
 
 /**
  * @param countsOthers whether failed members of other stacks make this one unhealthy.
@@ -127,6 +128,7 @@ async function statusOf(
     topology.readReleases(containers),
     staleKeyNote(observed),
   ]);
+  const payloads = runningPayloads(observed.reports ?? []);
   const withServers = { ...observed, servers, backends, unready, unhealthy };
   return {
     groups: groupsOf(withServers),
@@ -137,6 +139,7 @@ async function statusOf(
     ...(staleKey !== undefined && { staleKey }),
     templateProblems: observed.templateProblems ?? [],
     ...(observed.eventProblems?.length && { eventProblems: observed.eventProblems }),
+    ...(payloads.length > 0 && { payloads }),
     ...jobs,
     restarted,
     unhealthy,

@@ -18,6 +18,7 @@ import { describeCertificate, describeDrift, describeServer } from "./details.ts
 import { jobNotes, jobRows } from "./jobs.ts";
 import { groupRows, type GroupStatus, otherMemberRows } from "./groups.ts";
 import type { Status } from "./types.ts";
+import { payloadRows } from "./payloads.ts";
 
 export const noStatus: Status = { groups: [], members: [], waiting: [], faults: [] };
 
@@ -216,6 +217,7 @@ export function formatStatus(stack: string, status: Status, isUnderMaintenance =
   const { groups, jobs = [], otherMembers = [], restarted = [], volumes = [] } = status;
   const parts = [formatHeadline(stack, status)];
   if (!status.unanswered) parts.push(formatTable(groupRows(groups)));
+  if (status.payloads) parts.push(formatTable(payloadRows(status.payloads)));
   if (otherMembers.length > 0) parts.push(formatTable(otherMemberRows(otherMembers)));
   if (restarted.length > 0) {
     const rows = restarted.map(({ member, restarts }) => [member, String(restarts)]);

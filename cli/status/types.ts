@@ -12,6 +12,7 @@ import type { VolumeStatus } from "../drift/topology.ts";
 import type { GroupStatus } from "./groups.ts";
 import type { JobStatus } from "./jobs.ts";
 import type { MemberStatus } from "./members.ts";
+import type { RunningPayload } from "./payloads.ts";
 
 /** The parts of an observation that a status has unchanged. */
 type Observed = "unanswered" | "pausedByBackup" | "peers" | "templateProblems" | "eventProblems";
@@ -26,6 +27,8 @@ export interface Status extends Pick<DriftObservation, Observed>, Partial<OpenRe
   readonly failedOtherMembers?: readonly Member[];
   /** What to do, if the cluster has a newer gossip key than the stack. Default: it does not. */
   readonly staleKey?: string;
+  /** Who runs which payload of the declared events. Default: nobody runs any. */
+  readonly payloads?: readonly RunningPayload[];
   /** The volumes with the groups' data that containers mount. Default: none. */
   readonly volumes?: readonly VolumeStatus[];
   /** Default: there are none. */

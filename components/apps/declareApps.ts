@@ -19,6 +19,7 @@ import type { AppsPlan } from "./layer.ts";
 import { PortProxies } from "./portProxies.ts";
 import { noteUnreleased } from "./releaseNotes.ts";
 import { Scheduler } from "./scheduler.ts";
+import { hasBudget } from "../../lib/settings/maxUnavailable.ts";
 
 interface Base {
   readonly plan: AppsPlan;
@@ -38,7 +39,7 @@ export function declareApps(
   const proxies = declareGroupProxies({ plan, images, engines }, beforeProxies.promise);
   const portProxies = declarePortProxies({ plan, images, engines }, formed.agents);
 
-  const { maxUnavailable } = settings;
+  const maxUnavailable = hasBudget(settings.maxUnavailable) ? settings.maxUnavailable : undefined;
   const sharedVolumes = new SharedVolumes();
   const common = { engines, proxies, sharedVolumes, groupContainers, maxUnavailable };
   const declare = (groupApp: GroupApp, ...dependencies: pulumi.Resource[]) => {

@@ -16,6 +16,7 @@ import { runScript, type ScriptInput } from "../runtime/runScript.ts";
 import { declareAppImage } from "./appImages.ts";
 import type { AppsPlan } from "./layer.ts";
 import { declareSupportContainer } from "./supportContainer.ts";
+import { budgetOf } from "../../lib/settings/maxUnavailable.ts";
 
 interface GroupProxy {
   /** The container's ID. */
@@ -67,7 +68,7 @@ export class GroupProxies extends pulumi.ComponentResource {
       const network = networkOf(app, args.engines);
       // By `proxies.GROUP`, a proxy tells the group's other proxies from its instances.
       const aliases = [alias ?? group, `proxies.${group}`];
-      const previous = containers[containers.length - (settings.maxUnavailable ?? Infinity)] ?? [];
+      const previous = containers[containers.length - budgetOf(settings.maxUnavailable)] ?? [];
       const dependsOn = [promised(args.after), checks, previous].flat();
       const container = declareSupportContainer(
         plan,

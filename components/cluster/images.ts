@@ -23,6 +23,7 @@ import { type BuiltImage, MemberImage } from "./memberImage.ts";
 import { PushedImage } from "./pushedImage.ts";
 import { declareTemplateCheck } from "./templateCheck.ts";
 import { WorkloadImage } from "./workloadImage.ts";
+import { hasBudget } from "../../lib/settings/maxUnavailable.ts";
 
 export interface Images {
   /** The image of the seed, of the host agent and of every group that does not choose its own. */
@@ -84,8 +85,8 @@ export function declareSerfImage(plan: StackPlan, id: string, wanted: ImageChoic
   const ref = source.image;
   const args = {
     build: planBuild(plan, source),
-    // In a rolling change a broken image must be found before the first member is replaced.
-    check: maxUnavailable === undefined ? undefined : { labels, limits, timeout },
+    // With a budget, a broken image must be found before the first member is replaced.
+    check: hasBudget(maxUnavailable) ? { labels, limits, timeout } : undefined,
     handlerCheck: handlerCheckOf(plan, groupsOfImage(plan, ref), runtimeSubject(wanted)),
     inputs: { ...choice },
     outputs: {

@@ -1,12 +1,14 @@
 import * as pulumi from "@pulumi/pulumi";
 import { hashOf } from "../../lib/cluster/containers/description.ts";
 import type { MemberEventsInput } from "../../lib/cluster/events/send.ts";
-import { groupEventsOf } from "../../lib/cluster/events/declared.ts";
+import { describeCanaries, groupEventsOf } from "../../lib/cluster/events/declared.ts";
 import { storedEngines } from "../../lib/docker/storedEngines.ts";
 import { memberEventsType } from "../../lib/naming/resourceTypes.ts";
 import { runTimeOf } from "../../lib/settings/groupEvents.ts";
 import { type ScriptInput, ScriptComponent } from "../runtime/runScript.ts";
 import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
+import { recordFact } from "../../lib/review/facts.ts";
+import { onOneLine } from "../../lib/output/printable.ts";
 
 interface EventsArgs extends Pick<ScriptInput<MemberEventsInput>, "sender" | "members"> {
   /** The groups of those members. */
@@ -27,7 +29,11 @@ export function declareEvents(
   const { engines, labels, nameOf, names, settings } = plan;
   const { advertise, events, guests, maxUnavailable } = settings;
   if (events.length === 0) return undefined;
-  const groupEvents = groupEventsOf(settings, groups);
+  for (const note of describeCanaries(plan).map(onOneLine)) {
+    recordFact(plan.recorded, { kind: "note", note });
+    void pulumi.log.info(note);
+  }
+  const groupEvents = groupEventsOf(plan, groups);
   const runTimes = groupEvents.map((group) => runTimeOf(group.events));
   const input: ScriptInput<MemberEventsInput> = {
     events,

@@ -91,10 +91,11 @@ export interface SerfClusterArgs {
   /** Seconds to wait for the cluster to converge: a whole number from 1 to 3600. Default: 60. */
   readonly convergenceTimeout?: number;
   /**
-   * The maximum number of members that can be unavailable during an update: a whole number from 1 to 1000, or all.
-   * Default: all.
+   * The maximum number of members that can be unavailable during an update: a whole number from 1 to 1000, all, or
+   * auto for one member and then a quarter at a time, in each group with a workload or a declared event. Default:
+   * auto.
    */
-  readonly maxUnavailable?: number | "all";
+  readonly maxUnavailable?: number | "auto" | "all";
   /**
    * Tags to set on every member, in addition to the role tag: a map from names to strings, at most 512 bytes in
    * total. Default: none.
@@ -657,6 +658,8 @@ export interface SerfEventArgs {
   readonly name: string;
   /** The payload that is passed to the handlers. Default: empty. */
   readonly payload?: string;
+  /** The payload for the first member of each group that has two or more. Default: the same as for the others. */
+  readonly canary?: string;
   /** Whether members receive only the last of several events with this name sent within 3 seconds. Default: false. */
   readonly coalesce?: boolean;
 }

@@ -38,10 +38,10 @@ export class PlainReview {
       retainData: settings.retainData,
     });
     const command = pulumiCommand();
-    const review = shortReview(
-      { steps: steps.flatMap((step) => asTargeted(step, command)), facts },
-      { maxUnavailable: settings.maxUnavailable },
-    );
+    const review = shortReview({
+      steps: steps.flatMap((step) => asTargeted(step, command)),
+      facts,
+    });
     if (review === undefined) return;
     // Only Pulumi knows the dependents.
     const scope = command.hasDependents

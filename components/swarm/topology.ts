@@ -1,5 +1,5 @@
 /** Members as the tasks of a Swarm's services. */
-import { findTaskDifferences } from "../../lib/cluster/observe/differences.ts";
+import { askTasks, differencesIn } from "../../lib/cluster/observe/differences.ts";
 import { findSwarmErrors } from "../../lib/cluster/preflight/severalEngines.ts";
 import { isFormed } from "../../lib/cluster/swarm/convergence.ts";
 import { objectsInSwarm } from "../../lib/cluster/swarm/inventory.ts";
@@ -55,7 +55,7 @@ export function serviceTopology<Plan extends StackPlan>(
       const hasFormed = await isFormed(engines[0], formation, known);
       if (known === undefined) return { inventory, hasFormed };
       const [view] = await localViews(engines[0], formation.labels);
-      const found = await findTaskDifferences(view, known, formation.services);
+      const found = differencesIn(await askTasks(view, known, formation.services));
       const differences = found.filter(({ key }) => key !== undefined);
       announceDifferences(recorded, differences);
       return { inventory, hasFormed, differences };

@@ -43,7 +43,7 @@ func runAgent(arguments []string) int {
 	if err := startMetrics(serfAgent); err != nil {
 		return exit.Of(err)
 	}
-	events, err := declared.New(serfAgent.File, nil)
+	events, err := declared.New(serfAgent.File, serfAgent.Name(), nil)
 	if err != nil {
 		return exit.Of(err)
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -55,7 +56,13 @@ func (m *testMember) request(action results.Action) results.Declared {
 func (m *testMember) awaitEvents(want results.Declared) {
 	m.t.Helper()
 	want.HasBegun = true
-	await(m.t, fmt.Sprintf("%+v", want), func() bool { return m.request("") == want })
+	await(m.t, fmt.Sprintf("%+v", want), func() bool {
+		state := m.request("")
+		if want.Payloads == nil {
+			state.Payloads = nil
+		}
+		return reflect.DeepEqual(state, want)
+	})
 }
 
 func (m *testMember) versions() string { return strings.Join(strings.Fields(m.read("/versions")), " ") }
@@ -108,7 +115,8 @@ func TestAMemberIsComparedWithTheSettingsAndTakesNothingElse(t *testing.T) {
 	m.withEvents("deploy abandoned", "other a")
 	for _, wanted := range [][]group.Event{deployEvents("deploy 1"), deployEvents()} {
 		m.wantedEvents = wanted
-		expect.Equal(t, "the state", m.request(results.Take), results.Declared{HasBegun: true})
+		state := m.request(results.Take)
+		expect.Equal(t, "the event that is outdated or due", state.Outdated+state.Due, "")
 	}
 
 	m.wantedEvents = deployEvents("deploy 2")
@@ -128,7 +136,7 @@ func TestASentEventCountsUntilTheDeclaredOneHasRunAgain(t *testing.T) {
 	for _, wayBack := range []func(){func() { send("deploy", "1") }, func() { m.request(results.Take) }} {
 		send("deploy", "hotfix")
 		m.request("repeat")
-		m.awaitEvents(results.Declared{Outdated: "deploy", Payload: "hotfix", WasSent: true})
+		m.awaitEvents(results.Declared{Outdated: "deploy", Payload: "hotfix", WasSent: true, Payloads: map[string]string{"deploy": "hotfix"}})
 		wayBack()
 		m.awaitEvents(results.Declared{})
 	}
@@ -238,15 +246,53 @@ func TestAWithdrawnWorkloadReturnsWhenItHasBeenReadySinceTheEvent(t *testing.T) 
 	}
 }
 
-func TestAWorkloadThatIsNotWithdrawnKeepsItsTag(t *testing.T) {
+func TestAWorkloadThatIsNotWithdrawnLeavesTheTrafficOnlyIfItsHandlerFails(t *testing.T) {
+	for name, check := range map[string][]string{"with a check": {"true"}, "without one": nil} {
+		t.Run(name, func(t *testing.T) {
+			inSandbox(t)
+			m := newDeployed(t, nil, "deploy 1").withWorkload(idle)
+			m.settings.CheckCommand = check
+			m.start().awaitReadiness("")
+			m.withEvents("deploy held").request(results.Take)
+			m.awaitText("/versions", "held")
+			expect.Equal(t, "it has left while the handler runs", m.stats().Tags["ready"] == "false", false)
+			m.write("/go", "", 0o644)
+			m.awaitReadiness("")
+
+			m.withEvents("deploy bad").request(results.Take)
+			m.awaitReadiness("whose handler deploy has failed: exit code 3: no such version")
+			m.awaitTags(m, object{"role": "test", "ready": "false"})
+			m.withEvents("deploy 1").request(results.Take)
+			m.awaitTags(m, object{"role": "test", "ready": "true"})
+		})
+	}
+}
+
+func TestOnlyTheCanaryRunsItsPayload(t *testing.T) {
 	inSandbox(t)
-	m := newDeployed(t, nil, "deploy 1").withWorkload(idle)
-	m.settings.CheckCommand = []string{"true"}
-	m.start().awaitReadiness("")
-	m.withEvents("deploy bad").request(results.Take)
-	m.awaitText("/versions", "bad\nbad\nbad")
-	m.awaitReadiness("whose handler deploy has failed: exit code 3: no such version")
-	expect.Equal(t, "the tag", m.stats().Tags["ready"], "true")
+	for name, payload := range map[string]string{"web-1": "2", "web-1.s4f09c2": "2", "web-10": "1"} {
+		m := newDeployed(t, nil)
+		m.name = name
+		event := object{"name": "deploy", "payload": "1", "handlers": object{"deploy": 50}, "canary": object{"member": "web-1", "payload": "2"}}
+		m.write(container.ConfigFolder+"/seed.events", toJSON([]object{event}), 0o444)
+		m.start().awaitEvents(results.Declared{Payloads: map[string]string{"deploy": payload}})
+		m.withEvents("deploy 2").request(results.Take)
+		m.awaitEvents(results.Declared{Payloads: map[string]string{"deploy": "2"}})
+		expect.Equal(t, "how often "+name+" has run the promoted payload", strings.Count(m.versions(), "2"), 1)
+	}
+}
+
+func TestEditedScriptsMakeAnEventRunAgain(t *testing.T) {
+	inSandbox(t)
+	m := newDeployed(t, nil, "deploy 1").start()
+	m.awaitEvents(results.Declared{})
+	edited := deployEvents("deploy 1")
+	edited[0].Scripts = "edited"
+	m.write(container.ConfigFolder+"/seed.events", toJSON(edited), 0o444)
+	m.awaitEvents(results.Declared{Outdated: "deploy", Payload: "1"})
+	m.request(results.Take)
+	m.awaitEvents(results.Declared{})
+	expect.Equal(t, "the versions", m.versions(), "1 1")
 }
 
 func TestAPayloadThatKeepsTheWorkloadFromStartingCanBeReverted(t *testing.T) {

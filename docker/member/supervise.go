@@ -37,7 +37,7 @@ func runWithWorkload(serfAgent *agent.Agent, command []string, signals chan os.S
 	}
 	defer log.Close()
 	group.LinkCount(serfAgent.File)
-	events, err := declared.New(serfAgent.File, program)
+	events, err := declared.New(serfAgent.File, serfAgent.Name(), program)
 	if err != nil {
 		return exit.Of(err)
 	}

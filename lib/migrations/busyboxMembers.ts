@@ -2,11 +2,20 @@
 import { type RecordedResource, serfImageType } from "../naming/resourceTypes.ts";
 import { byUsage, setAdvice, unsetAdvice } from "../output/advice.ts";
 import type { ClusterSettings } from "../settings/types.ts";
+import { hasBudget, type MaxUnavailable } from "../settings/maxUnavailable.ts";
 
 /** The name of the member image; undefined unless the state has such members. */
 export function busyboxImageIn(resources: readonly RecordedResource[]): string | undefined {
   const { ref, layout } = resources.find(({ type }) => type === serfImageType)?.outputs ?? {};
   return layout === undefined ? (ref as string | undefined) : undefined;
+}
+
+/** The default does not refuse their upgrade, but replaces them all at once. */
+export function rollableLimit(
+  maxUnavailable: MaxUnavailable,
+  resources: readonly RecordedResource[],
+): MaxUnavailable {
+  return maxUnavailable === "auto" && busyboxImageIn(resources) ? "all" : maxUnavailable;
 }
 
 /**
@@ -21,7 +30,7 @@ export function unrollableErrors(
 ): string[] {
   const isUpgrade = ![undefined, image].includes(busyboxImageIn(resources));
   // Swarm rolls services by itself.
-  if (!isUpgrade || maxUnavailable === undefined || swarm === "services") return [];
+  if (!isUpgrade || !hasBudget(maxUnavailable) || swarm === "services") return [];
   const advice = byUsage(setAdvice("maxUnavailable", "all"), unsetAdvice("maxUnavailable"));
   return [
     `maxUnavailable is ${maxUnavailable}, but the members are from before version 0.3.0, and can only be replaced all at once; ` +

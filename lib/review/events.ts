@@ -5,16 +5,18 @@ import { memberEventsType, type Outputs } from "../naming/resourceTypes.ts";
 import type { GroupEvent } from "../serf/config.ts";
 import { actionOf, inputsOf, type PreviewStep, typeOf } from "./preview.ts";
 
-type NamedPayload = Pick<GroupEvent, "name" | "payload">;
+type NamedPayload = Omit<GroupEvent, "handlers">;
 
 /** The names of the declared events that are new, or have other payloads, since the last `up` that has succeeded. */
 export function changedEvents(steps: readonly PreviewStep[]): string[] {
   const step = steps.find((step) => typeOf(step) === memberEventsType && actionOf(step) !== "same");
-  const eventsIn = (inputs: Outputs = {}) => (inputs["events"] ?? []) as NamedPayload[];
+  // A canary concerns only the groups that have it in their configuration.
+  const eventsIn = (inputs: Outputs = {}) =>
+    ((inputs["events"] ?? []) as NamedPayload[]).map(({ name, payload }) => ({ name, payload }));
   return differingNames(eventsIn(step?.oldState?.inputs), eventsIn(step?.newState?.inputs));
 }
 
-/** As {@link changedEvents}, and those that an `up` that has failed has given some members with another payload. */
+/** As {@link changedEvents}, and those with another canary or edited scripts, or that a failed `up` has given another payload. */
 export function rollingEvents(steps: readonly PreviewStep[]): string[] {
   const reverted = steps
     .filter((step) => actionOf(step) === "update")
@@ -35,7 +37,9 @@ function groupEventsIn(inputs: Outputs = {}): ReadonlyMap<string, readonly Named
 
 function differingNames(before: readonly NamedPayload[], after: readonly NamedPayload[]): string[] {
   const payloads = (events: readonly NamedPayload[], wanted: string) =>
-    events.filter(({ name }) => name === wanted).map(({ payload }) => payload);
+    events
+      .filter(({ name }) => name === wanted)
+      .map(({ payload, canary, scripts }) => [payload, canary, scripts]);
   const names = [...new Set(after.map(({ name }) => name))];
   return names.filter((name) => !isDeepStrictEqual(payloads(before, name), payloads(after, name)));
 }

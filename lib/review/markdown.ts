@@ -30,8 +30,6 @@ import { upgradeNotes } from "./workloads.ts";
 
 interface ReviewedStack {
   readonly stack: string;
-  /** How many containers a change may take down at once. Services have their own limit. Default: all. */
-  readonly maxUnavailable?: number | "all" | undefined;
   /** Sentences about what the preview itself cannot show. They precede the other cautions. Default: none. */
   readonly cautions?: readonly string[];
 }
@@ -73,9 +71,8 @@ export function textReview(preview: Preview, reviewed: ReviewedStack): string {
 /** The review for Pulumi's own preview, which shows the resources and the program's messages. Undefined if nothing changes. */
 export function shortReview(
   preview: Preview,
-  reviewed: Omit<ReviewedStack, "stack">,
 ): { readonly text: string; readonly hasCautions: boolean } | undefined {
-  const { verdict, warnings, effects } = reviewOf(preview, reviewed);
+  const { verdict, warnings, effects } = reviewOf(preview, {});
   if (verdict.endsWith(nothingChanges)) return undefined;
   return {
     text: sentencesOf(verdict, warnings, effects).join("\n"),
@@ -112,14 +109,10 @@ const unknownSettings =
 /** Longer values are shortened, or left out of the list of all changes. */
 const maxValueLength = 80;
 
-function reviewOf(
-  preview: Preview,
-  { maxUnavailable, cautions = [] }: Omit<ReviewedStack, "stack">,
-) {
+function reviewOf(preview: Preview, { cautions = [] }: Omit<ReviewedStack, "stack">) {
   const { steps = [], violations = [] } = preview;
   const settings = changedSettings(preview);
-  const limit = maxUnavailable === "all" ? undefined : maxUnavailable;
-  const summary = serviceSummary(steps, settings) ?? memberSummary(preview, limit);
+  const summary = serviceSummary(steps, settings) ?? memberSummary(preview);
   const siteSteps = stepsSinceRelease(preview);
   const refused = policySentences(violations.filter(({ isMandatory }) => isMandatory));
   const advised = policySentences(violations.filter(({ isMandatory }) => !isMandatory));

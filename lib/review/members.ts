@@ -11,9 +11,7 @@ import {
   hostAgentType,
   type Outputs,
 } from "../naming/resourceTypes.ts";
-import type { GroupEvent } from "../serf/config.ts";
 import { compareNames, summarizeNames } from "../serf/members.ts";
-import { changedEvents } from "./events.ts";
 import {
   actionOf,
   changedProperties,
@@ -28,6 +26,7 @@ import {
 import { lifecycleInputs, otherReason, reasonsOf } from "./reasons.ts";
 import type { SettingChange } from "./settings.ts";
 import { upgradeNotes } from "./workloads.ts";
+import { differingKeys, type Rewrite, reloadOf, rewrittenGroups } from "./reloads.ts";
 
 /**
  * `returns`: the member is down and is recreated. `reloads`: its agent applies new tags, handlers or join addresses.
@@ -65,12 +64,12 @@ export function memberChanges(
   settings: readonly SettingChange[],
   differences: readonly MemberDifference[] = [],
 ): MemberChange[] {
-  const reloaded = reloadedGroups(steps);
+  const rewritten = rewrittenGroups(steps);
   const startStep = steps.find((step) => hasRole(step, commandType, hostAgentType));
   const isProcessChanged = startStep === undefined || actionOf(startStep) !== "same";
   const scripts = changedScripts(steps);
   const found = steps.flatMap((step) => {
-    const change = hostProcessChange(step, isProcessChanged) ?? memberChange(step, reloaded);
+    const change = hostProcessChange(step, isProcessChanged) ?? memberChange(step, rewritten);
     if (change === undefined) return [];
     const { inputs, ...member } = change;
     const known = reasonsOf(inputs, member.group, settings);
@@ -98,20 +97,22 @@ function withHostMoves(changes: readonly MemberChange[]): MemberChange[] {
   });
 }
 
-function memberChange(step: PreviewStep, reloaded: ReloadedGroups): FoundChange | undefined {
+function memberChange(
+  step: PreviewStep,
+  rewritten: ReadonlyMap<string, Rewrite>,
+): FoundChange | undefined {
   if (typeOf(step) !== containerType) return undefined;
   const labels = labelsOf(step);
   const role = agentRoles.find((agentRole) => agentRole === labels.get(roleLabel));
   if (role === undefined) return undefined;
   const group = labels.get(groupLabel) ?? "";
-  const outcome = outcomeOf(step, reloaded.has(group) ? "reloads" : "stays");
-  if (outcome === undefined) return undefined;
-  const differing =
-    outcome === "restarts" ? changedInputs(step) : (reloaded.get(group)?.keys ?? []);
-  const inputs = lifecycleInputs(step) ?? differing;
-  const { hasEditedTemplates = false, runsEvents = false } =
-    outcome === "reloads" ? reloaded.get(group)! : {};
   const name = dockerNameOf(step);
+  const reload = reloadOf(name, rewritten.get(group));
+  const outcome = outcomeOf(step, reload.keys.length > 0 ? "reloads" : "stays");
+  if (outcome === undefined) return undefined;
+  const differing = outcome === "restarts" ? changedInputs(step) : reload.keys;
+  const inputs = lifecycleInputs(step) ?? differing;
+  const { hasEditedTemplates = false, runsEvents = false } = outcome === "reloads" ? reload : {};
   return { name, role, group, outcome, inputs, hasEditedTemplates, runsEvents };
 }
 
@@ -136,12 +137,6 @@ function differInAliasesOnly(before: unknown, after: unknown): boolean {
   const differIn = (...keys: string[]) =>
     JSON.stringify(before, keys) !== JSON.stringify(after, keys);
   return differIn("aliases") && !differIn("name", "ipv4Address");
-}
-
-function differingKeys(before: Outputs, after: Outputs): string[] {
-  return Object.keys({ ...before, ...after }).filter(
-    (key) => JSON.stringify(before[key]) !== JSON.stringify(after[key]),
-  );
 }
 
 function outcomeOf(step: PreviewStep, inPlaceOutcome: MemberOutcome): MemberOutcome | undefined {
@@ -209,39 +204,6 @@ function hostProcessChange(step: PreviewStep, isProcessChanged: boolean): FoundC
   return outcome && { name: dockerNameOf(step), role: "host", group: "host", outcome, inputs };
 }
 
-/** The groups of container agents whose configuration is rewritten with different content, with the keys that differ. */
-type ReloadedGroups = ReadonlyMap<
-  string,
-  {
-    readonly keys: readonly string[];
-    readonly hasEditedTemplates: boolean;
-    readonly runsEvents: boolean;
-  }
->;
-
-const revisionIn = (config: Outputs): unknown =>
-  (config["templates"] as Outputs | undefined)?.["revision"];
-
-function reloadedGroups(steps: readonly PreviewStep[]): ReloadedGroups {
-  const events = changedEvents(steps);
-  const groups = steps.flatMap((step) => {
-    if (actionOf(step) !== "update" && actionOf(step) !== "same") return [];
-    const previous = groupConfigsIn(step.oldState?.inputs);
-    return [...groupConfigsIn(inputsOf(step))].map(([group, config]) => {
-      const before = (actionOf(step) === "update" && previous.get(group)) || config;
-      const hasEditedTemplates =
-        revisionIn(config) !== undefined && revisionIn(config) !== revisionIn(before);
-      // After a rollout has stopped, the configuration has the events that the members have yet to run.
-      const own = (config["events"] ?? []) as readonly GroupEvent[];
-      const resumed = own.some(({ name }) => events.includes(name)) ? ["events"] : [];
-      const keys = [...new Set([...differingKeys(before, config), ...resumed])];
-      const runsEvents = keys.includes("events") && config["events"] !== undefined;
-      return [group, { keys, hasEditedTemplates, runsEvents }] as const;
-    });
-  });
-  return new Map(groups.filter(([, { keys }]) => keys.length > 0));
-}
-
 /** The files and subfolders at the top of `handlerFolder` that are added, edited or removed. */
 export function changedScripts(steps: readonly PreviewStep[]): string[] {
   const names = steps.flatMap((step) => {
@@ -262,16 +224,4 @@ export function changedScripts(steps: readonly PreviewStep[]): string[] {
 function withScripts(reasons: readonly string[], scripts: readonly string[]): string[] {
   const reason = `handlerFolder: ${summarizeNames(scripts, 5)}`;
   return [...reasons.filter((other) => other !== "handlerFolder"), reason];
-}
-
-/** The configurations that a command writes, by group; empty for any other resource. */
-function groupConfigsIn(inputs: Outputs = {}): ReadonlyMap<string, Outputs> {
-  const groupConfigs = configurationsIn(inputs["environment"])?.groupConfigs ?? [];
-  // These take no reload.
-  const unread = {
-    count: undefined,
-    declared: undefined,
-    scriptHashes: undefined,
-  };
-  return new Map(groupConfigs.map((config) => [config.group, { ...config, ...unread }]));
 }

@@ -66,3 +66,25 @@ export function rolloutCautions(graph: Graph): string[] {
   });
   return [...ports, ...handovers];
 }
+
+/** Warns of each group of several members in which a payload or a template reaches all of them in one step. */
+export function editCautions(
+  changes: readonly MemberChange[],
+  rollout: readonly MemberChange[][],
+): string[] {
+  const staying = changes.filter(({ outcome }) => outcome !== "joins" && outcome !== "leaves");
+  return [...Map.groupBy(staying, ({ group }) => group)].flatMap(([group, members]) => {
+    const isOneStep = rollout.some((step) => members.every((member) => step.includes(member)));
+    const edits = [
+      ...(members.some(({ runsEvents }) => runsEvents) ? ["run the events"] : []),
+      ...(members.some(({ hasEditedTemplates }) => hasEditedTemplates)
+        ? ["get new templates"]
+        : []),
+    ];
+    if (members.length < 2 || !isOneStep || edits.length === 0) return [];
+    return (
+      `All ${members.length} members of ${group} ${edits.join(" and ")} at the same time, so a bad version ` +
+      "takes all of them down. Without `maxUnavailable`, one goes first."
+    );
+  });
+}

@@ -180,7 +180,7 @@ function serviceWarnings(changes: readonly ServiceChange[]): string[] {
   const several = down.filter(({ before }) => before !== 1);
   const ofServices = down.length === staying.length ? "" : ` of ${subject(several)}`;
   const advice = several.some(({ outcome }) => outcome === "restarted")
-    ? " `maxUnavailable` lets Swarm replace them a few at a time."
+    ? " A number in `maxUnavailable` lets Swarm replace them a few at a time."
     : "";
   return [
     ...(deleted.length === changes.length

@@ -95,7 +95,9 @@ function shown(record: SettingsRecord, path: string): string {
   const value = record[path];
   if (path === "events" && typeof value === "string") {
     const events = parseJson(value) as readonly Partial<DeclaredEvent>[];
-    return events.map(({ name = "", payload = "" }) => `${name} ${payload}`.trim()).join(", ");
+    const describe = ({ name = "", payload = "", canary }: Partial<DeclaredEvent>) =>
+      `${name} ${payload}`.trim() + (canary === undefined ? "" : ` (canary ${canary})`);
+    return events.map(describe).join(", ");
   }
   if (value !== undefined) return typeof value === "string" ? value || '""' : hiddenValue;
   const settings: Readonly<Record<string, Setting<unknown>>> = table;

@@ -3,7 +3,7 @@ import type { Role } from "../naming/identity.ts";
 import { commandType, networkType, storageType, volumeType } from "../naming/resourceTypes.ts";
 import { changedSettings, factsOf } from "./facts.ts";
 import { type MemberChange, memberChanges } from "./members.ts";
-import { rolloutCautions, rolloutSteps } from "./rollout.ts";
+import { editCautions, rolloutCautions, rolloutSteps } from "./rollout.ts";
 import {
   actionOf,
   changedProperties,
@@ -15,6 +15,8 @@ import {
   typeOf,
 } from "./preview.ts";
 import { workloadSummary } from "./workloads.ts";
+import { hasBudget } from "../settings/maxUnavailable.ts";
+import type { Graph } from "../cluster/rollout/graph.ts";
 
 export interface Summary {
   readonly verdict: string;
@@ -48,8 +50,7 @@ const outcomePhrases: Readonly<
   stays: ["stays", "stay"],
 };
 
-/** @param maxUnavailable how many members a change may take down at once; undefined: all. */
-export function memberSummary(preview: Preview, maxUnavailable: number | undefined): Summary {
+export function memberSummary(preview: Preview): Summary {
   const { steps = [] } = preview;
   const drift = new Map(
     factsOf(preview, "recreated").map(({ member, reasons }) => [member, reasons]),
@@ -87,7 +88,7 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
     );
   const downtime = downtimeOf(changes, rollout);
   const emptied = factsOf(preview, "emptied").map(({ group }) => group);
-  const workloads = workloadSummary(steps, maxUnavailable, graph, emptied);
+  const workloads = workloadSummary(steps, rollout, graph, emptied);
   return {
     verdict: (rotates ? "The gossip key rotates. " : "") + verdict(changes, downtime),
     editedTemplates: changes
@@ -95,8 +96,9 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
       .map(({ group }) => group),
     hasChanges: rotates || changes.some(({ outcome }) => outcome !== "stays"),
     warnings: [
-      ...downtimeWarnings(steps, changes, downtime, maxUnavailable),
+      ...downtimeWarnings(steps, changes, downtime, graph),
       ...workloads.warnings,
+      ...editCautions(changes, rollout),
       ...(graph ? rolloutCautions(graph) : []),
     ],
     notes: [
@@ -149,15 +151,17 @@ function downtimeWarnings(
   steps: readonly PreviewStep[],
   changes: readonly MemberChange[],
   { down, total }: Downtime,
-  maxUnavailable: number | undefined,
+  graph: Graph | undefined,
 ): string[] {
   if (changes.length > 0 && changes.every(({ outcome }) => outcome === "leaves")) {
     return ["All members leave: the cluster is removed."];
   }
   if (down < total || total < 2) return [];
   // All members need the network, whatever maxUnavailable says.
-  const canRoll = maxUnavailable === undefined && !steps.some(replacesNetwork);
-  const advice = canRoll ? " `maxUnavailable` lets them be replaced a few at a time." : "";
+  const canRoll = !hasBudget(graph?.maxUnavailable ?? "all") && !steps.some(replacesNetwork);
+  const advice = canRoll
+    ? " A number in `maxUnavailable` lets them be replaced a few at a time."
+    : "";
   return [`All ${total} members are down at the same time.${advice}`];
 }
 

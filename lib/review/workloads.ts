@@ -1,11 +1,12 @@
 /** What a preview does to the workloads in members, and whether it is an upgrade to a new member image. */
-import { type Graph, permitsOf } from "../cluster/rollout/graph.ts";
+import type { Graph } from "../cluster/rollout/graph.ts";
 import { groupLabel, workloadLabel } from "../naming/labels.ts";
 import { containerType, imageType, serfImageType } from "../naming/resourceTypes.ts";
 import { isEarlierImage, upgradeNote } from "../serf/image.ts";
 import { getsWorkloadVolumes, mountsIn, unusedDataNote } from "./data.ts";
 import {
   actionOf,
+  dockerNameOf,
   hasRole,
   isHidden,
   labelsOf,
@@ -28,13 +29,13 @@ export function upgradeNotes(steps: readonly PreviewStep[]): string[] {
  * A warning for each group whose running workloads are all down at the same time, and a note for any other group in
  * which some are replaced or removed.
  *
- * @param maxUnavailable how many members a change may take down at once; undefined: all.
- * @param graph as the program has planned it. Without one, no order is promised.
+ * @param rollout the members that change in each step.
+ * @param graph as the program has planned it. Default: it has not.
  * @param emptied the groups that get an empty volume in place of a deleted one. Default: none.
  */
 export function workloadSummary(
   steps: readonly PreviewStep[],
-  maxUnavailable: number | undefined,
+  rollout: readonly (readonly { readonly name: string }[])[],
   graph?: Graph,
   emptied: readonly string[] = [],
 ) {
@@ -62,8 +63,11 @@ export function workloadSummary(
         ...unusedDataNote(group, removed, steps),
       );
     if (replaced.length === 0) continue;
-    const atOnce = permitsOf(isSerial || replaced.some(getsWorkloadVolumes), maxUnavailable);
-    const isAllDown = replaced.length === members.length && replaced.length <= atOnce;
+    const names = replaced.map(dockerNameOf);
+    const isOneStep = rollout.some((step) =>
+      names.every((name) => step.some((other) => other.name === name)),
+    );
+    const isAllDown = replaced.length === members.length && isOneStep;
     const ports = replaced.flatMap(
       ({ oldState }) => (oldState?.inputs?.["ports"] ?? []) as { external: number }[],
     );

@@ -63,6 +63,10 @@ export interface GroupEvent {
   readonly payload: string;
   /** The timeouts of the group's handlers for it, in seconds, by name. */
   readonly handlers: Readonly<Record<string, number>>;
+  /** A hash of their files, so that an edit makes the event run again. Default: they are in the image. */
+  readonly scripts?: string;
+  /** The one member that has another payload. Default: none. */
+  readonly canary?: { readonly member: string; readonly payload: string };
 }
 
 /** One state of the folder of the setting `handlerFolder`. */

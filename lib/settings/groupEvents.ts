@@ -3,21 +3,31 @@ import type { GroupEvent } from "../serf/config.ts";
 import { handlersOf } from "./groups.ts";
 import type { ClusterSettings } from "./types.ts";
 import { quote } from "./values/reader.ts";
+import type { DeclaredEvent } from "./events.ts";
 
 export type EventSettings = Pick<ClusterSettings, "events" | "groups" | "handlers" | "agent">;
 
+type HandledEvent = Pick<DeclaredEvent, "name" | "payload" | "canary"> &
+  Pick<GroupEvent, "handlers">;
+
 /** The declared events for which a group of joiners, `seed` or `host` has a handler. */
-export function eventsOf(settings: EventSettings, group: string): GroupEvent[] {
-  return settings.events.flatMap(({ name, payload }) => {
+export function eventsOf(settings: EventSettings, group: string): HandledEvent[] {
+  return settings.events.flatMap(({ name, payload, canary }) => {
     const handlers = handlersOf(settings, group)
       .filter(({ events }) => events.some((on) => ["*", "user", `user:${name}`].includes(on)))
       .map((handler) => [handler.name, handler.timeout] as const);
-    return handlers.length > 0 ? { name, payload, handlers: Object.fromEntries(handlers) } : [];
+    if (handlers.length === 0) return [];
+    return {
+      name,
+      payload,
+      ...(canary !== undefined && { canary }),
+      handlers: Object.fromEntries(handlers),
+    };
   });
 }
 
 /** Seconds that a member's handlers may take for all of these events. */
-export function runTimeOf(events: readonly GroupEvent[] = []): number {
+export function runTimeOf(events: readonly Pick<GroupEvent, "handlers">[] = []): number {
   return events.flatMap(({ handlers }) => Object.values(handlers)).reduce((a, b) => a + b, 0);
 }
 

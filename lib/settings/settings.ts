@@ -115,7 +115,7 @@ function resolveSettings(
     recorded.autoPorts,
     taken.ports,
   );
-  const { hostAgentIn, maxUnavailable } = configured;
+  const { hostAgentIn } = configured;
   const joiners = configured.joiners ?? (groups.length > 0 ? 0 : 3);
   const groupDefaults = { tags: {}, image: {}, on: {} };
   const allGroups = [
@@ -139,7 +139,6 @@ function resolveSettings(
     groups: allGroups,
     hostAgentIn:
       hostAgentIn === "auto" ? defaultHostAgentKind(configured, facts, isLocal) : hostAgentIn,
-    maxUnavailable: maxUnavailable === "all" ? undefined : maxUnavailable,
   };
 }
 

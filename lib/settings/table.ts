@@ -34,6 +34,7 @@ import {
   wholeNumber,
 } from "./values/kinds.ts";
 import { type Form, matching } from "./values/reader.ts";
+import type { MaxUnavailable } from "./maxUnavailable.ts";
 
 const reloaded = "running agents reload it";
 const rotates = "the key is rotated without a restart";
@@ -169,11 +170,13 @@ export const table = {
   }),
   maxUnavailable: text({
     description: "The maximum number of members that can be unavailable during an update",
-    default: "all",
-    argument: 'number | "all"',
-    allowed: `a whole number from 1 to ${maxJoiners}, or all`,
-    parse: (received) =>
-      received === "all" ? received : wholeNumber(1, maxJoiners).parse(received),
+    default: "auto",
+    argument: 'number | "auto" | "all"',
+    allowed: `a whole number from 1 to ${maxJoiners}, all, or auto for one member and then a quarter at a time, in each group with a workload or a declared event`,
+    parse: (received): MaxUnavailable | undefined =>
+      received === "auto" || received === "all"
+        ? received
+        : wholeNumber(1, maxJoiners).parse(received),
     sharing: "printAndCopy",
   }),
   tags: json("object", {
@@ -206,7 +209,7 @@ export const table = {
     argument: "readonly SerfEventArgs[]",
     description: "Events that each member runs, in order, before it counts as up",
     change: "changed events roll out",
-    allowed: "a list of maps with name, payload and coalesce",
+    allowed: "a list of maps with name, payload, canary and coalesce",
     read: readEvents,
     sharing: "printAndCopy",
   }),

@@ -16,10 +16,7 @@ export type HostAgentKind = Exclude<Configured["hostAgentIn"], "auto">;
 /** A valid configuration, with the settings resolved that depend on other settings or on the environment. */
 export interface Settings
   extends
-    Omit<
-      Configured,
-      "joiners" | "groups" | "handlers" | "hostAgentIn" | "maxUnavailable" | keyof Allocation
-    >,
+    Omit<Configured, "joiners" | "groups" | "handlers" | "hostAgentIn" | keyof Allocation>,
     Allocation {
   /** The size of the first group. */
   readonly joiners: number;
@@ -28,8 +25,6 @@ export interface Settings
   readonly autoPorts: AutoPorts;
   readonly handlers: readonly Handler[];
   readonly hostAgentIn: HostAgentKind;
-  /** How many members a change may take down at once; undefined means all. */
-  readonly maxUnavailable: number | undefined;
 }
 
 /** The settings without those of apps and the balancer, which the cluster itself never reads. */

@@ -7,6 +7,7 @@ import type { Change } from "../../rollout/change.ts";
 import type { Cluster } from "../../runtime/cluster.ts";
 import type { EngineChoice } from "../engine/engineLink.ts";
 import type { GroupContainers } from "./groupContainers.ts";
+import { hasBudget } from "../../../lib/settings/maxUnavailable.ts";
 
 /** What is planned before the engines are observed. */
 export interface WantedStack extends DesiredStack, EngineChoice {
@@ -32,10 +33,10 @@ export function optionsAfter(
   return { ...link, dependsOn: dependencies.filter((resource) => resource !== undefined) };
 }
 
-/** The members that other members depend on. Empty in a rolling change, where permits decide the order. */
+/** The members that other members depend on. Empty with a budget, where permits decide the order. */
 export function unlessRolling<T extends pulumi.Resource>(
   { settings }: StackPlan,
   members: T | undefined,
 ): T[] {
-  return members === undefined || settings.maxUnavailable !== undefined ? [] : [members];
+  return members === undefined || hasBudget(settings.maxUnavailable) ? [] : [members];
 }

@@ -1,16 +1,70 @@
 /** Which events are declared for which member. */
-import type { GroupConfig } from "../../serf/config.ts";
-import { type EventSettings, eventsOf } from "../../settings/groupEvents.ts";
+import { joinerId, serviceName } from "../../naming/names.ts";
+import type { GroupConfig, GroupEvent } from "../../serf/config.ts";
+import { eventsOf } from "../../settings/groupEvents.ts";
+import { handlersOf } from "../../settings/groups.ts";
+import type { ClusterSettings } from "../../settings/types.ts";
+import { hashOf } from "../containers/description.ts";
+import { planEdition } from "../editions/handlerFolder.ts";
 import type { Addressee } from "../results/relay.ts";
 
 export type GroupEvents = Pick<GroupConfig, "group" | "events">;
 
-export function groupEventsOf(settings: EventSettings, groups: readonly string[]): GroupEvents[] {
-  return [...new Set(groups)].map((group) => ({ group, events: eventsOf(settings, group) }));
+export interface EventSource {
+  readonly settings: ClusterSettings;
+  readonly names: { readonly prefix: string };
+}
+
+export function groupEventsOf(source: EventSource, groups: readonly string[]): GroupEvents[] {
+  return [...new Set(groups)].map((group) => ({ group, events: declaredEventsOf(source, group) }));
+}
+
+/** The events of a group's configuration. */
+export function declaredEventsOf(source: EventSource, group: string): GroupEvent[] {
+  const member = canaryOf(source, group);
+  return eventsOf(source.settings, group).map(({ canary, ...event }) => {
+    const scripts = scriptsHashOf(source.settings, Object.keys(event.handlers));
+    return {
+      ...event,
+      ...(scripts !== undefined && { scripts }),
+      ...(member !== undefined && canary !== undefined && { canary: { member, payload: canary } }),
+    };
+  });
+}
+
+/** The first member of a group of joiners, unless it is the only one. In a Swarm service, that is the task in slot 1. */
+function canaryOf({ settings, names: { prefix } }: EventSource, group: string): string | undefined {
+  const { count = 1 } = settings.groups.find(({ name }) => name === group) ?? {};
+  if (count < 2) return undefined;
+  return settings.swarm === "services"
+    ? `${serviceName(prefix, group)}.1`
+    : `${prefix}-${joinerId(group, 1)}`;
+}
+
+/** Covers all of `handlerFolder` that these handlers may use, which is all but the scripts of the other handlers. */
+function scriptsHashOf(settings: ClusterSettings, handlers: readonly string[]): string | undefined {
+  const { scriptHashes } = planEdition(settings);
+  if (scriptHashes === undefined) return undefined;
+  const others = ["seed", ...settings.groups.map(({ name }) => name)]
+    .flatMap((group) => handlersOf(settings, group).map(({ name }) => name))
+    .filter((name) => !handlers.includes(name));
+  return hashOf(Object.entries(scriptHashes).filter(([name]) => !others.includes(name)));
+}
+
+/** A member's name in Serf may go on after a dot: with the suffix of `advertise`, or with the ID of a Swarm's task. */
+export function isCanaryOf(name: string, { canary }: Pick<GroupEvent, "canary">): boolean {
+  return canary !== undefined && `${name}.`.startsWith(`${canary.member}.`);
+}
+
+/** A group's events as one of its members runs them; see `ReadEvents` in docker/member/internal/group/files.go. */
+export function ownEvents(name: string, events: readonly GroupEvent[] = []): GroupEvent[] {
+  return events.map(({ canary, ...event }) =>
+    canary && isCanaryOf(name, { canary }) ? { ...event, payload: canary.payload } : event,
+  );
 }
 
 /**
- * Adds the events, with their payloads, that are declared for this member. Nothing else decides that.
+ * Adds the events, with their payloads, that are declared for this member.
  *
  * @param groups if the member's is not among them, its file stands for the settings.
  */
@@ -19,5 +73,20 @@ export function withEvents<Member extends { readonly name: string; readonly grou
   groups: readonly GroupEvents[],
 ): Member & Pick<Addressee, "events"> {
   const own = groups.find(({ group }) => group === member.group);
-  return { ...member, events: own && (own.events ?? []) };
+  return { ...member, events: own && ownEvents(member.name, own.events) };
+}
+
+/** A sentence for each event with a canary, which says who runs which payload. */
+export function describeCanaries(source: EventSource): string[] {
+  const { events, groups } = source.settings;
+  const declared = groups.flatMap(({ name }) => declaredEventsOf(source, name));
+  return events.flatMap(({ name, payload, canary }) => {
+    if (canary === undefined) return [];
+    const members = declared.flatMap((event) =>
+      event.name === name && event.canary?.payload === canary ? event.canary.member : [],
+    );
+    return members.length === 0
+      ? `No member runs the canary ${canary} of the event ${name}, since no group with a handler for it has two members.`
+      : `The event ${name} has the canary ${canary} on ${members.join(", ")}, and ${payload || "no payload"} on all other members.`;
+  });
 }

@@ -25,6 +25,7 @@ import {
   hasSucceeded,
   type KnownState,
 } from "./states.ts";
+import { budgetOf, type MaxUnavailable, quarterOf } from "../../settings/maxUnavailable.ts";
 
 export interface MemberEventsInput {
   readonly events: readonly DeclaredEvent[];
@@ -38,7 +39,7 @@ export interface MemberEventsInput {
   readonly engines: readonly NamedEngine[];
   readonly labels: Labels;
   /** For services, which have no rollout that would restore a payload. Default: the members are containers. */
-  readonly swarm?: { readonly maxUnavailable?: number | undefined };
+  readonly swarm?: { readonly maxUnavailable: MaxUnavailable };
   /** Seconds in which the handlers of a new member must have run. */
   readonly timeout: number;
   /** Not read: a member that is replaced makes Pulumi run the step again. */
@@ -74,7 +75,7 @@ export async function sendEvents(
   );
   const states = new EventStates(sender);
   try {
-    if (swarm) await restorePayloads(states, membersFor(events), input);
+    if (swarm) await restorePayloads(states, membersFor(events), swarm.maxUnavailable, timeout);
     await awaitSuccess(states, membersFor(events), timeout);
     const leaving = changed.length > 0 ? await findLeaving(only, sender, input) : [];
     for (const event of events)
@@ -94,15 +95,25 @@ export async function sendEvents(
 /** Runs the declared events again where a sent one has undone them, and stops at the first failure. */
 async function restorePayloads(
   states: EventStates,
-  members: readonly Addressee[],
-  { swarm, timeout }: MemberEventsInput,
+  members: MemberEventsInput["members"],
+  maxUnavailable: MaxUnavailable,
+  timeout: number,
 ): Promise<void> {
   const found = await states.read(members);
   const undone = members.filter((_, index) => found[index]?.WasSent);
-  await mapParallel(undone, swarm?.maxUnavailable ?? Infinity, async (member) => {
+  const restore = async (member: Addressee) => {
     await states.read([member], { action: "take" });
     await awaitSuccess(states, [member], timeout);
-  });
+  };
+  if (maxUnavailable !== "auto") {
+    await mapParallel(undone, budgetOf(maxUnavailable), restore);
+    return;
+  }
+  for (const [group, all] of Map.groupBy(members, ({ group }) => group)) {
+    const [first, ...rest] = undone.filter((member) => member.group === group);
+    if (first !== undefined) await restore(first);
+    await mapParallel(rest, quarterOf(all.length), restore);
+  }
 }
 
 /** The members that are no longer declared, which Pulumi deletes last. Some are known only to the cluster, or only to Docker. */

@@ -10,7 +10,7 @@ import { type GroupSettings, rpcPort } from "../../serf/config.ts";
 import { type Member, summarizeNames } from "../../serf/members.ts";
 import { roleTag } from "../../serf/tags.ts";
 import { isCopyOf } from "../editions/volume.ts";
-import { withEvents } from "../events/declared.ts";
+import { ownEvents, withEvents } from "../events/declared.ts";
 import { describeState, type EventMember, EventStates, hasSucceeded } from "../events/states.ts";
 import type { View } from "../membership/views.ts";
 import { foundMember, hubOf } from "../results/addressees.ts";
@@ -33,13 +33,32 @@ export interface MemberDifference {
   readonly reason: string;
 }
 
-type AskedMember = EventMember & { readonly group: string };
+export interface MemberReport {
+  /** The name of its container. */
+  readonly member: string;
+  readonly differences: readonly MemberDifference[];
+  /** The beginning of the payload that it runs, by the name of the event. */
+  readonly payloads: Readonly<Record<string, string>>;
+}
 
-/** Asks those of the containers that are running members of these groups. */
+export function differencesIn(reports: readonly MemberReport[]): MemberDifference[] {
+  return reports.flatMap(({ differences }) => differences);
+}
+
 export async function findDifferences(
   containers: readonly FoundContainer[],
   groups: readonly DeclaredGroup[],
 ): Promise<MemberDifference[]> {
+  return differencesIn(await askContainers(containers, groups));
+}
+
+type AskedMember = EventMember & { readonly group: string };
+
+/** Asks those of the containers that are running members of these groups. */
+export async function askContainers(
+  containers: readonly FoundContainer[],
+  groups: readonly DeclaredGroup[],
+): Promise<MemberReport[]> {
   const byGroup = Map.groupBy(
     runningAgentContainers(containers),
     ({ labels }) => labels[groupLabel],
@@ -48,7 +67,7 @@ export async function findDifferences(
   const members = groups.flatMap(({ group }) =>
     (byGroup.get(group) ?? []).map((container) => ({ ...foundMember(container), group })),
   );
-  return members.length === 0 ? [] : await askForDifferences(hubOf(members), members, groups);
+  return members.length === 0 ? [] : await askThrough(hubOf(members), members, groups);
 }
 
 /**
@@ -56,32 +75,34 @@ export async function findDifferences(
  *
  * @param view an agent on this Docker engine.
  */
-export async function findTaskDifferences(
+export async function askTasks(
   view: View | undefined,
   members: readonly Member[],
   services: readonly { readonly group: string; readonly hasEvents?: boolean }[],
-): Promise<MemberDifference[]> {
+): Promise<MemberReport[]> {
   const handling = members.flatMap(({ name, address, status, tags }) => {
     const service = services.find(({ group, hasEvents }) => hasEvents && group === tags[roleTag]);
     if (service === undefined || status !== "alive") return [];
     return { name, address: `${address}:${rpcPort}`, group: service.group };
   });
-  return view?.kind === "container" ? await askForDifferences(view, handling, []) : [];
+  return view?.kind === "container" ? await askThrough(view, handling, []) : [];
 }
 
 /** @param hub a container from which all of the members can be reached. */
-async function askForDifferences(
+async function askThrough(
   hub: NonNullable<EventMember["container"]>,
   members: readonly AskedMember[],
   groups: readonly DeclaredGroup[],
-): Promise<MemberDifference[]> {
+): Promise<MemberReport[]> {
   const states = new EventStates(hub);
   const asked = members.map((member) => withEvents(member, groups));
   const answers = await states.ask(asked).finally(() => states.close());
-  return members.flatMap(({ name, container, group }, index) => {
+  return members.map(({ name, container, group }, index) => {
     const declared = groups.find((other) => other.group === group);
     const member = container?.name ?? name;
-    return compare(answers[index], declared).map((found) => ({ member, group, ...found }));
+    const answer = answers[index];
+    const differences = compare(answer, declared).map((found) => ({ member, group, ...found }));
+    return { member, differences, payloads: answer?.Declared?.Payloads ?? {} };
   });
 }
 
@@ -131,9 +152,11 @@ export function withoutDiff(
   declared: readonly DeclaredGroup[],
   recorded: readonly DeclaredGroup[] = [],
 ): MemberDifference[] {
-  return differences.filter(({ group, key }) => {
-    const valueIn = (groups: readonly DeclaredGroup[]) =>
-      JSON.stringify(groups.find((other) => other.group === group)?.[key!]);
+  return differences.filter(({ member, group, key }) => {
+    const valueIn = (groups: readonly DeclaredGroup[]) => {
+      const config = groups.find((other) => other.group === group);
+      return JSON.stringify(key === "events" ? ownEvents(member, config?.events) : config?.[key!]);
+    };
     return key !== undefined && valueIn(declared) === valueIn(recorded);
   });
 }

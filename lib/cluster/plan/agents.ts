@@ -103,7 +103,7 @@ export function planAgents(
       .map((host) => (isHostProcess ? hostView(names, rpcPort) : viewOf(engines, host))),
   ] as const;
   const inContainers = [seed, ...joiners, ...(isHostProcess ? [] : hosts)];
-  const joining = planJoining(settings, inContainers);
+  const joining = planJoining({ settings, names }, inContainers);
   const declared = settings.metrics && memberNamesByGroup([seed, ...joiners, ...hosts]);
   const agents = {
     seed,

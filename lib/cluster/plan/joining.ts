@@ -1,13 +1,12 @@
 /** Plans whom the members join, and what else their groups are configured with. */
 import { type GroupConfig, type GroupSettings, withJoinAddress } from "../../serf/config.ts";
 import { advertisedEndpoint, gossipEndpoint } from "../../serf/start.ts";
-import { eventsOf } from "../../settings/groupEvents.ts";
 import { agentOptionsOf, handlersOf } from "../../settings/groups.ts";
 import { eventHandlers } from "../../settings/handlers.ts";
-import type { ClusterSettings } from "../../settings/types.ts";
 import type { AgentContainer } from "../containers/description.ts";
 import { planEdition } from "../editions/handlerFolder.ts";
 import { templatesConfigOf, workloadPortsOf } from "../templates/config.ts";
+import { declaredEventsOf, type EventSource } from "../events/declared.ts";
 
 export interface JoinPlan {
   /**
@@ -32,11 +31,12 @@ export interface JoinPlan {
  * @param members those in containers, the seed first.
  */
 export function planJoining(
-  settings: ClusterSettings,
+  source: EventSource,
   members: readonly (Pick<GroupSettings, "group" | "tags"> & {
     readonly container: AgentContainer;
   })[],
 ): JoinPlan {
+  const { settings } = source;
   const { advertise, gossipPort, hostAgentPort, join, peers, subnet } = settings;
   const isHostFirst = join === "gateway";
   const gateway = gossipEndpoint({ address: advertise ?? subnet.gateway, port: hostAgentPort });
@@ -51,7 +51,7 @@ export function planJoining(
       const agent = agentOptionsOf(settings, group);
       const templates = templatesConfigOf(settings, group);
       const workloadPorts = workloadPortsOf(settings, group);
-      const events = eventsOf(settings, group);
+      const events = declaredEventsOf(source, group);
       return {
         group,
         tags,

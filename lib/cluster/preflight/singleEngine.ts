@@ -23,6 +23,7 @@ import {
   hostAddresses,
 } from "./ports.ts";
 import { containerNames, otherStateErrors, takenNames } from "./takenNames.ts";
+import { hasBudget } from "../../settings/maxUnavailable.ts";
 
 /**
  * Lists the preflight errors as sentences that name the setting; empty if there are none. Names, subnets and ports that
@@ -89,14 +90,14 @@ export function rollingErrors(
   { networks, containers }: Inventory,
 ): string[] {
   const hasMembers = recorded.hasServices || containers.some(({ isRunning }) => isRunning);
-  if (maxUnavailable === undefined || !hasMembers) return [];
+  if (!hasBudget(maxUnavailable) || !hasMembers) return [];
   return networks
     .filter((network) => network.name === names.network && network.subnets.join() !== subnet.cidr)
     .map(
       ({ subnets }) =>
         `subnet is ${subnet.cidr}, but the cluster runs in ${subnets.join()}, and changing the network takes ` +
         `all members down at once, while maxUnavailable is ${maxUnavailable}; set subnet back, or allow that ` +
-        `with ${assignment("maxUnavailable", "all")}`,
+        `with ${assignment("maxUnavailable", "auto")}`,
     );
 }
 

@@ -27,6 +27,8 @@ export interface EventState {
   readonly Payload?: string;
   /** Whether that payload is from an event that somebody has sent. Default: false. */
   readonly WasSent?: boolean;
+  /** By the name of each event that has succeeded, the beginning of the payload that it runs. An earlier version does not say. */
+  readonly Payloads?: Readonly<Record<string, string>>;
   /** The name of the first event that it has taken, and that has not succeeded. */
   readonly Due: string;
   /** Why the last attempt has failed, masked. */

@@ -1,4 +1,5 @@
 /** What a change consists of, and what waits for what. */
+import { budgetOf, type MaxUnavailable, quarterOf } from "../../settings/maxUnavailable.ts";
 
 export interface GraphMember {
   readonly name: string;
@@ -12,6 +13,8 @@ export interface GraphMember {
   readonly isSkipped?: boolean;
   /** Whether it runs, and has reported other events, templates or settings than are declared. Default: false. */
   readonly isBehind?: boolean;
+  /** Whether it has another payload than the rest of its group. Default: false. */
+  readonly isCanary?: boolean;
   /** When its container was created, by its engine's clock. Default: it has none. */
   readonly createdAt?: number | undefined;
   /** Whether it was paused before this `up`, which repairs that. Default: false. */
@@ -59,6 +62,8 @@ export interface GraphGroup {
   readonly hasWorkload: boolean;
   /** Whether its members have a handler for a declared event. Default: false. */
   readonly hasEvents?: boolean;
+  /** Whether its workload has data. Default: false. */
+  readonly hasData?: boolean;
   /** Whether it has one permit, whatever `maxUnavailable` allows: it has data or a `preStopCommand`, its members stand in for each other, or one does not answer. */
   readonly isSerial: boolean;
   /** The groups and tasks that must be complete before any of its members is created or replaced. */
@@ -87,8 +92,7 @@ export interface GraphTask {
 
 /** Plain JSON, so that the program can pass it to a review. */
 export interface Graph {
-  /** The budget of all groups together; undefined if there is no limit. */
-  readonly maxUnavailable: number | undefined;
+  readonly maxUnavailable: MaxUnavailable;
   readonly groups: readonly GraphGroup[];
   readonly tasks: readonly GraphTask[];
   /** The steps in which members leave when all else has succeeded. Default: none leave. */
@@ -96,8 +100,14 @@ export interface Graph {
 }
 
 /** How many members of a group may be down at once. */
-export function permitsOf(isSerial: boolean, maxUnavailable: number | undefined): number {
-  return isSerial ? 1 : (maxUnavailable ?? Infinity);
+export function permitsOf(
+  { members, hasWorkload, hasEvents = false, isSerial }: Omit<GraphGroup, "stage">,
+  maxUnavailable: MaxUnavailable,
+): number {
+  if (isSerial) return 1;
+  // A single member has nobody to wait for.
+  const rolls = maxUnavailable === "auto" && (hasWorkload || hasEvents) && members.length > 1;
+  return rolls ? quarterOf(members.length) : budgetOf(maxUnavailable);
 }
 
 interface StagedGroup {

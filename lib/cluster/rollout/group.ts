@@ -5,6 +5,8 @@ import type { ScheduledMember } from "./member.ts";
 export interface Group extends Omit<GraphGroup, "members"> {
   readonly members: readonly ScheduledMember[];
   readonly permits: number;
+  /** Whether it uses only one permit until a member is up with the declared version. */
+  readonly beginsWithOne: boolean;
   readonly settleTime: number;
 }
 
@@ -32,19 +34,31 @@ export function repairsOf(
   return mayGo ? due.filter(isUnready).sort(byPriority).slice(0, permits) : [];
 }
 
+/** How many running members may go in the next step. */
+function stepSizeOf({ members, permits, beginsWithOne }: Group): number {
+  return beginsWithOne && !members.some(({ provesVersion }) => provesVersion) ? 1 : permits;
+}
+
 /** The next members as far as their own group is concerned. Members that serve together go only while all of them are up. */
 export function candidatesOf(group: Group, now: number): ScheduledMember[] {
-  const { members, permits, hasWorkload, isSerial } = group;
+  const { members, permits, hasWorkload, hasEvents, isSerial } = group;
   const waiting = members.filter(
     (member) => isWaiting(member) && !["paused", "unanswered"].includes(member.health),
   );
   if (permits === Infinity) return waiting;
   const isWhole = !members.some(({ isDown }) => isDown);
-  if ((hasWorkload || isSerial) && !isWhole && !isToBlame(group, now)) return [];
+  if (
+    (hasWorkload || isSerial || (hasEvents && group.beginsWithOne)) &&
+    !isWhole &&
+    !isToBlame(group, now)
+  )
+    return [];
   // A member that has just restarted goes first. If Pulumi leaves it as it is, it already has the wanted version, which
   // may be what crashes it. It then counts as down, and that version reaches no further member.
   const recovering = waiting.filter(({ health }) => health === "recovering");
-  return (recovering.length > 0 ? recovering : waiting).sort(byPriority).slice(0, permits);
+  return (recovering.length > 0 ? recovering : waiting)
+    .sort(byPriority)
+    .slice(0, stepSizeOf(group));
 }
 
 /**

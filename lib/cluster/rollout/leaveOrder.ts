@@ -12,8 +12,9 @@ import { defaultMinUptime } from "../containers/readiness.ts";
 import { dataMountsIn } from "../data/groupVolumes.ts";
 import type { DesiredStack } from "../desiredStack.ts";
 import { commandInputs } from "../state/commands.ts";
-import { type Handover, type LeavingMember, permitsOf, settingOf } from "./graph.ts";
+import { type Handover, type LeavingMember, settingOf } from "./graph.ts";
 import type { PlannedMember } from "../plan/agents.ts";
+import { budgetOf, type MaxUnavailable } from "../../settings/maxUnavailable.ts";
 
 /** The input of the command with which Pulumi deletes a joiner. States have these keys. */
 export interface LeaveInput {
@@ -45,7 +46,7 @@ export function leaveInputOf(
   const handover = handoverOf(workload, settings);
   // From the settings alone: the first `up` does not know an image's folders yet, and the next preview would add the command.
   const hasData = Object.keys(workload?.volumes ?? {}).length > 0;
-  const permits = permitsOf(hasData || handover !== undefined, settings.maxUnavailable);
+  const permits = hasData || handover ? 1 : budgetOf(settings.maxUnavailable);
   // A joiner keeps its command: deleting only that would make the member leave.
   if (permits === Infinity && !recordedCommands.has(leaveResourceName(id))) return undefined;
   return { name, turn: index % permits, labels, ...(handover && { handover }) };
@@ -154,7 +155,7 @@ function refuseStoppedApps(
  */
 export function leavingSteps(
   members: readonly LeavingMember[],
-  maxUnavailable: number | undefined,
+  maxUnavailable: MaxUnavailable,
 ): LeavingMember[][] {
   // A group has more groups before it than any of those has.
   const depthOf = ({ after = [] }: LeavingMember) => after.length;
@@ -164,7 +165,7 @@ export function leavingSteps(
   const steps: LeavingMember[][] = [];
   for (const member of ordered.filter(({ handover }) => !handover)) {
     const hasRoom = (step: readonly LeavingMember[]) =>
-      step.length < (maxUnavailable ?? Infinity) &&
+      step.length < budgetOf(maxUnavailable) &&
       !(member.hasData && step.some(({ hasData }) => hasData));
     const lastDependent = steps.findLastIndex((step) =>
       step.some(({ after }) => after?.includes(member.group)),

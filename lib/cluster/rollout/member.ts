@@ -120,8 +120,15 @@ export class ScheduledMember {
 
   /** Whether the rest of its group takes its traffic during its turn. A member with data has none to stand in for it. */
   get hasSubstitutes(): boolean {
-    const { hasWorkload, isSerial, members } = this.group;
-    return hasWorkload && !isSerial && this.permits < members.length;
+    const { hasWorkload, hasData, members } = this.group;
+    return hasWorkload && !hasData && this.permits < members.length;
+  }
+
+  /** Whether it is up with the version that the rest of its group is to get. */
+  get provesVersion(): boolean {
+    const { isSkipped, isCanary } = this.planned;
+    const hasVersion = !isSkipped && !isCanary && this.events !== "deferred";
+    return hasVersion && this.phase === "done" && this.health === "up";
   }
 
   /** Whether Pulumi may have deleted its container, and not yet created the next one. */

@@ -1,4 +1,5 @@
 /** Builds the graph of a change from the members that the program has declared. */
+import { isDeepStrictEqual } from "node:util";
 import { UserError } from "../../system/errors.ts";
 import { specLabel } from "../../naming/labels.ts";
 import {
@@ -11,7 +12,6 @@ import { isLeftOut, matchesUrn, type PulumiCommand } from "../../pulumi/pulumiCo
 import { runningHostAgent } from "../../serf/process.ts";
 import { startArguments } from "../../serf/start.ts";
 import { hasEngineList } from "../../settings/engines.ts";
-import type { DeclaredEvent } from "../../settings/events.ts";
 import { eventsOf, runTimeOf } from "../../settings/groupEvents.ts";
 import { scratchFolders } from "../../settings/program/volumes.ts";
 import type { Workload } from "../../settings/program/workload.ts";
@@ -31,8 +31,12 @@ import {
   type GraphTask,
   inStages,
   type LeavingMember,
+  permitsOf,
   settingOf,
 } from "./graph.ts";
+import { hasBudget } from "../../settings/maxUnavailable.ts";
+import { declaredEventsOf, type GroupEvents, isCanaryOf } from "../events/declared.ts";
+import { rollableLimit } from "../../migrations/busyboxMembers.ts";
 
 export interface ChangeInput extends Pick<
   DesiredStack,
@@ -90,7 +94,7 @@ export function isSeedLast(
   { name, container }: PlannedMember,
 ): boolean {
   if (startsWithSeed) return false;
-  return settings.maxUnavailable !== undefined && generations.isReplaced(name, specOf(container));
+  return hasBudget(settings.maxUnavailable) && generations.isReplaced(name, specOf(container));
 }
 
 /** @param layerTasks they follow {@link agentsCheck}. */
@@ -106,14 +110,16 @@ export function planGraph(
     ([name, own]): Omit<GraphGroup, "stage"> => {
       const { container, whyNotReady } = own[0]!;
       const { workload } = container;
+      const hasGroupData = own.some((member) => hasData(input, member));
       return {
         // In `after`, the name of a group with an app stands for the app.
         name: workload || name === "seed" || name === "host" ? name : `${name} members`,
         members: own.map((member) => planMember(input, member)),
         hasWorkload: workload !== undefined,
         hasEvents: eventsOf(settings, name).length > 0,
+        hasData: hasGroupData,
         isSerial:
-          own.some((member) => hasData(input, member)) ||
+          hasGroupData ||
           whyNotReady !== undefined ||
           (own.length > 1 && own.some(({ name }) => generations.isSilent(name))) ||
           Boolean(workload?.preStopCommand.length),
@@ -128,7 +134,12 @@ export function planGraph(
       };
     },
   );
-  const groups = inStages(planned, hasEngineList(settings) && agents.hosts.length > 0);
+  const ordered = planned.map((group) =>
+    group.name === "host"
+      ? { ...group, after: [...group.after, ...beforeHosts(input, planned)] }
+      : group,
+  );
+  const groups = inStages(ordered, hasEngineList(settings) && agents.hosts.length > 0);
   const namesOf = (nodes: readonly GraphTask[]) => nodes.map(({ name }) => name);
   const isOrdered = hasStartOrder(input);
   const tasks = [
@@ -143,7 +154,7 @@ export function planGraph(
     })),
   ];
   tasks.push({ name: finalCheck, after: namesOf([...groups, ...tasks]) });
-  const { maxUnavailable } = settings;
+  const maxUnavailable = rollableLimit(settings.maxUnavailable, input.recorded.resources);
   const leaving = leavingSteps(leavingAtTheEnd(input, members, groups), maxUnavailable);
   return { maxUnavailable, groups, tasks, leaving };
 }
@@ -202,7 +213,7 @@ function upstreamOf(
     generations.recorded.endpoint !== agents.endpoint;
   // With a budget the stages give that order, and let a member that is down come back before the others go.
   const isStaged =
-    settings.maxUnavailable !== undefined && members.some(({ name }) => generations.runs(name));
+    hasBudget(settings.maxUnavailable) && members.some(({ name }) => generations.runs(name));
   return [
     ...(needsNewPort || !isSeedLast(input, seed) ? ["seed"] : []),
     ...(workload && !isStaged && hasStartOrder(input) ? [agentsCheck] : []),
@@ -210,10 +221,27 @@ function upstreamOf(
   ];
 }
 
+/**
+ * Without a budget, Pulumi makes the host agents of several engines wait for the joiners; see `EngineHosts`. A group that
+ * stops at a failed member would keep them waiting for ever, unless the schedule knows of that.
+ */
+function beforeHosts(input: ChangeInput, groups: readonly Omit<GraphGroup, "stage">[]): string[] {
+  const { settings, agents } = input;
+  if (!hasEngineList(settings) || hasBudget(settings.maxUnavailable) || agents.isHostFirst)
+    return [];
+  return groups
+    .filter(({ name }) => name !== "seed" && name !== "host")
+    .filter(({ hasWorkload }) => !hasWorkload || !hasStartOrder(input))
+    .filter((group) => permitsOf(group, settings.maxUnavailable) !== Infinity)
+    .filter(({ members }) => members.some(({ isNew }) => !isNew))
+    .map(({ name }) => name);
+}
+
 function planMember(
-  { agents, generations, names, recorded, command }: ChangeInput,
+  input: ChangeInput,
   { id, name, group, container }: PlannedMember,
 ): GraphMember {
+  const { agents, generations, names, recorded, command } = input;
   const found = generations.container(name);
   // The host agent may move between a process and a container.
   const hostProcess = group === "host" ? runningHostAgent(names.hostAgentDir) : undefined;
@@ -242,6 +270,7 @@ function planMember(
     isExpected: !isUpToDate || Boolean(isForced),
     isSkipped: command !== undefined && isLeftOut(command, id, urn),
     isBehind: generations.runs(name) && !generations.hasReportedSettings(name),
+    isCanary: declaredEventsOf(input, group).some((event) => isCanaryOf(name, event)),
     createdAt: found?.created,
     wasPaused: found?.state === "paused",
     wasStopped: found !== undefined && !found.isRunning,
@@ -284,12 +313,16 @@ function isReverted(members: readonly PlannedMember[], generations: Generations)
 }
 
 /** The state gets the inputs of these commands only when all members have succeeded. */
-function hasProvenEdits({ agents, recorded, settings }: ChangeInput, group: string): boolean {
+function hasProvenEdits(input: ChangeInput, group: string): boolean {
+  const { agents, recorded } = input;
   const [sent] = commandInputs(recorded.resources, memberEventsType);
   const [rendered] = commandInputs(recorded.resources, renderedTemplatesType, { group });
   const { templates } = agents.joinerGroups.find((config) => config.group === group) ?? {};
-  const proven = (sent?.["events"] ?? []) as readonly DeclaredEvent[];
-  const isProven = ({ name, payload }: DeclaredEvent) =>
-    proven.some((event) => event.name === name && event.payload === payload);
-  return settings.events.every(isProven) && rendered?.revision === templates?.revision;
+  const proven = ((sent?.["groups"] ?? []) as readonly GroupEvents[]).find(
+    (other) => other.group === group,
+  );
+  const hasProvenEvents = declaredEventsOf(input, group).every((event) =>
+    proven?.events?.some((other) => isDeepStrictEqual(other, event)),
+  );
+  return hasProvenEvents && rendered?.revision === templates?.revision;
 }

@@ -191,7 +191,9 @@ async function describeDown(
     return (isExiting ? adviceOnExits : await describeLateWorkload(down[0]!, observed)) + details;
   }
   const [stay, them] = down.length === 1 ? ["stays", "it"] : ["stay", "them"];
-  const limit = group.isSerial ? "nobody else would take requests" : `maxUnavailable is ${budget}`;
+  const pace =
+    budget === Infinity ? "its group changes only while all are up" : `maxUnavailable is ${budget}`;
+  const limit = group.isSerial ? "nobody else would take requests" : pace;
   return (
     `${namesOf(down)} ${stay} down, and ${limit}. Bring ${them} up first, for example with \`up\` and the previous ` +
     `configuration.${details}`

@@ -18,6 +18,7 @@ import {
   ScheduledMember,
   settleTimeOf,
 } from "./member.ts";
+import { budgetOf } from "../../settings/maxUnavailable.ts";
 
 export interface ScheduledTask extends GraphTask {
   phase: "waiting" | "running" | "done" | "failed";
@@ -51,11 +52,12 @@ export class Schedule {
   #hold: Hold | undefined;
 
   constructor(graph: Graph) {
-    this.budget = permitsOf(false, graph.maxUnavailable);
+    this.budget = budgetOf(graph.maxUnavailable);
     this.#groups = graph.groups.map((group) => {
-      const permits = permitsOf(group.isSerial, graph.maxUnavailable);
+      const permits = permitsOf(group, graph.maxUnavailable);
       const members = group.members.map((member) => new ScheduledMember(member, group, permits));
-      return { ...group, members, permits, settleTime: settleTimeOf(group) };
+      const beginsWithOne = graph.maxUnavailable === "auto";
+      return { ...group, members, permits, beginsWithOne, settleTime: settleTimeOf(group) };
     });
     this.members = this.#groups.flatMap(({ members }) => members);
     this.tasks = graph.tasks.map((task) => ({ ...task, phase: "waiting" }));

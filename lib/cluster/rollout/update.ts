@@ -21,7 +21,7 @@ export class MemberUpdates {
     const { settings } = input;
     const members = plannedMembers(input, declared);
     const groups = groupEventsOf(
-      settings,
+      input,
       members.map(({ group }) => group),
     );
     const handling = members.flatMap((planned) => {

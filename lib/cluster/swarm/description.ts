@@ -7,6 +7,7 @@ import { memberProgram } from "../../naming/names.ts";
 import { runTimeOf } from "../../settings/groupEvents.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import { constraintsOf, type PlannedService } from "./plan.ts";
+import { hasBudget, type MaxUnavailable, quarterOf } from "../../settings/maxUnavailable.ts";
 
 /** The file with the token that RPC clients must send. It is a separate Swarm secret. */
 export const rpcConfigFile = "rpc.json";
@@ -51,9 +52,10 @@ export function describeTask(service: PlannedService, settings: TaskSettings) {
   const { extension } = service;
   const limits = extension?.limits ?? settings.limits;
   const cpuCount = String(Math.ceil(limits.cpus));
+  const atOnce = tasksAtOnce(service, maxUnavailable);
   const updatePolicy = {
     // While its task is down, a node's ports are closed.
-    parallelism: extension ? 1 : (maxUnavailable ?? 0),
+    parallelism: extension ? 1 : (atOnce ?? 0),
     order: "stop-first",
     monitor: "10s",
     maxFailureRatio: "0",
@@ -81,10 +83,19 @@ export function describeTask(service: PlannedService, settings: TaskSettings) {
     nanoCpus: Math.round(limits.cpus * 1e9),
     logDriver: { name: logging.driver, options: logging.options },
     constraints: constraintsOf(service),
-    healthcheck: healthcheckOf(service, maxUnavailable),
+    healthcheck: healthcheckOf(service, atOnce),
     update: { ...updatePolicy, failureAction: "rollback" },
     rollback: { ...updatePolicy, failureAction: "pause" },
   };
+}
+
+/** How many tasks Swarm replaces at once; undefined: all. It cannot begin with a smaller step. */
+function tasksAtOnce(
+  { replicas = 1, conduct: { events } }: PlannedService,
+  maxUnavailable: MaxUnavailable,
+): number | undefined {
+  if (hasBudget(maxUnavailable)) return maxUnavailable;
+  return maxUnavailable === "auto" && events ? quarterOf(replicas) : undefined;
 }
 
 /**
@@ -93,12 +104,9 @@ export function describeTask(service: PlannedService, settings: TaskSettings) {
  * while the seed waits for them. If all tasks are replaced at once, running a command in each container every few
  * seconds is not worth the CPU time.
  */
-function healthcheckOf(
-  { role, conduct: { events } }: PlannedService,
-  maxUnavailable: number | undefined,
-) {
+function healthcheckOf({ role, conduct: { events } }: PlannedService, atOnce: number | undefined) {
   // Disabled explicitly: the provider would keep a health check that is no longer declared.
-  if (maxUnavailable === undefined) {
+  if (atOnce === undefined) {
     return { tests: ["NONE"], interval: "0s", timeout: "0s", retries: 0, startPeriod: "0s" };
   }
   const check = role === "seed" ? "responsive" : "joined";

@@ -5,11 +5,11 @@ import { serviceName } from "../../naming/names.ts";
 import type { ReloadableConfig } from "../../serf/config.ts";
 import { type ImageChoice, imageChoice } from "../../serf/image.ts";
 import { memberTags } from "../../serf/tags.ts";
-import { eventsOf } from "../../settings/groupEvents.ts";
 import { agentOptionsOf, handlersOf, type JoinerGroup } from "../../settings/groups.ts";
 import { eventHandlers, type Handler } from "../../settings/handlers.ts";
 import type { MemberPlanInput } from "../plan/agents.ts";
 import type { ServiceExtension } from "../plan/extension.ts";
+import { declaredEventsOf } from "../events/declared.ts";
 
 /** A service, whose tasks are members of the cluster. */
 export interface PlannedService {
@@ -54,7 +54,7 @@ export function planServices({
   ): ReloadableConfig => {
     const handlers = [...handlersOf(settings, group), ...(group === "host" ? [pruneHandler] : [])];
     const agent = agentOptionsOf(settings, group);
-    const events = eventsOf(settings, group);
+    const events = declaredEventsOf({ settings, names: { prefix } }, group);
     return {
       tags: memberTags(group, tags, groupTags),
       eventHandlers: eventHandlers(handlers),

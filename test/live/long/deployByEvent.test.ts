@@ -55,7 +55,7 @@ beforeAll(async () => {
   await pulumi.select();
 });
 
-test("a good version, a bad one, its revert and a new image cost no request", async () => {
+test("a canary, its promotion, a bad version, its revert and a new image cost no request", async () => {
   const [chmod = "", first, ...lines] = commands.split("\n");
   await inShell(chmod);
   expect(first).toBe("pulumi up");
@@ -66,6 +66,8 @@ test("a good version, a bad one, its revert and a new image cost no request", as
     for (const line of lines) {
       const [, path, value] = /^pulumi config set --path '(.+)' (\S+)$/.exec(line) ?? [];
       if (path !== undefined) await set(path, value!);
+      else if (line.startsWith("pulumi config rm"))
+        await pulumi.succeed(...line.replaceAll("'", "").split(" ").slice(1));
       else if (!line.startsWith("pulumi up")) await inShell(line);
       else {
         if (line.includes("# fails")) {
@@ -81,9 +83,54 @@ test("a good version, a bad one, its revert and a new image cost no request", as
   const clients = Array<string>(3).fill(`127.0.0.1:${port}/version`);
   expect(await failuresDuring(clients, runLines, /^1\.2\.[34]\n$/)).toEqual([]);
   const good = ["1.2.4", "1.2.4"];
-  expect(seen).toEqual([good, ["oops", "1.2.4"], good, good]);
+  expect(seen).toEqual([["1.2.4", "1.2.3"], good, ["oops", "1.2.4"], good, good]);
   expect(containers.size, "only the image replaces members").toBe(2);
   await project.expectNoChange(stack);
+}, 900_000);
+
+test("a canary survives a restart and a replacement, and status says who runs what", async () => {
+  await set("events[0].canary", "1.3.0");
+  expect(await review()).toContain(`the canary 1.3.0 on ${named("web-1")}, and 1.2.4 on all other`);
+  await up();
+  await docker(["rm", "--force", named("web-1")]);
+  await up();
+  await inMember("web-1", "rm /www/version");
+  await docker(["restart", named("web-1")], 60_000);
+  const status = () => project.succeed("status", "--stack", stack, "--json");
+  await expect.poll(status, { timeout: 60_000 }).toContain("1.3.0");
+  expect(JSON.parse(await status())).toMatchObject({
+    payloads: [
+      { event: "deploy", payload: "1.3.0", members: [named("web-1")] },
+      { event: "deploy", payload: "1.2.4", members: [named("web-2")] },
+    ],
+  });
+  await pulumi.succeed("config", "rm", "--path", "events[0].canary");
+  await up();
+  expect(await versions("web-1", "web-2")).toEqual(["1.2.4", "1.2.4"]);
+}, 900_000);
+
+test("the up that breaks a handler fails at one member, which gets no traffic", async () => {
+  project.write("handlers/deploy", `${handler}\nexit 1\n`);
+  const clients = [`127.0.0.1:${port}/version`];
+  const attempt = async () => {
+    const output = await pulumi.fail("up", ...atOnce);
+    expect(output).toContain(
+      `${named("web-1")}: for the event deploy, its handler deploy has failed`,
+    );
+    expect(output).not.toContain(`${named("web-2")}: for the event`);
+    project.write("handlers/deploy", `${handler}\n`);
+    await up();
+  };
+  expect(await failuresDuring(clients, attempt, /^1\.2\.4\n$/)).toEqual([]);
+}, 900_000);
+
+test("the manual's partial run gives a new image to one member", async () => {
+  const [line = ""] = blocksOf("changes", 2);
+  const before = (await ids()).split("\n");
+  await inShell("echo 'ENV GREETING=Hello' >> examples/web/Dockerfile");
+  await pulumi.succeed(...line.replaceAll("'", "").split(" ").slice(1), ...atOnce);
+  const after = (await ids()).split("\n");
+  expect([after[0] === before[0], after[1] === before[1]]).toEqual([false, true]);
 }, 900_000);
 
 test("a handler that fails stops the change, and status and drift name the members", async () => {
@@ -94,6 +141,7 @@ echo "$version" >> "$SERF_DATA/runs"
 [ ! -d /www ] || echo "$version" > /www/version
 `;
   project.write("handlers/deploy", script);
+  await set("maxUnavailable", "1");
   await set("hostAgentIn", "container");
   await set("joiners", "1");
   await set("handlers.deploy", "user:deploy");

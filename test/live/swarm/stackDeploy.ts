@@ -93,7 +93,7 @@ function stackFile(folder: string, { joiners, image }: Deployed) {
     subnet,
     limits,
     profile: "lan",
-    maxUnavailable: undefined,
+    maxUnavailable: "auto",
   } as const;
   const services = planned.map((service) => {
     const task = describeTask(service, settings);

@@ -121,9 +121,18 @@ export function valueAt(settings: Config, path: string): unknown {
     .reduce<unknown>((value, key) => (isMap(value) ? value[key] : undefined), settings);
 }
 
-/** The payload of the declared event. */
-export const payloadOf = (settings: Config): string =>
-  (settings["events"] as readonly { payload: string }[])[0]!.payload;
+/** The payload of the declared event, for a member with this name. */
+export function payloadOf(settings: Config, member = ""): string {
+  const { payload, canary = payload } = (settings["events"] as Record<string, string>[])[0]!;
+  const [, group] = /-([a-z]+)[-.]1(?:\.\w+)?$/.exec(member) ?? [];
+  return (group !== undefined && countOf(settings, group) > 1 ? canary : payload)!;
+}
+
+export function countOf(settings: Config, group: string): number {
+  const path = { joiner: "joiners", balancer: "balancer" }[group] ?? `groups.${group}`;
+  const value = valueAt(settings, path);
+  return Number((isMap(value) ? value["count"] : value) ?? 1);
+}
 
 /** Like a real place, for choosing transitions before the engines have started. */
 export function samplePlace(mode: Mode): Place {

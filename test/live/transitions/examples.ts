@@ -31,6 +31,8 @@ const set = (path: string, value: unknown, needs: Change = {}): Example => ({
 /** What people change every week. Transitions draw these more often. */
 export const everyday = [
   "events",
+  "events/canary",
+  "events/promotion",
   "joiners",
   "joiners/fewer",
   "groups/without-db",
@@ -103,7 +105,10 @@ function clusterExamples(place: Place): Examples {
     requireGossipKey: set("requireGossipKey", true, { gossipKey: secret("key") }),
     maxUnavailable: set("maxUnavailable", 2),
     convergenceTimeout: set("convergenceTimeout", 150),
-    subnet: set("subnet", subnet(place, 1), { subnet: subnet(place, 0), maxUnavailable: "all" }),
+    subnet: set("subnet", subnet(place, 1), {
+      subnet: subnet(place, 0),
+      maxUnavailable: undefined,
+    }),
     join: set("join", "dns"),
     "join/gateway": set("join", "gateway"),
     gossipPort: set("gossipPort", port(place, 1)),
@@ -121,6 +126,14 @@ function clusterExamples(place: Place): Examples {
     "handlers/built-in": set("handlers.load", false),
     handlerFolder: set("handlerFolder", `./${files}/edited-handlers`),
     events: set("events", [{ name: "deploy", payload: "v2" }]),
+    "events/canary": set("events", [{ name: "deploy", payload: "v1", canary: "v2" }]),
+    "events/promotion": set("events", [{ name: "deploy", payload: "v2" }], {
+      events: [{ name: "deploy", payload: "v1", canary: "v2" }],
+    }),
+    "group.count/beside-a-canary": set("groups.web.count", 2, {
+      events: [{ name: "deploy", payload: "v1", canary: "v2" }],
+    }),
+    "maxUnavailable/all": set("maxUnavailable", "all"),
     guests: set("guests", ["monitor-*"]),
     metrics: set("metrics", metrics),
     "metrics.port": set("metrics.port", port(place, 5), { metrics }),

@@ -177,8 +177,12 @@ export class Walk {
         container ? (report["version"] ?? "nothing") : [],
       ),
     );
-    const isUniform = versions.size === 1 && sides.some((side) => versions.has(payloadOf(side)));
-    if (status.code === 0 && !isUniform)
+    const isAsIn = (side: Config) =>
+      [...snapshot.members].every(
+        ([name, { container, report }]) =>
+          !container || report["version"] === payloadOf(side, name),
+      );
+    if (status.code === 0 && !sides.some(isAsIn))
       this.#note("Settled", [
         `\`status\` is content, but the members run ${[...versions].join(" and ")}`,
       ]);

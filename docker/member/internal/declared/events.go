@@ -36,7 +36,7 @@ func (l eventList) firstName() string {
 	return l[0].Name
 }
 
-// missing returns the wanted events of the names that this list lacks, or has with other payloads or handlers.
+// missing returns the wanted events of the names that this list lacks, or has with other payloads, handlers or scripts.
 func (l eventList) missing(wanted eventList) eventList {
 	return slices.DeleteFunc(slices.Clone(wanted), func(event group.Event) bool {
 		return reflect.DeepEqual(l.named(event.Name), wanted.named(event.Name))
@@ -67,6 +67,18 @@ func (l eventList) undone() eventList {
 		_, isUndone := results.SentInstead(l.last(event.Name))
 		return !isUndone
 	})
+}
+
+// payloads returns, by name, the beginning of the last payload that the handlers have had.
+func (l eventList) payloads() map[string]string {
+	byName := map[string]string{}
+	for _, event := range l {
+		byName[event.Name] = results.Beginning(event.Payload)
+		if sent, isUndone := results.SentInstead(event); isUndone {
+			byName[event.Name] = sent
+		}
+	}
+	return byName
 }
 
 func (l eventList) digested() eventList { return results.Digested(l) }

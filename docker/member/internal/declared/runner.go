@@ -19,8 +19,8 @@ const firstPause, lastPause = time.Second, 16 * time.Second
 
 // A Runner keeps running the events that the member has taken until they have succeeded.
 type Runner struct {
-	// The name of the group's configuration.
-	file string
+	// The names of the group's configuration, and of the member.
+	file, member string
 	// Nil without a workload.
 	program *workload.Workload
 	// Closed when the first attempt has ended, and the first successful one.
@@ -38,10 +38,10 @@ type Runner struct {
 }
 
 // New returns a runner that has not begun.
-func New(file string, program *workload.Workload) (*Runner, error) {
-	declared, err := group.ReadEvents(file)
+func New(file, member string, program *workload.Workload) (*Runner, error) {
+	declared, err := group.ReadEvents(file, member)
 	r := &Runner{
-		file: file, program: program, taken: keptOr(declared),
+		file: file, member: member, program: program, taken: keptOr(declared),
 		Tried: make(chan struct{}), Succeeded: make(chan struct{}), requests: make(chan struct{}, 1),
 	}
 	r.holdWorkloadBack(r.taken)
@@ -56,7 +56,7 @@ func (r *Runner) Answer(request results.Action, wanted []group.Event) (*results.
 	if request == results.Check {
 		return &results.Declared{IsReady: r.program != nil && r.program.IsReady()}, nil
 	}
-	written, err := group.ReadEvents(r.file)
+	written, err := group.ReadEvents(r.file, r.member)
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +73,7 @@ func (r *Runner) Answer(request results.Action, wanted []group.Event) (*results.
 		r.failure = ""
 		wait.Notify(r.requests)
 	}
-	state := &results.Declared{Due: due.firstName(), Failure: r.failure, HasBegun: r.hasBegun}
+	state := &results.Declared{Due: due.firstName(), Failure: r.failure, HasBegun: r.hasBegun, Payloads: r.done.payloads()}
 	if outdated := r.taken.digested().missing(wanted); len(outdated) > 0 {
 		state.Outdated = outdated.firstName()
 		state.Payload = results.Beginning(r.taken.last(state.Outdated).Payload)
@@ -130,7 +130,7 @@ func (r *Runner) attempt() bool {
 }
 
 func (r *Runner) begin() (due eventList, withdraws bool) {
-	declared, err := group.ReadEvents(r.file)
+	declared, err := group.ReadEvents(r.file, r.member)
 	logs.WarnOf(err, "an event that is no longer declared may run again")
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
@@ -164,6 +164,7 @@ func (r *Runner) end(run, rest eventList, err error) {
 		r.failure = err.Error()
 		if r.program != nil {
 			r.program.Await(workload.Because(workload.EventFailed, "waits for the event %s, whose %v", name, err))
+			r.program.LeaveTraffic()
 		}
 	}
 }

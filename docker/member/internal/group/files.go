@@ -40,11 +40,24 @@ type Event struct {
 	Name, Payload string
 	// Their timeouts in seconds, by name.
 	Handlers map[string]int
+	// A hash of their files.
+	Scripts string
 }
 
-// ReadEvents takes the name of the group's configuration.
-func ReadEvents(file string) (events []Event, err error) {
-	err = disk.ReadJSON(BesideConfig(file, ".events"), &events)
+// ReadEvents takes the name of the group's configuration, and returns the events with this member's payloads; see
+// ownEvents in lib/cluster/events/declared.ts.
+func ReadEvents(file, member string) (events []Event, err error) {
+	var written []struct {
+		Event
+		Canary *struct{ Member, Payload string }
+	}
+	err = disk.ReadJSON(BesideConfig(file, ".events"), &written)
+	for _, entry := range written {
+		if entry.Canary != nil && strings.HasPrefix(member+".", entry.Canary.Member+".") {
+			entry.Payload = entry.Canary.Payload
+		}
+		events = append(events, entry.Event)
+	}
 	return events, disk.UnlessMissing(err)
 }
 

@@ -69,6 +69,8 @@ type Declared struct {
 	Payload string
 	// Whether that payload is from an event that somebody has sent.
 	WasSent bool
+	// By the name of each event that has succeeded, the beginning of the payload that it runs.
+	Payloads map[string]string
 	// Why the last attempt has failed, masked.
 	Failure string
 	// False while the events wait for the workload's start.

@@ -90,15 +90,20 @@ func (w *Workload) Await(reason Reason) {
 // for up to 3 s. Their handlers get the rest.
 const DrainTime = 4 * time.Second
 
-// Withdraw takes the workload out of the traffic until it is ready again, as at its start. It gets the tag if it has none.
-func (w *Workload) Withdraw() {
+// LeaveTraffic lasts until the workload is ready again, as at its start. It gets the tag if it has none.
+func (w *Workload) LeaveTraffic() (wasServing bool) {
 	w.checksMutex.Lock()
-	wasServing := w.sinceStart.isReady()
+	wasServing = w.sinceStart.isReady()
 	w.sinceStart = w.newReadiness()
 	w.checksMutex.Unlock()
 	w.tagKeeper.Do(func() { go w.keepReadyTag() })
 	wait.Notify(w.tagRequests)
-	if wasServing {
+	return wasServing
+}
+
+// Withdraw leaves the traffic, and waits until the other members have acted on that.
+func (w *Workload) Withdraw() {
+	if w.LeaveTraffic() {
 		wait.ClosesWithin(w.Exited, DrainTime)
 	}
 }

@@ -10,49 +10,22 @@ import { readRecorded, recordedStacks } from "./recorded.ts";
 // them changes.
 
 /**
- * The stacks since 0.3.0, with the `maxUnavailable` of each and what its review begins with. They get the current image.
+ * The stacks since 0.3.0, with what the review of each begins with. They get the current image.
  * Those of earlier versions keep the first one's, so that only the program can change their members.
  */
-const upgrades: Readonly<Record<string, { maxUnavailable?: number; verdict: string }>> = {
-  "released-workloads": {
-    maxUnavailable: 1,
-    verdict: "5 members are replaced; at most 1 of 5 is down at a time",
-  },
-  "released-site-030": { verdict: "5 members are replaced; at most 5 of 5 are down at a time" },
-  "released-templates": {
-    maxUnavailable: 1,
-    verdict: "5 members are replaced; at most 1 of 5 is down at a time",
-  },
-  "released-site-040": {
-    maxUnavailable: 1,
-    verdict: "5 members are replaced; at most 1 of 5 is down at a time",
-  },
-  "released-metrics": {
-    maxUnavailable: 1,
-    verdict: "5 members are replaced; at most 1 of 5 is down at a time",
-  },
-  "released-results": {
-    maxUnavailable: 1,
-    verdict: "6 members are replaced; at most 1 of 6 is down at a time",
-  },
-  "released-events": {
-    maxUnavailable: 1,
-    verdict: "6 members are replaced; at most 1 of 6 is down at a time",
-  },
-  "released-site-070": { verdict: "5 members are replaced; at most 5 of 5 are down at a time" },
-  "released-rollouts": {
-    maxUnavailable: 1,
-    verdict: "6 members are replaced; at most 1 of 6 is down at a time",
-  },
-  "released-site-080": { verdict: "5 members are replaced; at most 5 of 5 are down at a time" },
-  "released-site-060": {
-    maxUnavailable: 1,
-    verdict: "8 members are replaced; at most 1 of 8 is down at a time",
-  },
-  "released-site-050": {
-    maxUnavailable: 1,
-    verdict: "5 members are replaced; at most 1 of 5 is down at a time",
-  },
+const upgrades: Readonly<Record<string, string>> = {
+  "released-workloads": "5 members are replaced; at most 1 of 5 is down at a time",
+  "released-site-030": "5 members are replaced; at most 5 of 5 are down at a time",
+  "released-templates": "5 members are replaced; at most 1 of 5 is down at a time",
+  "released-site-040": "5 members are replaced; at most 1 of 5 is down at a time",
+  "released-metrics": "5 members are replaced; at most 1 of 5 is down at a time",
+  "released-results": "6 members are replaced; at most 1 of 6 is down at a time",
+  "released-events": "6 members are replaced; at most 1 of 6 is down at a time",
+  "released-site-070": "5 members are replaced; at most 5 of 5 are down at a time",
+  "released-rollouts": "6 members are replaced; at most 1 of 6 is down at a time",
+  "released-site-080": "5 members are replaced; at most 5 of 5 are down at a time",
+  "released-site-060": "8 members are replaced; at most 1 of 8 is down at a time",
+  "released-site-050": "5 members are replaced; at most 1 of 5 is down at a time",
 };
 
 const [before030, since030] = [new Offline(), new Offline("current")];
@@ -382,8 +355,8 @@ test.concurrent.for(recordedStacks)("%s changes only as listed", async (stack, {
   const members = memberChanges(preview.steps!, new Map(), []);
   expect(members.filter(({ outcome }) => outcome === "reloads")).toEqual([]);
   if (upgrade === undefined || isCurrent) return;
-  const review = textReview(preview, { stack, maxUnavailable: upgrade.maxUnavailable });
-  expect(review).toContain(upgrade.verdict);
+  const review = textReview(preview, { stack });
+  expect(review).toContain(upgrade);
   expect(review).toContain("the upgrade replaces every member once");
   expect(review).not.toContain("The handler");
   // The proxies and the scheduler are as in 0.7.0 and 0.8.0.

@@ -156,7 +156,7 @@ function successFindings({ output, after, settings }: Attempt): string[] {
   return [...after.members]
     .filter(
       ([name, { report }]) =>
-        new RegExp(`${name}[,. ]`).test(claim) && report["version"] !== payloadOf(settings),
+        new RegExp(`${name}[,. ]`).test(claim) && report["version"] !== payloadOf(settings, name),
     )
     .map(
       ([name, { report }]) =>

@@ -1,6 +1,6 @@
 /** No more members are down, or get a bad version, than the settings and the headline allow. */
 import type { Attempt } from "../attempt.ts";
-import { payloadOf, valueAt } from "../baseStack.ts";
+import { countOf, payloadOf, valueAt } from "../baseStack.ts";
 import type { Happening } from "../timeline.ts";
 import { areTasks, namesOf, ofMembers, replacesNetwork, wasServing } from "./members.ts";
 
@@ -22,19 +22,21 @@ export function budgetFindings(attempt: Attempt): string[] {
 }
 
 function limitsOfSettings(attempt: Attempt): Limit[] {
-  const { maxUnavailable } = attempt.settings;
+  const { maxUnavailable = "auto" } = attempt.settings;
   const most = typeof maxUnavailable === "number" ? maxUnavailable : Infinity;
-  if (areTasks(attempt)) {
-    const groups = new Set(ofMembers(attempt).map(({ group }) => group));
-    return [...groups].map((group) => ({
-      title: `the service ${group}`,
-      most,
-      group,
-      countsLeaving: false,
-    }));
-  }
+  // Every group handles the declared event.
+  const rolls = maxUnavailable === "auto" && !replacesNetwork(attempt);
+  const groups = new Set(ofMembers(attempt).map(({ group }) => group));
+  const ofGroups = [...groups].map((group) => ({
+    title: `the group ${group}`,
+    most: rolls ? Math.max(1, Math.floor(countOf(attempt.settings, group) / 4)) : most,
+    group,
+    countsLeaving: false,
+  }));
+  if (areTasks(attempt)) return ofGroups;
   const withData = replacesNetwork(attempt) ? Infinity : 1;
   return [
+    ...ofGroups,
     { title: "the cluster", most, countsLeaving: true },
     { title: "the group with data", most: withData, group: "db", countsLeaving: true },
   ];

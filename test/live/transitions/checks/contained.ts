@@ -62,13 +62,12 @@ function stopCommands(attempt: Attempt): string[] {
 /** Only the declared payload runs, and not on a member that leaves. */
 function payloads(attempt: Attempt): string[] {
   const { before, after, settings } = attempt;
-  const declared = `deployed ${payloadOf(settings)}`;
   const runs = ofMembers(attempt).filter(({ what }) => what.startsWith("deployed "));
   const isNew = ({ name, what }: Happening) =>
     what !== `deployed ${before.members.get(name)?.report["version"] ?? ""}`;
   // A partial run may start a member with the previous files, and Swarm may roll a service back.
   const abandoned = isWhole(attempt)
-    ? runs.filter((run) => run.what !== declared && isNew(run))
+    ? runs.filter((run) => run.what !== `deployed ${payloadOf(settings, run.name)}` && isNew(run))
     : [];
   const departing = runs.filter(
     (run) => isWhole(attempt) && isNew(run) && !after.members.has(run.name),

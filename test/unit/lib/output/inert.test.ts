@@ -32,7 +32,7 @@ test.each([
 
 test.each([
   "**2 members join, no other member is touched.**",
-  "> [!CAUTION]\n> All 5 members are down at the same time. `maxUnavailable` lets them.",
+  "> [!CAUTION]\n> All 5 members are down at the same time. A number in `maxUnavailable` lets them.",
   "| member | what happens |\n| --- | --- |\n| serf-dev-joiner-1 | joins |",
   "### Stack `dev`\n\nResources: 2 to create & 3 to update.",
 ])("a review's own markup is left unchanged: %s", (text) => {

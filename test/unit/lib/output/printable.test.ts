@@ -185,7 +185,7 @@ describe("whatever others write", () => {
             ],
             violations: [{ policy: "p", isMandatory: true, resource: "r", message: text }],
           },
-          { stack: "dev", maxUnavailable: 1 },
+          { stack: "dev" },
         ),
       "the drift of a container": (found) =>
         describeEdits([{ what: "user", expected: "a", found }]),

@@ -11,7 +11,7 @@ async function review(config: Config, changes: Config): Promise<string> {
   const { declared, state } = await deployed(config);
   const earlier = { declared, state: state.filter(({ type }) => type !== protectionType) };
   const preview = await previewOf(earlier, { ...config, ...changes });
-  return textReview(preview, { stack: "test", maxUnavailable: 1 });
+  return textReview(preview, { stack: "test" });
 }
 
 const cautionsIn = (text: string) => text.match(/(?<=^CAUTION: ).*/gm) ?? [];
@@ -51,7 +51,7 @@ test("a move to a Swarm is a caution", async () => {
   const config = { gossipPort: "auto", rpcPort: "auto" };
   const services = { ...config, swarm: "services", registry: "registry.example/serf" };
   const preview = await previewOf(await deployed(config), services);
-  expect(textReview(preview, { stack: "test", maxUnavailable: 1 })).toMatch(
+  expect(textReview(preview, { stack: "test" })).toMatch(
     /^CAUTION: swarm changes: .*destroy the stack first/m,
   );
 });
@@ -76,7 +76,7 @@ test.for(["process", "container"])(
     expect(cautionsIn(text)).toEqual([
       "Other machines can newly reach the host's ports 25000, 25001, 25002 at 192.0.2.10.",
       expect.stringMatching(/^3 members get another name .*: (serf-test-\S+) becomes \1\.s\w+\.$/),
-      "All 3 members are down at the same time.",
+      "All 3 members are down at the same time. A number in `maxUnavailable` lets them be replaced a few at a time.",
     ]);
   },
 );
@@ -105,6 +105,9 @@ test("a plain preview warns when a workload loses its files, and a review says t
   expect(await sentencesOf({ ...groups("workload"), tags: { zone: "a" } })).toEqual([]);
   const changed = groups("workload", { port: 80 });
   expect(await sentencesOf(changed)).toEqual([
+    "The workload of web restarts in 2 of 2 members, and loses its files there.",
+  ]);
+  expect(await sentencesOf({ ...changed, maxUnavailable: "all" })).toEqual([
     "CAUTION: The workload of web restarts in 2 of 2 members, and loses its files there. It is down meanwhile.",
   ]);
   expect(await sentencesOf(groups("workload", {}, 1))).toEqual([

@@ -15,7 +15,7 @@ import {
 } from "../../support/review.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
-const options = { stack: "test", maxUnavailable: 1 };
+const options = { stack: "test" };
 const reviewOf = (preview: Preview) => textReview(preview, options);
 const verdictOf = (preview: Preview) => reviewOf(preview).split("\n")[0]!;
 

@@ -41,9 +41,9 @@ export function graphOf(
     .filter(({ outcome, role }) => outcome === "leaves" && role === "joiner")
     .map(({ name, group }) => ({ name, group, hasData: serialGroups.includes(group) }));
   return {
-    maxUnavailable,
+    maxUnavailable: maxUnavailable ?? "all",
     groups: inStages(groups, false),
     tasks: [],
-    leaving: leavingSteps(leaving, maxUnavailable),
+    leaving: leavingSteps(leaving, maxUnavailable ?? "all"),
   };
 }

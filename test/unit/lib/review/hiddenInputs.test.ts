@@ -33,7 +33,7 @@ test.each(readdirSync(folder).filter((file) => file !== "fault.json"))(
   "%s has a readable review with any input unknown or secret",
   (file) => {
     const preview = parsePreview(readFileSync(join(folder, file), "utf8"))!;
-    const stack = { stack: "cap", maxUnavailable: undefined };
+    const stack = { stack: "cap" };
     const reviews = [...withEachInputHidden(preview)].map(
       (hidden) => markdownReview(hidden, stack) + textReview(hidden, stack),
     );

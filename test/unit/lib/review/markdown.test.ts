@@ -15,7 +15,7 @@ import { withGraph } from "./graph.ts";
 const folder = join(import.meta.dirname, "previews");
 const previewOf = (name: string) =>
   parsePreview(readFileSync(join(folder, `${name}.json`), "utf8"))!;
-const all = { stack: "cap", maxUnavailable: undefined };
+const all = { stack: "cap" };
 
 const names = readdirSync(folder).map((file) => file.replace(/\.json$/, ""));
 
@@ -65,7 +65,7 @@ describe("whatever the size", () => {
   });
 
   test("a review has fewer characters than a comment may have", () => {
-    const review = markdownReview(withGraph({ steps }, 5), { stack: "cap", maxUnavailable: 5 });
+    const review = markdownReview(withGraph({ steps }, 5), { stack: "cap" });
     expect(review.length).toBeLessThanOrEqual(maxCharacters);
     expect(review.split("\n")[2]).toBe(
       "**2000 members are replaced; at most 5 of 2000 are down at a time.**",

@@ -19,7 +19,7 @@ test("a review names the edited, added and removed scripts, and replaces no memb
   rmSync(join(handlerFolder, "removed"));
   mkdirSync(join(handlerFolder, "lib"));
   write("lib/helper", "");
-  const review = textReview(await previewOf(stack, config), { stack: "test", maxUnavailable: 1 });
+  const review = textReview(await previewOf(stack, config), { stack: "test" });
   expect(review).toContain(
     "The handlers deploy, lib, removed change. 2 members reload their configuration",
   );

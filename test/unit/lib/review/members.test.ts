@@ -50,9 +50,7 @@ test("repairs give a reason, and members that are down come first", () => {
     ),
     facts,
   };
-  expect(
-    textReview(withGraph(preview, 1), { stack: "test", maxUnavailable: 1 }).split("\n"),
-  ).toEqual([
+  expect(textReview(withGraph(preview, 1), { stack: "test" }).split("\n")).toEqual([
     "3 members that are down are recreated, 1 member is replaced; at most 1 of 4 is down at a time.",
     "MEMBER  WHAT HAPPENS  WHEN    WHY",
     "a       is recreated  step 1  not running",
@@ -68,7 +66,7 @@ describe("the verdict and the caution agree on the downtime", () => {
   const leaves: PreviewStep = { op: "delete", urn: b.urn, oldState: b.oldState! };
   const returns = replaced("b", { "serf.generation": "1" }, { "serf.generation": "2" });
   const review = (steps: PreviewStep[], maxUnavailable?: number) =>
-    textReview(withGraph({ steps }, maxUnavailable), { stack: "test", maxUnavailable });
+    textReview(withGraph({ steps }, maxUnavailable), { stack: "test" });
 
   test.each([
     ["a member that leaves does so afterwards", [a, leaves], undefined, 1],
@@ -86,7 +84,6 @@ test("several balancers are never down together, whatever maxUnavailable says", 
   const steps = ["a", "b"].map((name) => replaced(name, { "serf.group": "balancer" }));
   const [verdict, , , ...rows] = textReview(withGraph({ steps }), {
     stack: "test",
-    maxUnavailable: undefined,
   }).split("\n");
   expect(verdict).toBe(
     "The balancer is redeployed. 2 members are replaced; at most 1 of 2 is down at a time.",
@@ -98,8 +95,7 @@ test("several balancers are never down together, whatever maxUnavailable says", 
 });
 
 test("the host agent is replaced only if the command that starts it changes", () => {
-  const verdict = (steps: PreviewStep[]) =>
-    textReview({ steps }, { stack: "test", maxUnavailable: undefined }).split("\n")[0];
+  const verdict = (steps: PreviewStep[]) => textReview({ steps }, { stack: "test" }).split("\n")[0];
   expect(verdict(host("same"))).toBe("The resource host changes. No member is touched.");
   expect(verdict(host("update"))).toMatch(/^1 member is replaced/);
 });
@@ -107,8 +103,7 @@ test("the host agent is replaced only if the command that starts it changes", ()
 test("only the program's facts indicate drift, whatever the log says", () => {
   const steps = [replaced("a", { "serf.generation": "1" }, { "serf.generation": "2" })];
   const drift = "memory is 64 MiB instead of 128 MiB";
-  const review = (more: object) =>
-    textReview({ steps, ...more }, { stack: "test", maxUnavailable: undefined });
+  const review = (more: object) => textReview({ steps, ...more }, { stack: "test" });
   expect(
     review({ diagnostics: [{ message: `a will be recreated: ${drift}`, severity: "info" }] }),
   ).not.toContain(drift);
@@ -124,7 +119,7 @@ test("a host agent that moves from a container to a process is one member that i
     { op: "create", urn: process, newState: newState! },
     { op: "delete", urn: container, oldState: oldState! },
   ];
-  expect(textReview({ steps }, { stack: "test", maxUnavailable: undefined })).toMatch(
+  expect(textReview({ steps }, { stack: "test" })).toMatch(
     /^1 member is replaced;[^]*\nhost +is replaced +at once +hostAgentIn: it moves between a process and a container\n/,
   );
 });

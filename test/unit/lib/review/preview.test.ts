@@ -96,7 +96,7 @@ describe("a review", () => {
     mandatory("not-privileged", "privileged must be false, but is true.", "joiner-4"),
     advisory("neighbour-table", "The table has 1024."),
   ];
-  const of = { stack: "cap", maxUnavailable: undefined };
+  const of = { stack: "cap" };
 
   test("begins with what policies refuse, and lists what they advise", () => {
     expect(textReview({ ...grow, violations }, of)).toMatch(

@@ -240,7 +240,7 @@ async function expectNamed(
   const id = JSON.stringify(config);
   if (!stacks.has(id)) stacks.set(id, await deployed(config));
   const preview = await previewOf(stacks.get(id)!, changed(config, { [path]: value, ...also }));
-  const review = markdownReview(preview, { stack: "test", maxUnavailable: undefined });
+  const review = markdownReview(preview, { stack: "test" });
   const rows = review.split("\n").map((line) => line.slice(2, -2).split(" | "));
   // One is a part of the other.
   const isSetting = (name = "") => `${name}.`.startsWith(`${path}.`) || path.startsWith(`${name}.`);

@@ -74,7 +74,7 @@ test("a review has the program's order, not that of the names", async () => {
   const groups = { db: 1, web: { count: 1, app: { image: "nginx", port: 80 } } };
   const config = { joiners: 1, groups, balancer: { port: 8080, count: 2 }, maxUnavailable: 1 };
   const preview = await previewOf(await deployed(config), { ...config, profile: "wan" });
-  const { table } = memberSummary(preview, 1);
+  const { table } = memberSummary(preview);
   expect(
     table
       .slice(1)
@@ -88,7 +88,7 @@ async function reviewOf(before: object, after: object, maxUnavailable?: number) 
   const budget = maxUnavailable === undefined ? {} : { maxUnavailable };
   const config = (groups: object) => ({ joiners: 0, hostAgent: false, groups, ...budget });
   const preview = await previewOf(await deployed(config(before)), config(after));
-  const { table, warnings } = memberSummary(preview, maxUnavailable);
+  const { table, warnings } = memberSummary(preview);
   const rows = table.slice(1).map((row) => row.slice(0, 3).join(" "));
   return [...rows, ...warnings].map((text) => text.replaceAll("serf-test-", ""));
 }

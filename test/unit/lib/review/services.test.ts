@@ -68,7 +68,7 @@ describe("members that are down at the same time", () => {
 
   test("are those of a service whose tasks are replaced at once", () => {
     expect(summary(service("web", image), service("db", same)).warnings).toEqual([
-      "All members of service web are down at the same time. `maxUnavailable` lets Swarm replace them a few at a time.",
+      "All members of service web are down at the same time. A number in `maxUnavailable` lets Swarm replace them a few at a time.",
     ]);
   });
 

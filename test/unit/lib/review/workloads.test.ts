@@ -8,7 +8,7 @@ import { configFolder } from "../../../../lib/serf/config.ts";
 import { imageLayout } from "../../../../lib/serf/image.ts";
 import { withGraph } from "./graph.ts";
 
-function member(op: string, group: string, inputs: object = {}) {
+function member(op: string, group: string, inputs: object = {}, name = group) {
   const labels = labelList({
     "serf.role": "joiner",
     "serf.group": group,
@@ -16,24 +16,30 @@ function member(op: string, group: string, inputs: object = {}) {
   });
   return {
     op,
-    urn: `urn:pulumi:dev::serf::${containerType}::${group}`,
+    urn: `urn:pulumi:dev::serf::${containerType}::${name}`,
     oldState: { type: containerType, inputs: { labels, ...inputs } },
   };
 }
 
 test("a review warns if all of a workload is down at once, and names its ports", () => {
   const steps = [
-    member("replace", "web"),
-    member("replace", "web"),
+    member("replace", "web", {}, "web-1"),
+    member("replace", "web", {}, "web-2"),
     member("replace", "lb", { ports: [{ external: 8080 }] }),
   ];
   const [web, lb] = [
     /workload of web restarts in 2 of 2/,
     /workload of lb .* down meanwhile.* 8080/,
   ].map((text) => expect.stringMatching(text) as unknown);
-  expect(workloadSummary(steps, undefined)).toEqual({ warnings: [web, lb], notes: [] });
-  expect(workloadSummary(steps, 1)).toEqual({ warnings: [lb], notes: [web] });
-  expect(workloadSummary([member("same", "web"), member("delete", "web")], 1)).toEqual({
+  const all = [{ name: "web-1" }, { name: "web-2" }, { name: "lb" }];
+  expect(workloadSummary(steps, [all])).toEqual({ warnings: [web, lb], notes: [] });
+  expect(
+    workloadSummary(
+      steps,
+      all.map((one) => [one]),
+    ),
+  ).toEqual({ warnings: [lb], notes: [web] });
+  expect(workloadSummary([member("same", "web"), member("delete", "web")], [])).toEqual({
     warnings: [],
     notes: [expect.stringContaining("removed with 1 of 2 members")],
   });
@@ -50,7 +56,7 @@ test.each([
     newState: inNetwork({ ipv4Address, aliases: ["web"] }).oldState,
     detailedDiff: { networksAdvanced: {} },
   };
-  expect(memberSummary({ steps: [step] }, undefined).table[1]!.at(-1)).toBe(reason);
+  expect(memberSummary({ steps: [step] }).table[1]!.at(-1)).toBe(reason);
 });
 
 test("a review says which data of a workload is kept, and which is left behind", () => {
@@ -66,14 +72,14 @@ test("a review says which data of a workload is kept, and which is left behind",
     newState: withVolumes("", ...names).oldState,
   });
   expect(
-    workloadSummary([replacedBy("data", "logs"), withVolumes("delete", "old")], 1).notes,
+    workloadSummary([replacedBy("data", "logs"), withVolumes("delete", "old")], []).notes,
   ).toEqual([
     "The workload of db is removed with 1 of 2 members if all else succeeds, and loses its files there, except those in its volumes.",
     "The data of db stays on the engine, in old.",
     "The workload of db restarts in 1 of 2 members, and loses its files there, except those in its volumes.",
   ]);
   const facts = [{ kind: "emptied", group: "db" } as const];
-  expect(memberSummary({ steps: [replacedBy("data", "logs")], facts }, 1).warnings).toEqual([
+  expect(memberSummary({ steps: [replacedBy("data", "logs")], facts }).warnings).toEqual([
     expect.stringContaining("except those in volumes that still exist"),
   ]);
   // One member is replaced at a time.
@@ -81,10 +87,7 @@ test("a review says which data of a workload is kept, and which is left behind",
     ...replacedBy("data"),
     urn: `${replacedBy().urn}-${index}`,
   }));
-  const { warnings, table } = memberSummary(
-    withGraph({ steps: both }, undefined, ["db"]),
-    undefined,
-  );
+  const { warnings, table } = memberSummary(withGraph({ steps: both }, undefined, ["db"]));
   expect(warnings).toEqual([]);
   expect(table.map(([, , when]) => when)).toEqual(["when", "step 1", "step 2"]);
   expect(abandonedDataWarnings(replacedBy("data", "logs"))).toEqual([]);

@@ -223,7 +223,7 @@ test("a review names a folder outside the project once", () => {
   const facts = [...notes, ...notes].map((note) => ({ kind: "note", note }) as const);
   const diagnostics = [{ message: "another note" }];
   for (const review of [markdownReview, textReview]) {
-    const text = review({ diagnostics, facts }, { stack: "dev", maxUnavailable: undefined });
+    const text = review({ diagnostics, facts }, { stack: "dev" });
     expect(text.match(/shop.*outside the project/g)).toHaveLength(2);
     expect(text).not.toContain("another note");
   }

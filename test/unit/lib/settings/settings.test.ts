@@ -19,7 +19,7 @@ test("an empty configuration has the documented defaults", () => {
     convergenceTimeout: 60,
     profile: "lan",
     limits: { memory: 128, cpus: 1 },
-    maxUnavailable: undefined,
+    maxUnavailable: "auto",
     serfVersion: "0.11.0",
     tags: {},
     builderImage: undefined,
@@ -39,7 +39,12 @@ test.each<[key: string, allowed: string, ...values: string[]]>([
   ["rpcPort", `${port} 24000 to 24255`, "0"],
   ["hostAgentPort", "a whole number from 1024 to 65535", "80"],
   ["keyRotation", "a whole number from 0 to 1000000", "-1"],
-  ["maxUnavailable", "a whole number from 1 to 1000, or all", "0", "25%"],
+  [
+    "maxUnavailable",
+    "a whole number from 1 to 1000, all, or auto for one member and then a quarter at a time, in each group with a workload or a declared event",
+    "0",
+    "25%",
+  ],
   ["hostAgent", "true or false", "yes", "1", "on"],
   ["join", "one of ip, dns, gateway", "link"],
   ["profile", "one of lan, wan, local", "WAN"],
@@ -69,9 +74,9 @@ test.each<[key: string, allowed: string, ...values: string[]]>([
   }
 });
 
-test("maxUnavailable is a number or all", () => {
+test("maxUnavailable is a number, all or auto", () => {
   const of = (maxUnavailable: string) => parseSettings({ maxUnavailable }, place).maxUnavailable;
-  expect(["all", "2"].map(of)).toEqual([undefined, 2]);
+  expect(["all", "auto", "2"].map(of)).toEqual(["all", "auto", 2]);
 });
 
 test("limits have bounds and known names", () => {

@@ -7,7 +7,7 @@ import {
 } from "../../../../../lib/cluster/events/send.ts";
 import { EventStates } from "../../../../../lib/cluster/events/states.ts";
 import { closeViews } from "../../../../../lib/cluster/membership/views.ts";
-import { findTaskDifferences } from "../../../../../lib/cluster/observe/differences.ts";
+import { askTasks, differencesIn } from "../../../../../lib/cluster/observe/differences.ts";
 import type { Addressee, EventState, Request } from "../../../../../lib/cluster/results/relay.ts";
 import { labels } from "../../../support/cluster.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
@@ -148,7 +148,7 @@ test.each([
   expect(stack.log).toEqual([]);
   const view = { kind: "container", name: "seed", engine: stack.engine } as const;
   const members = Object.keys(stack.states).map(alive);
-  const found = await findTaskDifferences(view, members, [{ group: "web", hasEvents: true }]);
+  const found = differencesIn(await askTasks(view, members, [{ group: "web", hasEvents: true }]));
   expect(found).toMatchObject([{ member: "web-2", reason }]);
 });
 
@@ -171,20 +171,23 @@ test("members that are about to be removed skip a changed event, and guests do n
   ]);
 });
 
-test("tasks get the declared payload back within maxUnavailable, until one fails", async () => {
-  const stack = new Stack();
-  stack.input = { swarm: { maxUnavailable: 1 } };
-  stack.states = { "web-1": succeeded, "web-2": undone, "web-3": undone, "web-4": undone };
-  const taken: string[] = [];
-  stack.onRequest = ({ action, members }) => {
-    const { name } = members[0]!;
-    if (action !== "take") return;
-    taken.push(name);
-    stack.states[name] = name === "web-3" ? failed : succeeded;
-  };
-  await expect(stack.up("deploy 1")).rejects.toThrow("web-3: for the event deploy");
-  expect(taken).toEqual(["web-2", "web-3"]);
-});
+test.each([1, "auto"] as const)(
+  "tasks get the declared payload back within maxUnavailable %s, until one fails",
+  async (maxUnavailable) => {
+    const stack = new Stack();
+    stack.input = { swarm: { maxUnavailable } };
+    stack.states = { "web-1": succeeded, "web-2": undone, "web-3": undone, "web-4": undone };
+    const taken: string[] = [];
+    stack.onRequest = ({ action, members }) => {
+      const { name } = members[0]!;
+      if (action !== "take") return;
+      taken.push(name);
+      stack.states[name] = name === "web-3" ? failed : succeeded;
+    };
+    await expect(stack.up("deploy 1")).rejects.toThrow("web-3: for the event deploy");
+    expect(taken).toEqual(["web-2", "web-3"]);
+  },
+);
 
 test("a handler that has failed before the stack was complete gets another attempt", async () => {
   const stack = new Stack();

@@ -5,7 +5,7 @@ import { planSubnet } from "../../../../../lib/docker/subnet.ts";
 
 const group = (name: string, count: number) => ({ name, count, tags: {}, image: {}, on: {} });
 const groups = [group("joiner", 2), group("web", 1)];
-const common = { groups, subnet: planSubnet("10.9.0.0/24")!, maxUnavailable: undefined };
+const common = { groups, subnet: planSubnet("10.9.0.0/24")! };
 const nothing = { addresses: new Map(), engines: new Map() };
 const names = namesOf("serf", "test");
 const isAlone = (resource: string) => resource;

@@ -20,7 +20,9 @@ function recordPayloads(): string[] {
 }
 
 describe("a changed payload", () => {
-  test.each<[string, number, Group, string]>([
+  test.each<[string, number | undefined, Group, string]>([
+    ["withdraws a member by default", undefined, web, " withdrawn"],
+    ["withdraws one with a preStopCommand", 1, { ...web, hasPreStopCommand: true }, " withdrawn"],
     ["withdraws a member that others stand in for", 1, web, " withdrawn"],
     ["withdraws none if all go at once", Infinity, web, ""],
     ["withdraws none with data", Infinity, { ...web, hasQuorum: true }, ""],
@@ -38,7 +40,7 @@ describe("a changed payload", () => {
     [failing, { ...web, isPlain: true }, "web-1: for the event deploy, its handler deploy has"],
     [breaking, web, "web-1: its workload is not ready"],
   ])("that is %j reaches one member, and one `up` reverts it", async (payload, group, reason) => {
-    const config = { maxUnavailable: 1, groups: { web: group } };
+    const config = { groups: { web: { ...group, count: 8 } } };
     await model().up({ ...config, payload: v1 });
     const error = await model().up({ ...config, payload });
     expect(error).toContain(reason);
@@ -46,7 +48,7 @@ describe("a changed payload", () => {
     expect(await model().up({ ...config, payload })).toBeDefined();
     expect(having(payload)).toEqual(["web-1"]);
     expect(await model().up({ ...config, payload: v1 })).toBeUndefined();
-    expect(having(v1)).toHaveLength(3);
+    expect(having(v1)).toHaveLength(8);
   });
 
   test("that takes the member's peers down is reverted, and one that takes the member down does not spread", async () => {
@@ -87,7 +89,63 @@ describe("a changed payload", () => {
   });
 });
 
-test.each([1, Infinity])(
+describe("by default", () => {
+  const [first, rest] = [
+    "web-1",
+    "web-2,web-3,web-4 web-5,web-6,web-7 web-8,web-9,web-10 web-11,web-12",
+  ];
+
+  test.each([false, true])(
+    "a group changes one member, and then a quarter at a time; plain: %s",
+    async (isPlain) => {
+      const groups = () => ({ web: { count: 12, version: {}, isPlain } });
+      await model().up({ groups: groups(), payload: v1 });
+      expect(await model().up({ groups: groups(), payload: v1 })).toBeUndefined();
+      expect(model().steps).toBe(`${first} ${rest}`);
+    },
+  );
+
+  test("that holds for a transform, and members without a workload or an event go at once", async () => {
+    const groups = () => ({
+      web: { count: 12, version: {} },
+      a: { count: 3, version: {}, isPlain: true },
+    });
+    await model().up({ groups: groups() });
+    expect(await model().up({ groups: groups(), isUnexpected: true })).toBeUndefined();
+    expect(
+      model()
+        .steps.replace(/,?a-1,a-2,a-3[, ]?/, " ")
+        .trim(),
+    ).toBe(`${first} ${rest}`);
+  });
+
+  test("a canary does not vouch for the payload of the others", async () => {
+    const groups = { web: { ...web, count: 12 } };
+    await model().up({ groups, payload: v1 });
+    expect(await model().up({ groups, payload: breaking, canary: v2 })).toBeDefined();
+    expect([having(v2), having(breaking)]).toEqual([["web-1"], ["web-2"]]);
+  });
+});
+
+test("a canary is tried on one member, is left alone by its promotion, and can be taken back", async () => {
+  const groups = { web, solo: { ...web, count: 1 } };
+  await model().up({ groups, payload: v1 });
+  const taken = recordPayloads();
+  const takenBy = async (payload: Payload, canary?: Payload) => {
+    expect(await model().up({ groups, payload, canary })).toBeUndefined();
+    return taken
+      .splice(0)
+      .map((name) => name.split(" ")[0])
+      .sort();
+  };
+  expect(await takenBy(v1, v2)).toEqual(["web-1"]);
+  expect(await takenBy(v1, v2)).toEqual([]);
+  expect(await takenBy(v1)).toEqual(["web-1"]);
+  await takenBy(v1, v2);
+  expect(await takenBy(v2)).toEqual(["solo-1", "web-2", "web-3"]);
+});
+
+test.each([undefined, 1, Infinity])(
   "a handler in the seed waits for the repair of the database that it needs, with a budget of %d",
   async (maxUnavailable) => {
     const groups = { db: { ...web, hasQuorum: true }, web: { ...web, after: ["db"] } };

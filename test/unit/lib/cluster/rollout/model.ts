@@ -29,7 +29,7 @@ import { listContainers } from "../../../../../lib/docker/inventory.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
 import { containerType } from "../../../../../lib/naming/resourceTypes.ts";
 import { parsePulumiArguments } from "../../../../../lib/pulumi/pulumiCommand.ts";
-import type { DeclaredEvent } from "../../../../../lib/settings/events.ts";
+import type { GroupEvents } from "../../../../../lib/cluster/events/declared.ts";
 import {
   interruptionVariable,
   requestInterruption,
@@ -41,6 +41,7 @@ import {
   type Config,
   labels,
   prefix,
+  payloadFor,
   settingsOf,
   type UserResource,
   type Version,
@@ -55,6 +56,7 @@ import {
   urnOf,
 } from "./model/state.ts";
 
+export { payloadFor } from "./model/config.ts";
 export type { Config, Group, Payload, UserResource, Version } from "./model/config.ts";
 
 let model: Model;
@@ -186,7 +188,7 @@ class Model extends Members {
   onUserResource: () => unknown = () => undefined;
   announced: string[] = [];
   readonly #state = new Map<string, RecordedMember>();
-  #confirmedEvents: readonly DeclaredEvent[] = [];
+  #confirmedEvents: readonly GroupEvents[] = [];
   /** By group, the image that the program declares for each version. */
   readonly #images = new Map<string, Map<Version, string>>();
   readonly #seedVersions: Version[] = [];
@@ -263,7 +265,7 @@ class Model extends Members {
     };
   }
 
-  async #observe(engine: Engine, { payload }: Config) {
+  async #observe(engine: Engine, config: Config) {
     const { failingRequests, observations } = this;
     this.failingRequests = 0;
     const listed = listContainers(engine, labels);
@@ -271,7 +273,9 @@ class Model extends Members {
     const silent = this.all.filter(({ isSilent }) => isSilent);
     return {
       inventory: await withCrashLoopsDown({ ...emptyInventory, containers: await listed }),
-      asDeclared: this.all.flatMap(({ name }) => (this.hasRun(name, payload) ? prefix + name : [])),
+      asDeclared: this.all.flatMap(({ name }) =>
+        this.hasRun(name, payloadFor(config, name)) ? prefix + name : [],
+      ),
       drifted: new Map(silent.map(({ name }) => [prefix + name, [agentDrift.silent]])),
     };
   }
@@ -291,7 +295,7 @@ class Model extends Members {
   }
 
   async #deploy(run: Run): Promise<void> {
-    const { groups, targets, payload, hasSeedHandler, userResources = [] } = run.config;
+    const { groups, targets, userResources = [] } = run.config;
     const plan = await this.plan(run);
     const { seed, joiners } = plan.agents;
     const userTasks = new UserTasks();
@@ -300,8 +304,7 @@ class Model extends Members {
       Object.assign(this.groups, groups);
       for (const { container } of this.hasImages ? [seed, ...joiners] : [])
         this.engine.addImage(container.image);
-      if (targets === undefined)
-        this.payloadOf = (group) => (group !== "seed" || hasSeedHandler ? payload : undefined);
+      if (targets === undefined) this.payloadOf = (name) => payloadFor(run.config, name);
     });
     const resources = new Map<PlannedMember, Resource>();
     for (const member of [seed, ...joiners].sort(byDependencies)) {
@@ -326,7 +329,7 @@ class Model extends Members {
       run.userResources.push(this.#runUserResource(resource, userTasks, run));
     this.graph = planGraph(plan, [seed, ...joiners]);
     await change.run(base, undefined);
-    if (this.included.length === resources.size) this.#confirmedEvents = plan.settings.events;
+    if (this.included.length === resources.size) this.#confirmedEvents = plan.agents.joinerGroups;
     // Pulumi deletes the rest.
     const declared = [seed, ...joiners].map(({ id }) => id);
     const surplus = this.graph.leaving!.flat().map(({ name }) => name.slice(prefix.length));

@@ -62,7 +62,7 @@ test("only a running workload that says that it is ready is spared the check in 
     stage: 0,
     timeout: 60,
   };
-  const schedule = new Schedule({ maxUnavailable: undefined, groups: [group], tasks: [] });
+  const schedule = new Schedule({ maxUnavailable: "all", groups: [group], tasks: [] });
   for (const member of schedule.members) member.finish("unchanged", 0);
 
   const cluster = { labels, engines: [engine], seed: { name: "seed", address: "" } } as const;

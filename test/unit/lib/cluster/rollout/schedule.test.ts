@@ -7,6 +7,7 @@ import type { Health } from "../../../../../lib/cluster/rollout/member.ts";
 import { Schedule } from "../../../../../lib/cluster/rollout/schedule.ts";
 import { simulate } from "../../../../../lib/cluster/rollout/simulate.ts";
 import { randomNumbers } from "../../../../support/random.ts";
+import { budgetOf } from "../../../../../lib/settings/maxUnavailable.ts";
 
 /** Plain members, and apps and workloads of which each may start after any of the previous ones. */
 function randomStack(seed: number, healths: readonly Health[]) {
@@ -39,12 +40,12 @@ function randomStack(seed: number, healths: readonly Health[]) {
   ];
   const workloads = programs
     .filter(({ isApp }) => !isApp)
-    .map(({ name, after }) => group(name, pick([1, 3]), after, true));
+    .map(({ name, after }) => group(name, pick([1, 3, 8]), after, true));
   const apps = programs
     .filter(({ isApp }) => isApp)
     .map(({ name, after }) => ({ group: name, app: { after } }) as unknown as GroupApp);
   const graph: Graph = {
-    maxUnavailable: pick([undefined, 1, 2, 3]),
+    maxUnavailable: pick(["all", "auto", 1, 2, 3] as const),
     groups: inStages([...plain, ...workloads], false),
     tasks: planReleases(apps).map(({ name, apps, after }) => ({
       name,
@@ -118,11 +119,18 @@ function deploy(
       });
     }
     const disturbed = takenDown.union(inPulumi);
-    check(disturbed.size <= (graph.maxUnavailable ?? Infinity), "the budget holds");
+    check(disturbed.size <= budgetOf(graph.maxUnavailable), "the budget holds");
     for (const { isSerial, members } of graph.groups)
       check(
         !isSerial || members.filter(({ name }) => disturbed.has(name)).length <= 1,
         "a serial group has one permit",
+      );
+    for (const { hasWorkload, members } of graph.maxUnavailable === "auto" ? graph.groups : [])
+      check(
+        !hasWorkload ||
+          members.filter(({ name }) => disturbed.has(name)).length <=
+            Math.max(1, members.length / 4),
+        "by default, at most a quarter of a workload is disturbed",
       );
     check(running.size === 0 || inPulumi.size === 0, "no task can strand a member");
     const step = members.map(({ name }) => name).filter((name) => changed.has(name));
@@ -183,7 +191,10 @@ test("the steps are the batches that `up` takes in a healthy cluster", () => {
   for (const seed of seeds) {
     const stack = randomStack(seed, ["up"]);
     // Without a common budget, each group goes at its own pace.
-    const graph = { ...stack.graph, maxUnavailable: stack.graph.maxUnavailable ?? 4 };
+    const graph = {
+      ...stack.graph,
+      maxUnavailable: Math.min(budgetOf(stack.graph.maxUnavailable), 4),
+    };
     expect(simulate(graph, stack.changed), `seed ${seed}`).toEqual(
       deploy({ ...stack, graph }).steps,
     );
@@ -194,7 +205,7 @@ test("a member runs its events after the release that repairs an app, and before
   const members = [{ name: "seed" }];
   const seed = { name: "seed", members, hasWorkload: false, hasEvents: true, isSerial: false };
   const schedule = new Schedule({
-    maxUnavailable: undefined,
+    maxUnavailable: "auto",
     groups: [{ ...seed, after: [], stage: 0, timeout: 60 }],
     tasks: [
       { name: "release", after: ["seed"], isRepair: true },

@@ -1,7 +1,7 @@
 // Any change, in a whole or a partial run, and then the way back or on. The checks need no expected values.
 import { expect, test, vi } from "vitest";
 import { randomNumbers } from "../../../../support/random.ts";
-import { type Config, type Payload, useModel, type Version } from "./model.ts";
+import { type Config, type Payload, payloadFor, useModel, type Version } from "./model.ts";
 
 const model = useModel();
 
@@ -24,7 +24,7 @@ const membersOf = ({ groups }: Config) =>
 function firstConfig(pick: Pick): Config {
   const commands = { hasPreStopCommand: true, hasLeaveCommand: pick(false, true) };
   return {
-    maxUnavailable: pick(1, 1, 2, Infinity),
+    maxUnavailable: pick(1, undefined, 2, Infinity),
     groups: {
       plain: { count: 2, version: {}, isPlain: true },
       db: { count: 3, version: {}, hasQuorum: true, ...commands },
@@ -57,12 +57,14 @@ function changeOf(config: Config, pick: Pick) {
     good(`a version of ${name}`, withVersion({})),
     good(`a version of ${name}`, withVersion({})),
     good("a payload", withPayload({})),
+    good("a canary", { canary: withPayload({}).payload }),
     good(
       `a version of ${name} and more members`,
       withGroup({ version: {}, count: group.count + 1 }),
     ),
     good(`fewer members of ${name}`, withGroup({ count: Math.max(group.count - 1, 2) })),
     bad(`a version of ${name} with ${Object.keys(badVersion).join()}`, withVersion(badVersion)),
+    bad(`a canary that ${flaw}`, { canary: withPayload({ flaw }).payload }),
     bad(`a payload that ${flaw}`, withPayload({ flaw })),
   );
 }
@@ -99,9 +101,14 @@ async function watchUp(config: Config, failingCommand?: string) {
   const prepared = new Set<string>();
   const disturbed = new Set<string>();
   const disturb = (name: string) => {
-    const down = [...disturbed].filter((other) => other !== name && !serves(other));
+    // By default, these small groups each have one permit.
+    const { maxUnavailable } = config;
+    const rivals = [...disturbed].filter(
+      (other) => maxUnavailable !== undefined || groupOf(other) === groupOf(name),
+    );
+    const down = rivals.filter((other) => other !== name && !serves(other));
     check(
-      !wasHealthy || down.length < config.maxUnavailable,
+      !wasHealthy || down.length < (maxUnavailable ?? 1),
       `budget: ${name} went while ${down.join()} were down`,
     );
     disturbed.add(name);
@@ -139,7 +146,7 @@ function outdatedMembers(config: Config): string[] {
     .filter((name) => model().included.includes(name))
     .filter((name) => {
       const { version, payload } = model().containers.get(name) ?? {};
-      const hasPayload = isPartial || payload === config.payload;
+      const hasPayload = isPartial || payload === payloadFor(config, name);
       return version !== config.groups[groupOf(name)]!.version || !hasPayload;
     });
 }

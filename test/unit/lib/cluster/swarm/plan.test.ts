@@ -62,7 +62,7 @@ const tasks = {
   subnet: "10.5.0.0/24",
   limits: { memory: 64, cpus: 1.5 },
   profile: "wan",
-  maxUnavailable: undefined,
+  maxUnavailable: "auto",
 } as const;
 const [seed, , joiner] = planned;
 
@@ -84,3 +84,18 @@ test("with a rolling update a task must see another member before the next one i
   // The seed's name does not resolve while it is unhealthy, so it must not wait for other members.
   expect(describeTask(seed!, rolling).healthcheck.tests.slice(2)).toEqual(["responsive"]);
 });
+
+test.each([
+  ["auto", 20, 5],
+  ["auto", 3, 1],
+  ["all", 20, 0],
+] as const)(
+  "with maxUnavailable %s, a service of %i tasks that handle a declared event has the parallelism %i",
+  (maxUnavailable, replicas, parallelism) => {
+    const events = [{ name: "deploy", payload: "1", handlers: { deploy: 5 } }];
+    const service = { ...joiner!, replicas, conduct: { ...joiner!.conduct, events } };
+    const { healthcheck, update } = describeTask(service, { ...tasks, maxUnavailable });
+    expect(update.parallelism).toBe(parallelism);
+    expect(healthcheck.tests.includes("--events")).toBe(parallelism > 0);
+  },
+);

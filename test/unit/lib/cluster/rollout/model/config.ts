@@ -61,9 +61,11 @@ export interface UserResource {
 }
 
 export interface Config {
-  readonly maxUnavailable: number;
+  /** `Infinity` stands for `all`. Default: it is not set. */
+  readonly maxUnavailable?: number | undefined;
   readonly groups: Readonly<Record<string, Group>>;
   readonly payload?: Payload;
+  readonly canary?: Payload | undefined;
   readonly hasSeedHandler?: boolean;
   /** A new one replaces the seed. Default: 0. */
   readonly seedVersion?: number;
@@ -79,7 +81,21 @@ export interface Config {
   readonly cancelAt?: number | undefined;
 }
 
-export function settingsOf({ maxUnavailable, groups, payload, hasSeedHandler }: Config): Settings {
+/** The payload that the settings declare for a member. */
+export function payloadFor({ groups, payload, canary, hasSeedHandler }: Config, name: string) {
+  if (name === "seed") return hasSeedHandler ? payload : undefined;
+  const [group = "", index] = name.split("-");
+  const isCanary = index === "1" && (groups[group]?.count ?? 0) > 1;
+  return isCanary ? (canary ?? payload) : payload;
+}
+
+export function settingsOf({
+  maxUnavailable,
+  groups,
+  payload,
+  canary,
+  hasSeedHandler,
+}: Config): Settings {
   const handlers = payload && { deploy: { on: "user:deploy" } };
   const entries = Object.entries(groups).map(([name, group]) => {
     const workload = group.isPlain ? undefined : workloadOf(group);
@@ -89,9 +105,13 @@ export function settingsOf({ maxUnavailable, groups, payload, hasSeedHandler }: 
     joiners: "0",
     hostAgent: "false",
     convergenceTimeout: String(timeout),
-    maxUnavailable: maxUnavailable === Infinity ? "all" : String(maxUnavailable),
+    ...(maxUnavailable && {
+      maxUnavailable: maxUnavailable === Infinity ? "all" : String(maxUnavailable),
+    }),
     groups: JSON.stringify(Object.fromEntries(entries)),
-    ...(payload && { events: JSON.stringify([{ name: "deploy", payload: payload.name }]) }),
+    ...(payload && {
+      events: JSON.stringify([{ name: "deploy", payload: payload.name, canary: canary?.name }]),
+    }),
     ...(hasSeedHandler && { handlers: JSON.stringify(handlers) }),
   };
   const handlerFiles = ["load", "deploy"].map((name) => ({ name, isExecutable: true }));

@@ -43,8 +43,8 @@ export class Members {
   seed: Container | undefined;
   /** Those that have ever been declared, as they were last. */
   readonly groups: Record<string, Group> = {};
-  /** The payload in the configuration volume, for the groups with a handler. */
-  payloadOf: (group: string) => Payload | undefined = () => undefined;
+  /** A member's payload in the configuration volume, if it has a handler. */
+  payloadOf: (name: string) => Payload | undefined = () => undefined;
   /** Until when no member passes its check. */
   electionUntil = 0;
   /** How many of the next lists of containers fail. */
@@ -116,7 +116,7 @@ export class Members {
       isKilled: false,
       restarts: 0,
       passesSince: undefined,
-      payload: this.payloadOf(group),
+      payload: this.payloadOf(name),
       handled: undefined,
       handlerEndsAt: seconds() + handlerTime,
       hasHandlerFailed: false,
@@ -230,7 +230,7 @@ export class Members {
   #eventState(container: Container, { action }: Request) {
     if (action === "check")
       return { IsReady: this.#isCheckable(container) && this.#reportsReady(container) };
-    const declared = this.payloadOf(container.group);
+    const declared = this.payloadOf(container.name);
     if (action?.endsWith("take") && container.payload !== declared) {
       this.onPayload(container.name, action === "withdraw and take");
       Object.assign(container, { payload: declared, handled: undefined, passesSince: undefined });

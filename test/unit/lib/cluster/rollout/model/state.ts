@@ -11,7 +11,7 @@ import {
   memberEventsType,
   type RecordedResource,
 } from "../../../../../../lib/naming/resourceTypes.ts";
-import type { DeclaredEvent } from "../../../../../../lib/settings/events.ts";
+import type { GroupEvents } from "../../../../../../lib/cluster/events/declared.ts";
 import { labels, type Version } from "./config.ts";
 
 export interface RecordedMember {
@@ -34,9 +34,9 @@ export function labelsOf({ group, container }: PlannedMember, generation: string
 }
 
 /** The command that confirms the declared events. */
-export function eventsResource(events: readonly DeclaredEvent[]): RecordedResource {
+export function eventsResource(groups: readonly GroupEvents[]): RecordedResource {
   const urn = `urn:pulumi:test::serf::${memberEventsType}$${commandType}::events`;
-  return { urn, type: commandType, outputs: { stdin: JSON.stringify({ events }) } };
+  return { urn, type: commandType, outputs: { stdin: JSON.stringify({ groups }) } };
 }
 
 export function resourcesOf(recorded: RecordedMember): RecordedResource[] {
