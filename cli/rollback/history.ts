@@ -12,8 +12,10 @@ import { findImage } from "../../lib/docker/images/pull.ts";
 import { listOwnContainers } from "../../lib/docker/inventory.ts";
 import { upCommand } from "../../lib/output/advice.ts";
 import { UserError } from "../../lib/system/errors.ts";
-import { groupLabel, memberLabel, stopFirstLabel } from "../../lib/naming/labels.ts";
+import { engineLabel, groupLabel, memberLabel, stopFirstLabel } from "../../lib/naming/labels.ts";
 import { ownerOf, type Stack } from "../stack/state.ts";
+import { recordedStopsFirst, stopRuleOf } from "../../lib/apps/stopFirst.ts";
+import { engineNamed } from "../../lib/docker/engine.ts";
 
 export interface History {
   /** The newest first, which a failed release may have left; there is at least one. */
@@ -64,6 +66,20 @@ export async function readHistory(target: Stack): Promise<History> {
     if (data.length > 0) withData.add(group);
     if (takesOverData({ stopFirst, sharedVolumes: app?.sharedVolumes ?? {} }, data))
       takingOver.add(group);
+  }
+  for (const recorded of apps.values()) {
+    const {
+      name,
+      app,
+      count = 0,
+    } = target.settings.groups.find(({ name }) => name === recorded.labels.get(groupLabel)) ?? {};
+    const engine = engineNamed(target.engines, recorded.labels.get(engineLabel));
+    if (
+      app &&
+      recorded.data.length > 0 &&
+      (await recordedStopsFirst(stopRuleOf(app, count), engine, recorded))
+    )
+      takingOver.add(name!);
   }
   const current = versions[0]!;
   const marks = await readMarks(containers);

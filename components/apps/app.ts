@@ -26,6 +26,7 @@ import { type GroupProxies, networkOf } from "./groupProxies.ts";
 import { warnOfUnheededCheck } from "./healthCheckArgs.ts";
 import { prepareInstance, instanceArgs, releaseArgs, settledOptions } from "./instanceArgs.ts";
 import { declarePreparation } from "./preparation.ts";
+import { stopRuleOf } from "../../lib/apps/stopFirst.ts";
 
 export interface AppArgs {
   /** The app's settings, image, instances and volumes. */
@@ -112,7 +113,7 @@ export class App extends pulumi.ComponentResource {
       engine: storedEngine(engineNamed(engines, planned.engine)),
     });
     // Undefined values are left out of the state.
-    const stopFirst = app.stopFirst || undefined;
+    const stopFirst = stopRuleOf(app, instances.length);
     const sharedVolumes = shared.length > 0 ? shared.map(({ name }) => name) : undefined;
     this.routed = { group, stopFirst, sharedVolumes };
     this.released = pulumi.output({

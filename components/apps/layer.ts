@@ -29,7 +29,7 @@ import { requestedRollback } from "../../lib/apps/rollback.ts";
 import type { ResolvedTag } from "../../lib/docker/images/tags.ts";
 import { listOnEach } from "../../lib/docker/engine.ts";
 import { wantedPorts } from "../../lib/settings/apps/ports.ts";
-import { appNotes, appWarnings, lostRouteErrors } from "../../lib/settings/apps/rules.ts";
+import { appNotes, appWarnings } from "../../lib/settings/apps/rules.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import { recordFact } from "../../lib/review/facts.ts";
 import { chooseBaseImage } from "../../lib/docker/images/fallbackImages.ts";
@@ -40,6 +40,9 @@ import { refuse, warn } from "../planning/checks/preflight.ts";
 import { isReadOnlyRun, isRefreshOrDestroy, savedPlan } from "../runtime/runMode.ts";
 import type { StackPlan } from "../planning/model/stackPlan.ts";
 import { checkPinnedTags, refreshTags } from "./refreshTags.ts";
+import { routeChangeErrors } from "../../lib/settings/apps/routeChanges.ts";
+import { recordedStopsFirst, stopRuleOf } from "../../lib/apps/stopFirst.ts";
+import { engineNamed } from "../../lib/docker/engine.ts";
 
 export interface AppsPlan extends StackPlan, AppContext {
   readonly settings: Settings;
@@ -117,6 +120,23 @@ async function checkPlan(plan: AppsPlan, isReachable: boolean): Promise<void> {
   refuseLosses(uncopied.losses);
   if (!isRefreshOrDestroy()) warn([...splitDataWarnings(plan), ...uncopied.warnings]);
   await checkPinnedTags(plan, imported);
-  if (!isRefreshOrDestroy()) refuse(lostRouteErrors(settings, plan.recordedApps.routedGroups));
+  if (!isRefreshOrDestroy()) refuse(routeChangeErrors(settings, plan.recordedApps.routes));
   if (pulumi.runtime.isDryRun()) refuseLosses(await previewedAppLosses(plan));
+  if (pulumi.runtime.isDryRun() && isReachable) await recordStoppingApps(plan);
+}
+
+/** A preview's steps do not show the folders of an image. */
+async function recordStoppingApps({
+  apps,
+  engines,
+  recorded,
+  recordedApps,
+}: AppsPlan): Promise<void> {
+  for (const { group, app, instances } of apps) {
+    const { name, engine } = instances[0]!;
+    const running = recordedApps.apps.get(name);
+    const rule = stopRuleOf(app, instances.length);
+    if (running && (await recordedStopsFirst(rule, engineNamed(engines, engine), running)))
+      recordFact(recorded, { kind: "stopsFirst", group });
+  }
 }

@@ -484,7 +484,7 @@ export interface SerfAppArgs {
   readonly containerOptions?: Readonly<Record<string, unknown>>;
   /**
    * Whether to stop an instance before starting its replacement, so that the two never run at the same time. Default:
-   * false.
+   * true for a single instance that has a VOLUME of its image in sharedVolumes or hostFolders.
    */
   readonly stopFirst?: boolean;
   /**

@@ -57,6 +57,8 @@ export interface InstanceState extends Restarts {
   readonly volumes: readonly string[];
   /** The names of the volumes and host folders that hold its data. */
   readonly data: readonly string[];
+  /** Where those are mounted. */
+  readonly dataFolders: readonly string[];
   /** In seconds. */
   readonly stopTimeout: number;
   /** Undefined if it has none. */
@@ -96,6 +98,7 @@ export async function instanceState(
       Type !== "volume" || shared.includes(Name) ? [] : [Name],
     ),
     data: reportedData(lasting).map(({ name }) => name),
+    dataFolders: reportedData(lasting).map(({ path }) => path),
     stopTimeout: Config.StopTimeout ?? defaultStopTimeout,
     healthCommand: healthCommandOf(Config.Healthcheck, Config),
     isReportedUnhealthy: State.Health?.Status === "unhealthy",

@@ -24,6 +24,7 @@ import {
   listIn,
   type Outputs,
   releaseType,
+  serviceConfigType,
   serviceType,
 } from "../naming/resourceTypes.ts";
 import { type InstanceTraces, instanceTraces } from "../migrations/earlyInstances.ts";
@@ -32,6 +33,8 @@ import type { DeclaredCheck } from "./healthAgent.ts";
 import type { ReleaseInput } from "./release/input.ts";
 import { readRecord, type ReleaseRecord } from "./release/record.ts";
 import type { ServiceTraffic } from "./serviceTraffic.ts";
+import { type PreviousRoutes } from "../settings/apps/routeChanges.ts";
+import { balancerGroup } from "../settings/apps/groups.ts";
 
 /** The name of the release of the apps that wait for these workloads. No group's name has a dot. */
 export function releaseName(workloads: readonly string[]): string {
@@ -51,8 +54,7 @@ export interface RecordedApps {
   readonly releaseRecord: ReleaseRecord;
   /** The IDs of the containers that the last successful releases had, by member. */
   readonly releasedContainers: ReadonlyMap<string, string>;
-  /** The groups to which the balancer sent HTTP requests after the last release. */
-  readonly routedGroups: readonly string[];
+  readonly routes: PreviousRoutes;
   /** The Swarm services of the apps, as the last `up` declared them. */
   readonly appServices: ServiceTraffic["services"];
   /** The inputs of the readiness waits for those services. */
@@ -104,9 +106,37 @@ export function recordedApps(resources: readonly StateResource[]): RecordedApps 
     appImages: byName(images, recordedImage),
     releaseRecord: latest?.record ?? readRecord(undefined),
     releasedContainers: new Map(released.map(({ member, container }) => [member, container])),
-    routedGroups: httpRoutes(latest?.input.balancing?.apps ?? []).map(({ app }) => app.group),
+    routes: latest
+      ? releasedRoutes(oldestFirst.map(({ input }) => input))
+      : serviceRoutes(resources),
     appServices: waits("serviceStart").flatMap(({ services }) => services),
     serviceWaits: [...waits("serviceTrial"), ...waits("serviceStart")],
+  };
+}
+
+/** @param releases the oldest first. Each has the routes of all apps. */
+function releasedRoutes(releases: readonly Partial<ReleaseInput>[]): PreviousRoutes {
+  const balanced = releases.at(-1)!.balancing?.apps;
+  const apps = [...releases.flatMap(({ apps = [] }) => apps), ...(balanced ?? [])];
+  return {
+    groups: apps.map(({ group }) => group),
+    routed: balanced && httpRoutes(balanced).map(({ app }) => app.group),
+    internal: (balanced ?? []).filter(({ isInternal }) => isInternal).map(({ group }) => group),
+  };
+}
+
+/** Swarm services have no release, and the state has only HAProxy's configuration. */
+function serviceRoutes(resources: readonly StateResource[]): PreviousRoutes {
+  const [config] = select(resources, { type: serviceConfigType }).filter(({ name }) =>
+    name.endsWith(`${balancerGroup}-haproxy`),
+  );
+  const text = config && Buffer.from(String(config.outputs["data"]), "base64").toString();
+  const rules = text?.matchAll(/(?:use|default)_backend ([\w-]+)/g);
+  const services = select(resources, { type: serviceType, role: appRole });
+  return {
+    groups: services.flatMap(({ outputs }) => labelsIn(outputs["labels"]).get(groupLabel) ?? []),
+    routed: rules && [...rules].map(([, group]) => group!),
+    internal: [],
   };
 }
 

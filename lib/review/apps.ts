@@ -88,8 +88,12 @@ export function stepsSinceRelease(preview: Preview): PreviewStep[] {
   });
 }
 
-export function appReviewNotes(steps: readonly PreviewStep[]): string[] {
-  const changes = steps.flatMap(instancesIn);
+/** @param stopping the groups that stop first, although their containers do not show it. Default: none. */
+export function appReviewNotes(
+  steps: readonly PreviewStep[],
+  stopping: readonly string[] = [],
+): string[] {
+  const changes = steps.flatMap((step) => instancesIn(step, stopping));
   const apps = changes.filter(({ role }) => role === appRole);
   const releases = changes.filter(
     ({ role, action }) => role === releaseRole && (action === "create" || action === "replace"),
@@ -163,7 +167,7 @@ function unusedDataNotes(steps: readonly PreviewStep[]): string[] {
 /** Warns of changes that take the site down or start an app or a workload without its data. */
 export function siteWarnings(steps: readonly PreviewStep[], isUnderMaintenance = false): string[] {
   const balancers = steps
-    .flatMap(instancesIn)
+    .flatMap((step) => instancesIn(step))
     .filter(
       ({ count, role, group }) => count > 0 && group === balancerGroup && role !== portProxyRole,
     );
@@ -202,7 +206,7 @@ function balancerNotes(changes: readonly InstanceChange[]): string[] {
 }
 
 /** What a step does to a container, or to the tasks of a service. */
-function instancesIn(step: PreviewStep): InstanceChange[] {
+function instancesIn(step: PreviewStep, stopping: readonly string[] = []): InstanceChange[] {
   if (![containerType, serviceType].includes(typeOf(step))) return [];
   const states = [step.oldState?.inputs, step.newState && inputsOf(step)];
   const labels = labelsOf(step);
@@ -222,7 +226,7 @@ function instancesIn(step: PreviewStep): InstanceChange[] {
   const { prefix } = namesOf(labels.get(projectLabel) ?? "", labels.get(stackLabel) ?? "");
   const owner = { group: change.group, stackPrefix: `${prefix}-` };
   const hasOwnVolume = mountsIn(step.oldState).some(({ name }) => !entryOf(name, owner).isShared);
-  const isRenewed = labels.has(stopFirstLabel) || hasOwnVolume;
+  const isRenewed = labels.has(stopFirstLabel) || hasOwnVolume || stopping.includes(change.group);
   const takesOverData = isRenewed && recordedData(step.oldState?.inputs ?? {}).length > 0;
   const kept = Math.min(countBefore, countAfter);
   return [

@@ -29,6 +29,8 @@ interface Facts {
   };
   /** A group that has given up a deleted volume, and gets an empty one. */
   readonly emptied: { readonly group: string };
+  /** A group whose app's instance stops before its replacement starts, whatever its labels say. */
+  readonly stopsFirst: { readonly group: string };
   /** What the rollout of an `up` would get. */
   readonly rollout: { readonly graph: Graph };
   /** The balancer answers every request with its maintenance page. */

@@ -126,7 +126,8 @@ function reviewOf(preview: Preview, { cautions = [] }: Omit<ReviewedStack, "stac
     [setting, before, after].map((text) => shortened(onOneLine(text), maxValueLength)),
   );
   const tables = [summary.table, withHeading(["setting", "before", "after"], settingRows)];
-  const effects = [...summary.notes, ...appReviewNotes(siteSteps)];
+  const stopping = factsOf(preview, "stopsFirst").map(({ group }) => group);
+  const effects = [...summary.notes, ...appReviewNotes(siteSteps, stopping)];
   return {
     verdict: refusal(preview) + verdict,
     effects,

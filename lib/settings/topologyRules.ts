@@ -176,7 +176,7 @@ export function appTopologyErrors(app: App, settings: Settings): string[] {
   // Without a balancer the HAProxy configuration lines are unused.
   return (Object.keys(unsupported) as (keyof typeof emptyApp)[])
     .filter((key) => key !== "haproxy" || settings.balancer)
-    .filter((key) => !isDeepStrictEqual(app[key], emptyApp[key]))
+    .filter((key) => app[key] !== false && !isDeepStrictEqual(app[key], emptyApp[key]))
     .map((key) => {
       // Commands and HAProxy lines may contain a password, and ports are no longer in their written form.
       const value = ["release", "checkCommand", "haproxy", "ports"].includes(key)

@@ -7,6 +7,7 @@ import type { Labels } from "../../naming/labels.ts";
 import { heedsAgent } from "../healthCommand.ts";
 import { dnsName, type InstanceContainer, instanceState } from "../instances.ts";
 import type { AppRelease, Balancing } from "./input.ts";
+import { stopsFirst } from "../stopFirst.ts";
 
 /** @throws Error if HAProxy rejects custom configuration lines. A release checks them before it starts anything. */
 export async function validateCustomLines(balancing: Balancing | undefined): Promise<void> {
@@ -64,7 +65,7 @@ export async function toBalancedInstance(
 ): Promise<BalancedInstance> {
   const state = await instanceState(engine, container, sharedVolumes);
   const { hostname: id, address, volumes, stopTimeout, healthCommand } = state;
-  const isExclusive = volumes.length > 0 || stopFirst;
+  const isExclusive = volumes.length > 0 || (await stopsFirst(stopFirst, engine, state));
   const host = isExclusive ? `${member}.internal` : dnsName(container);
   return { id, host, address, stopTimeout, hasAgent: heedsAgent(healthCommand, check) };
 }

@@ -29,6 +29,7 @@ import type { Checks } from "./record.ts";
 import type { AppContainer, Refusal, Site } from "./site.ts";
 import { findUnhealthy } from "../siteHealth.ts";
 import { installStagedFiles, restoreReplacedFiles } from "../volumeFiles.ts";
+import { stopsFirst } from "../stopFirst.ts";
 
 export interface DockerSiteArgs {
   readonly input: ReleaseInput;
@@ -62,6 +63,8 @@ export class DockerSite implements Site {
   readonly #declared: ReadonlyMap<string, CheckedInstance>;
   readonly #found = new Map<string, FoundInstance>();
   readonly #restartsAlways = new Map<string, boolean>();
+  /** The groups whose instances stop first. With `auto`, the image of the old one or of the new one may decide that. */
+  readonly #stopping = new Set<string>();
   /** The containers that have passed their declared health check. */
   readonly #passed = new Set<string>();
   readonly #checks = new CandidateChecks();
@@ -100,6 +103,9 @@ export class DockerSite implements Site {
     for (const instance of instances) {
       this.#found.set(instance.id, instance);
       this.#restartsAlways.set(instance.id, instance.details.restartsAlways);
+      const { group, engine, details } = instance;
+      if (await stopsFirst(this.#apps.get(group)?.stopFirst, engine, details))
+        this.#stopping.add(group);
     }
     return instances.map((instance) => {
       const { id: container, group, isReleased, details } = instance;
@@ -114,7 +120,7 @@ export class DockerSite implements Site {
     const app = this.#apps.get(group);
     const renamed = "a renamed group";
     if (app === undefined) return labels[stopFirstLabel] === undefined ? [] : [renamed];
-    if (!app.stopFirst) return [];
+    if (!this.#stopping.has(group)) return [];
     const hasRun = [...this.#found.values()].some(
       (other) => other.group === group && other.isReleased,
     );

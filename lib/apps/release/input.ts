@@ -10,6 +10,7 @@ import type { SubnetPlan } from "../../docker/subnet.ts";
 import type { App } from "../../settings/apps/app.ts";
 import type { AppCheck, InstanceContainer } from "../instances.ts";
 import type { ReleasedApp } from "./site.ts";
+import { type StopRule } from "../stopFirst.ts";
 
 export interface ReleaseInput {
   readonly labels: Labels;
@@ -36,7 +37,7 @@ export interface OtherApp extends Pick<AppRelease, "group" | "stopFirst" | "shar
 /** The app of a group. What is not set has the default of its setting. */
 export interface AppRelease
   extends ReleasedApp, Pick<App, "assets" | "startTimeout" | "stopTimeout"> {
-  readonly stopFirst?: boolean | undefined;
+  readonly stopFirst?: StopRule;
   readonly instances: readonly InstanceContainer[];
   /** The command that runs once before a new version starts, such as a database migration. Default: none. */
   readonly release?: ReleaseCommand | undefined;

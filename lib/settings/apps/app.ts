@@ -1,7 +1,15 @@
 /** The setting `app` of a group: the user's container that runs beside each member. */
 import { auto, hostPort } from "../allocate.ts";
 import { haproxyLines } from "./balancer.ts";
-import { flag, integer, json, optionalText, type Values, type Setting } from "../values/kinds.ts";
+import {
+  flag,
+  integer,
+  json,
+  optionalText,
+  truth,
+  type Values,
+  type Setting,
+} from "../values/kinds.ts";
 import { type Form, matching } from "../values/reader.ts";
 import { shortName } from "../groups.ts";
 import { type FromEnvFiles, programSettings } from "../program/program.ts";
@@ -148,7 +156,11 @@ export const appSettings = {
     sharing: "printAndCopy",
   }),
   containerOptions: containerOptionsSetting,
-  stopFirst: flag(false, {
+  stopFirst: optionalText({
+    ...truth,
+    argument: "boolean",
+    meaning:
+      "true for a single instance that has a VOLUME of its image in sharedVolumes or hostFolders",
     description:
       "Whether to stop an instance before starting its replacement, so that the two never run at the same time",
     change: successors,

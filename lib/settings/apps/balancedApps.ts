@@ -23,6 +23,8 @@ export interface BalancedApp {
   readonly port?: number | undefined;
   /** Whether the app is health-checked, but gets no requests. Default: no. */
   readonly isInternal?: boolean | undefined;
+  /** Whether it gets no requests for its check alone, since another app has a host, or the path `/`. Default: no. */
+  readonly isPassedOver?: true | undefined;
   /** The network that the app uses instead of the cluster's. */
   readonly network?: string | undefined;
   /** The instances that the cluster runs in containers of its own. Default: none. */

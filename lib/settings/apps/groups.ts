@@ -9,6 +9,7 @@ import type { BalancedApp } from "./balancedApps.ts";
 import { insteadOfKey } from "./composeWords.ts";
 import { isWildcard } from "./routes.ts";
 import { scheduleSettings } from "./schedule.ts";
+import { markPassedOver } from "./routes.ts";
 
 /** A group of joiners that may run an app. */
 export interface AppGroup extends JoinerGroup {
@@ -46,7 +47,7 @@ export function appNetworks(groups: readonly AppGroup[], network: string): strin
 
 /** The apps that a balancer can send requests to: all but workers. */
 export function balancedApps(groups: readonly AppGroup[]): BalancedApp[] {
-  return groups.flatMap(({ name: group, app, count }) => {
+  const apps = groups.flatMap(({ name: group, app, count }) => {
     if (app?.port === undefined) return [];
     const { port, check, host, path, tcp, container, haproxy, network } = app;
     const hosts = container !== undefined && count > 0 ? [`${container}:${port}`] : [];
@@ -57,6 +58,7 @@ export function balancedApps(groups: readonly AppGroup[]): BalancedApp[] {
     const routing = { host, redirect, path, stripPath, tcp, isInternal, haproxy, network };
     return [{ group, port, check, ...routing, hosts }];
   });
+  return markPassedOver(apps);
 }
 
 export function readApp(group: SettingsReader): App {

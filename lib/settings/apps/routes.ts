@@ -58,21 +58,34 @@ function httpApps(apps: readonly BalancedApp[]): BalancedApp[] {
 /** The apps that have a port and are not marked `internal`, but get no traffic from the balancer. */
 export function internalApps(apps: readonly BalancedApp[]): BalancedApp[] {
   const http = httpApps(apps);
-  return apps.filter((app) => app.tcp === undefined && !app.isInternal && !http.includes(app));
+  return apps.filter((app) => takesHttp(app) && !http.includes(app));
+}
+
+const takesHttp = ({ tcp, isInternal }: BalancedApp): boolean => tcp === undefined && !isInternal;
+
+/** Whether the apps beside this one get only the requests that they name. */
+const excludesOthers = ({ host, path }: BalancedApp): boolean => host !== undefined || path === "/";
+
+/** The mark is part of a release's input, so that the state shows who got requests under the rules of its version. */
+export function markPassedOver(apps: readonly BalancedApp[]): BalancedApp[] {
+  const isExclusive = apps.filter(takesHttp).some(excludesOthers);
+  const hasOnlyCheck = (app: BalancedApp) =>
+    takesHttp(app) && app.check !== undefined && (app.host ?? app.path) === undefined;
+  return apps.map((app) =>
+    isExclusive && hasOnlyCheck(app) ? { ...app, isPassedOver: true } : app,
+  );
 }
 
 /**
  * An app is `chosen` for HTTP requests if it has a check, a host or a path. An app with only a port might be a
- * database. Such an app is `silent` if it could be the default backend: no chosen app is the default, and none has a
- * host.
+ * database. Such an app is `silent` if it could be the default backend: no chosen app is the default, or excludes
+ * others.
  */
 function candidates(apps: readonly BalancedApp[]) {
-  const http = apps.filter(({ tcp, isInternal }) => tcp === undefined && !isInternal);
+  const http = apps.filter((app) => takesHttp(app) && !app.isPassedOver);
   const wantsHttp = ({ check, host, path }: BalancedApp) => (check ?? host ?? path) !== undefined;
   const chosen = http.filter(wantsHttp);
-  const hasDefaultOrHost = chosen.some(
-    ({ host, path }) => host !== undefined || path === undefined,
-  );
+  const hasDefaultOrHost = chosen.some((app) => excludesOthers(app) || app.path === undefined);
   return { chosen, silent: hasDefaultOrHost ? [] : http.filter((app) => !wantsHttp(app)) };
 }
 

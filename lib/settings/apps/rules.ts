@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
 import { dynamicCapacity, prefixFor } from "../../docker/subnet.ts";
-import { assignment, byUsage, configCommand, setAdvice, unsetAdvice } from "../../output/advice.ts";
+import { assignment, byUsage, configCommand, unsetAdvice } from "../../output/advice.ts";
 import { joinerId } from "../../naming/names.ts";
 import { unknownString } from "../../naming/resourceTypes.ts";
 import { guestPattern } from "../../serf/guests.ts";
@@ -169,28 +169,13 @@ function nameConflictWarnings({ groups, guests }: Settings): string[] {
 export function appNotes(settings: Settings): string[] {
   const unrouted = unroutedGroups(settings).map(
     (group) =>
-      `groups.${group}.app has a port, but neither check, host nor path, so only other containers reach it.`,
+      `groups.${group}.app has a port, but neither host nor path, so only other containers reach it.`,
   );
   return [...unrouted, ...sameNameNotes(settings.groups)];
 }
 
 function unroutedGroups({ balancer, groups }: Settings): string[] {
   return balancer === undefined ? [] : internalApps(balancedApps(groups)).map(({ group }) => group);
-}
-
-/**
- * An app with only a port loses its requests when another app gets a `host` or a `check`, although it has not changed.
- *
- * @param routedGroups those that have had requests so far.
- */
-export function lostRouteErrors(settings: Settings, routedGroups: readonly string[]): string[] {
-  return unroutedGroups(settings)
-    .filter((group) => routedGroups.includes(group))
-    .map(
-      (group) =>
-        `groups.${group}.app would no longer get requests from the balancer, since it has neither check, host nor path, and ` +
-        `another app now has. To keep its requests, ${setAdvice(`groups.${group}.app.check`, "/")}, or give it a host. To end them, set internal.`,
-    );
 }
 
 /** @returns the rest of a sentence that begins with the secret; undefined if HAProxy can serve the certificate. */

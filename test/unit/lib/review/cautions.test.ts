@@ -120,18 +120,3 @@ test("a plain preview warns when a workload loses its files, and a review says t
   await previewOf(stack, changed);
   expect(warn).not.toHaveBeenCalled();
 });
-
-test("an app that loses its requests to the host of another is refused, and the advice keeps them", async () => {
-  const app = (more: object = {}) => ({ count: 1, app: { image: "web:1", port: 80, ...more } });
-  const config = { balancer: { port: 8080 }, groups: { web: app() } };
-  const admin = app({ host: "admin.example" });
-  await expect(review(config, { groups: { web: app(), admin } })).rejects.toThrow(
-    /groups.web.app would no longer get requests .* groups.web.app.check \/`/,
-  );
-  await review(config, { groups: { web: app({ internal: true }), admin } });
-  expect(cautionsIn(await review(config, { groups: { web: app({ check: "/" }), admin } }))).toEqual(
-    [],
-  );
-  const withAdmin = { ...config, groups: { admin } };
-  expect(cautionsIn(await review(withAdmin, { groups: { admin, db: app() } }))).toEqual([]);
-});

@@ -54,7 +54,7 @@ test("an ACME server that may not reach the balancer is a warning", () => {
 
 test("an app that the balancer leaves to other containers is named", () => {
   expect(appNotes(settingsOf({ port: 80 }))).toEqual([
-    "groups.db.app has a port, but neither check, host nor path, so only other containers reach it.",
+    "groups.db.app has a port, but neither host nor path, so only other containers reach it.",
   ]);
   expect(appNotes(settingsOf())).toEqual([]);
 });
