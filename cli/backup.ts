@@ -6,7 +6,7 @@ import { rejoinMembers } from "../lib/cluster/data/backup/rejoin.ts";
 import { volumesToBackUp } from "../lib/cluster/data/backup/selection.ts";
 import { requireEngine } from "../lib/docker/engine.ts";
 import { dataAmong } from "../lib/docker/mounts.ts";
-import { ownCommand, stackOption } from "../lib/output/advice.ts";
+import { ownCommand, stackOption, upCommand } from "../lib/output/advice.ts";
 import { UserError } from "../lib/system/errors.ts";
 import { sizeOf } from "../lib/system/localFiles.ts";
 import { print, printNote } from "../lib/output/printable.ts";
@@ -17,7 +17,11 @@ import { interruptible } from "../lib/system/interruptible.ts";
 import { restoreSiteOf, withSettledData } from "./backup/killedRestore.ts";
 import { command, resolveUserPath } from "./stack/arguments.ts";
 import { requireOwnCluster } from "./stack/engineOfStack.ts";
-import type { Stack } from "./stack/state.ts";
+import { ownerOf, type Stack } from "./stack/state.ts";
+import { deletedVolumes } from "../lib/cluster/data/usedVolumes.ts";
+import { stateResources } from "../lib/cluster/state/resources.ts";
+import { readInventories } from "../lib/docker/inventory.ts";
+import { groupVolumes } from "../lib/cluster/data/groupVolumes.ts";
 
 await command(appCommands.backup, async ({ positionals: [group = "", typed = ""], ...target }) => {
   const file = resolveUserPath(typed);
@@ -33,11 +37,12 @@ await command(appCommands.backup, async ({ positionals: [group = "", typed = ""]
   for (const note of omissionsOf(target, group)) printNote(note);
   // An `up` would start containers that are not paused.
   return await withSettledData(target, "backup", async (claim) => {
-    const { taken: volumes, leftOut } = volumesToBackUp(
-      target.stack,
-      group,
-      await stackData(target, group),
-    );
+    await refuseIncomplete(target, group);
+    const { taken, leftOut } = volumesToBackUp(target.stack, group, await stackData(target, group));
+    const volumes = taken.map((volume) => ({
+      ...volume,
+      mountedAt: volume.isMounted ? volume.path : undefined,
+    }));
     for (const { name, engine } of leftOut) {
       printNote(`The backup lacks the unused volume ${name} on the engine ${engine.name!}.`);
     }
@@ -52,6 +57,29 @@ await command(appCommands.backup, async ({ positionals: [group = "", typed = ""]
     return 0;
   });
 });
+
+/** @throws UserError if a volume that the group uses has been deleted. */
+async function refuseIncomplete(target: Stack, group: string): Promise<void> {
+  const { stack, engines, settings, resourcePrefix } = target;
+  const owner = ownerOf(target);
+  const deleted = deletedVolumes(
+    stateResources(target.resources),
+    await readInventories(engines, owner),
+  );
+  const stackGroups = { labels: owner.labels, groups: settings.groups, resourcePrefix };
+  const names = groupVolumes(
+    stackGroups,
+    [],
+    deleted.map(({ name }) => ({ name, labels: owner.labels })),
+  )
+    .filter((volume) => volume.group === group)
+    .map(({ name }) => name);
+  if (names.length === 0) return;
+  throw new UserError(
+    `A backup of ${group} would lack ${names.join(", ")}, which somebody has deleted, so none was written. First restore an ` +
+      `earlier one, or give up that data as ${upCommand(stack)} advises.`,
+  );
+}
 
 function canCreateIn(folder: string): boolean {
   try {

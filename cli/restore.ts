@@ -1,10 +1,14 @@
 /** `npm run restore`: fills the volumes of a group from a backup. */
-import { isNamedAfter, verifyArchive } from "../lib/cluster/data/backup/archive.ts";
+import {
+  type ArchivedVolume,
+  isNamedAfter,
+  verifyArchive,
+} from "../lib/cluster/data/backup/archive.ts";
 import { restoreInPlace } from "../lib/cluster/data/backup/inPlace.ts";
 import { volumesToRestore } from "../lib/cluster/data/backup/selection.ts";
 import { nameOnEngine } from "../lib/cluster/data/backup/volumeNames.ts";
 import type { Claim } from "../lib/cluster/data/claim.ts";
-import { deletedVolumes } from "../lib/cluster/data/usedVolumes.ts";
+import { lostVolumes, storedVolumes } from "../lib/cluster/data/usedVolumes.ts";
 import { stateResources } from "../lib/cluster/state/resources.ts";
 import { listContainers, readInventories } from "../lib/docker/inventory.ts";
 import { ownCommand, stackOption, stackTitle, upCommand } from "../lib/output/advice.ts";
@@ -20,6 +24,8 @@ import { confirmReplacement, previousFileFor, replaceData } from "./backup/resto
 import { command, resolveUserPath } from "./stack/arguments.ts";
 import { requireOwnCluster } from "./stack/engineOfStack.ts";
 import { currentProject } from "./stack/state.ts";
+import { withTargets } from "../lib/cluster/data/backup/targets.ts";
+import { removeIfEmpty } from "../lib/cluster/data/backup/restore.ts";
 
 await command(
   appCommands.restore,
@@ -70,19 +76,23 @@ await command(
           groups: settings.groups,
           resourcePrefix: site.resourcePrefix,
         };
-        return { engine, ...volumesToRestore(stackGroups, containers, manifest, group) };
+        const { part, others } = volumesToRestore(stackGroups, containers, manifest, group);
+        return { engine, others, ...withTargets(stackGroups, containers, part) };
       }),
     );
-    const deleted = deletedVolumes(
-      stateResources(target.resources),
-      await readInventories(site.engines, site.owner),
+    const inventory = await readInventories(site.engines, site.owner);
+    const deleted = lostVolumes(stateResources(target.resources), inventory).map(
+      ({ name }) => name,
     );
-    const isDeleted = (volume: { readonly name: string }) =>
-      deleted.some(({ name }) => name === nameOnEngine(site, group, volume.name));
+    const existing = storedVolumes(inventory).map(({ name }) => name);
+    const targetOf = ({ name, into = name }: ArchivedVolume) => nameOnEngine(site, group, into);
+    const isDeleted = (volume: ArchivedVolume) => deleted.includes(targetOf(volume));
     // Beside a deleted volume, the group's others have newer data than the backup.
     const isPartial = !isInPlace && selected.some(({ part }) => part.volumes.some(isDeleted));
+    const isKept = (volume: ArchivedVolume) =>
+      isPartial && !isDeleted(volume) && existing.includes(targetOf(volume));
     const parts = selected.flatMap(({ engine, part }) => {
-      const volumes = isPartial ? part.volumes.filter(isDeleted) : part.volumes;
+      const volumes = part.volumes.filter((volume) => !isKept(volume));
       return volumes.length > 0 ? { engine, manifest: { ...part, volumes } } : [];
     });
     if (parts.length === 0 && manifest.group !== group) throw otherGroup;
@@ -95,6 +105,24 @@ await command(
     }
     if (parts.length === 0)
       throw new UserError(`${typed} has no volume of ${group}, so nothing was restored.`);
+    const archived = selected.flatMap(({ part }) => part.volumes);
+    const unused = selected.flatMap(({ unused }) => unused);
+    if (unused.length === archived.length) {
+      throw new UserError(
+        `${typed} has only ${unused.join(", ")}, which ${group} does not use, nor another volume at the same folder, so nothing ` +
+          "was restored. Add the entry to the group's volumes first.",
+      );
+    }
+    if (unused.length > 0)
+      printNote(`The backup also has ${unused.join(", ")}, which ${group} does not use.`);
+    for (const volume of archived.filter(({ into }) => into !== undefined))
+      printNote(
+        `${targetOf(volume)} gets the data of ${volume.name}, since it is now at that folder.`,
+      );
+    if (archived.some(isKept))
+      printNote(
+        `The present data stays in ${archived.filter(isKept).map(targetOf).join(", ")}; --in-place would replace it.`,
+      );
     const previousFile = previousFileFor(group, file);
     const replacement = { ...site, group, file, previousFile, parts, labels };
     const fillEmptyVolumes = async (claim: Claim) => {
@@ -104,9 +132,12 @@ await command(
       print(`Restored ${restored.join(", ")}. ${upCommand(stack)} starts ${group} with this data.`);
     };
     if (isInPlace && !(await confirmReplacement(target, replacement, yes))) return 1;
-    await withSettledData(target, "restore", (claim) =>
-      isInPlace ? replaceData(target, replacement, claim) : fillEmptyVolumes(claim),
-    );
+    await withSettledData(target, "restore", async (claim) => {
+      for (const { engine, manifest } of parts)
+        for (const volume of manifest.volumes.filter(isDeleted))
+          await removeIfEmpty(engine, claim, targetOf(volume));
+      await (isInPlace ? replaceData(target, replacement, claim) : fillEmptyVolumes(claim));
+    });
     return 0;
   },
 );

@@ -70,7 +70,11 @@ export function stackProgram<Plan extends StackPlan>(
       );
       const { identities, ...declared } = atomic.declare(() => ({
         ...topology.declare(plan),
-        identities: record.declare(plan.cluster, plan.recorded),
+        identities: record.declare(
+          plan.cluster,
+          plan.recorded,
+          plan.data.nextRecord(plan.settings.groups),
+        ),
       }));
       const isDone = Promise.all([identities, declared.isDone]).then(([all]) =>
         review.print(plan, all),

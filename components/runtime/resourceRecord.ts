@@ -11,6 +11,7 @@ import { resourceRecordType } from "../../lib/naming/resourceTypes.ts";
 import { recordFact } from "../../lib/review/facts.ts";
 import { type Cluster, withTransformation } from "./cluster.ts";
 import { knownValue } from "./outputValues.ts";
+import type { VolumeRecord } from "../../lib/cluster/data/usedVolumes.ts";
 
 export type GivenIdentity = Partial<Omit<ResourceIdentity, "cluster">>;
 
@@ -28,10 +29,14 @@ interface Entry {
 }
 
 class RecordComponent extends pulumi.ComponentResource {
-  constructor({ resourcePrefix, options }: Cluster, identities: Promise<Identities>) {
-    const opts = { ...options, hideDiffs: ["identities"] };
+  constructor(
+    { resourcePrefix, options }: Cluster,
+    identities: Promise<Identities>,
+    volumes: VolumeRecord | undefined,
+  ) {
+    const opts = { ...options, hideDiffs: ["identities", "volumes"] };
     super(resourceRecordType, `${resourcePrefix}resource-record`, {}, opts);
-    this.registerOutputs({ identities });
+    this.registerOutputs({ identities, volumes });
   }
 }
 
@@ -48,9 +53,9 @@ export class ResourceRecord {
    * Call it when everything is declared. As the outputs of a component, the record is no change of a resource, and Pulumi
    * writes it at the start of any `up`, even a partial one. So it keeps the resources that this `up` may fail to delete.
    */
-  declare(cluster: Cluster, recorded: RecordedState): Promise<Identities> {
+  declare(cluster: Cluster, recorded: RecordedState, volumes?: VolumeRecord): Promise<Identities> {
     const written = Promise.withResolvers<Identities>();
-    new RecordComponent(cluster, written.promise);
+    new RecordComponent(cluster, written.promise, volumes);
     const kept = recorded.resources.flatMap(({ urn, identity }) =>
       identity ? [[urn, identity] as const] : [],
     );

@@ -73,6 +73,14 @@ export function deletionKey(volume: string, instance: Entries): string {
   return key;
 }
 
+/** The entries that give up this volume if it is deleted, each with the volume's name in place of its key. */
+export function deletionEntriesOf(volume: string, detached: Entries["detached"]): string[] {
+  return Object.keys(detached).flatMap((entry) => {
+    const [, key, suffix] = /^(.+)(@deleted(?:-\d+)?)$/.exec(entry) ?? [];
+    return key !== undefined && volume.endsWith(`-${key}`) ? volume + suffix! : [];
+  });
+}
+
 /** How to add an entry. YAML refuses a second key `detachedVolumes`. */
 export function entryAdvice(key: string, path: string, { detached }: Entries): string {
   const entry = `\`detachedVolumes: { ${key}: ${path} }\``;

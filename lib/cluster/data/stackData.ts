@@ -3,10 +3,12 @@ import type { FoundContainer, Inventory } from "../../docker/found.ts";
 import { isHostFolder, type Mount } from "../../docker/mounts.ts";
 import {
   engineLabel,
+  groupLabel,
   imageFolderLabel,
   labelsIn,
   memberLabel,
   pathLabel,
+  stackLabel,
   stateLabel,
   workloadLabel,
 } from "../../naming/labels.ts";
@@ -24,7 +26,17 @@ import {
   type StackGroups,
 } from "./groupVolumes.ts";
 import type { LastUse } from "./lastUse.ts";
-import { deletedVolumes, storedVolumes, usedVolumes } from "./usedVolumes.ts";
+import {
+  lostVolumes,
+  storedVolumes,
+  neededVolumes,
+  type UsedVolume,
+  type VolumeRecord,
+  volumeRecordIn,
+} from "./usedVolumes.ts";
+import { namesFromLabels } from "../../naming/names.ts";
+import { type Program } from "../../settings/program/program.ts";
+import { deletionEntriesOf } from "./detachedVolumes.ts";
 
 interface RecordedVolume {
   /** The name of its resource. */
@@ -42,6 +54,14 @@ export interface LastContainer {
   readonly mounts: readonly Mount[];
 }
 
+interface CountedGroup {
+  readonly name: string;
+  readonly count: number;
+  readonly app?: Pick<Program, "detachedVolumes"> | undefined;
+  readonly workload?:
+    (Pick<Program, "detachedVolumes"> & { readonly leaveCommand?: readonly string[] }) | undefined;
+}
+
 type DataContainer = MountingContainer & Pick<FoundContainer, "name" | "data">;
 
 export class StackData {
@@ -51,7 +71,7 @@ export class StackData {
   readonly stored: readonly KnownVolume[];
   /** The names of the volumes that stacks with other names have created. */
   readonly foreign: readonly string[];
-  /** The names of the {@link deletedVolumes}. */
+  /** The names of the {@link lostVolumes}. */
   readonly deleted: readonly string[];
   /** The entries of `detachedVolumes` for deleted volumes that an `up` has had already. */
   readonly spentEntries: readonly string[];
@@ -60,6 +80,10 @@ export class StackData {
   readonly #uses: ReadonlyMap<string, readonly Omit<LastUse, "group">[]>;
   readonly #containers: readonly DataContainer[];
   readonly #inventory: Inventory | undefined;
+  readonly #record: VolumeRecord | undefined;
+  readonly #needed: readonly UsedVolume[];
+  /** Of the names of the stack's volumes. */
+  readonly #prefix: string;
 
   /** @param inventory undefined if the engines were not inspected. */
   constructor(
@@ -70,6 +94,9 @@ export class StackData {
   ) {
     const labelsOf = ({ labels }: Outputs) => Object.fromEntries(labelsIn(labels));
     this.#inventory = inventory;
+    this.#record = volumeRecordIn(resources);
+    this.#needed = neededVolumes(resources);
+    this.#prefix = `${namesFromLabels(stack.labels).prefix}-`;
     this.#volumes = new Map(
       select(resources, { type: volumeType, role: "dataVolume" }).map((volume) => {
         const name = String(volume.outputs["name"]);
@@ -87,20 +114,30 @@ export class StackData {
       }));
     this.stored = inventory ? storedVolumes(inventory) : [];
     this.foreign = inventory?.foreign.stackVolumes ?? [];
-    const deleted = inventory ? deletedVolumes(resources, inventory) : [];
+    const deleted = inventory ? lostVolumes(resources, inventory) : [];
     this.deleted = deleted.map(({ name }) => name);
-    this.spentEntries = commandInputs(resources, "preparation").flatMap(
+    this.spentEntries = [...commandInputs(resources, "preparation"), this.#record ?? {}].flatMap(
       ({ spentEntries = [] }) => spentEntries,
     );
     const created = this.stored.filter(({ labels }) => stateLabel in labels);
     const uses = [
-      ...usedVolumes(resources).map((use) => ({ ...use, recency: Infinity })),
+      ...this.#needed.map((use) => ({ ...use, recency: Infinity })),
       ...lastUses,
       ...created.map(({ name }) => ({ name, recency: 0 })),
     ];
     this.#uses = Map.groupBy(uses, ({ name }) => name);
+    // A volume that the user has created is the group's once that has used it, whatever becomes of the group.
+    const labelsByUse = (volume: string) => {
+      const group = lastUses.find(({ name }) => name === volume)?.group;
+      return group === undefined ? {} : { ...stack.labels, [groupLabel]: group };
+    };
     const known = [
-      ...this.stored.map(({ name, labels }) => ({ name, labels })),
+      ...this.stored
+        .filter(({ name, labels }) => stackLabel in labels || !this.deleted.includes(name))
+        .map(({ name, labels }) => ({
+          name,
+          labels: stackLabel in labels ? labels : labelsByUse(name),
+        })),
       ...deleted.map(({ name, path, isOfImage }) => ({
         name,
         labels: {
@@ -158,6 +195,30 @@ export class StackData {
       const isKept = !inUse.has(volume.name) && (this.#inventory === undefined || found);
       return isKept ? [{ ...volume, engine: found?.engine.name }] : [];
     });
+  }
+
+  /** For the next `up`. A `leaveCommand` has handed a member's data over, so that member may return without it. */
+  nextRecord(groups: readonly CountedGroup[]): VolumeRecord | undefined {
+    if (this.#inventory === undefined) return this.#record;
+    const surplus: UsedVolume[] = [];
+    const spentEntries: string[] = [];
+    for (const volume of this.#needed) {
+      const { group, index = 0 } = this.groupVolumes.find(({ name }) => name === volume.name) ?? {};
+      const { count = Infinity, app, workload } = groups.find(({ name }) => name === group) ?? {};
+      if (Math.max(index, 1) <= count || workload?.leaveCommand?.length) continue;
+      surplus.push(volume);
+      spentEntries.push(
+        ...deletionEntriesOf(volume.name, (app ?? workload)?.detachedVolumes ?? {}),
+      );
+    }
+    // An `up` gets this far with a recreated volume only if an entry has given up the deleted one, or nothing needs it yet.
+    const isAwaited = (name: string) =>
+      this.deleted.includes(name) && surplus.some((other) => other.name === name);
+    const unlabelled = this.stored
+      .filter(({ name, labels }) => !(stackLabel in labels) && !isAwaited(name))
+      .filter(({ name }) => name.startsWith(this.#prefix))
+      .map(({ name }) => name);
+    return { surplus, spentEntries, unlabelled };
   }
 
   /** The state's container of a member, if it has a workload. An app of its group can have run only before it. */

@@ -5,8 +5,19 @@
 import type { Inventory } from "../../docker/found.ts";
 import { isAnonymous } from "../../docker/mounts.ts";
 import type { Role } from "../../naming/identity.ts";
-import { engineLabel, imageFolderLabel, labelsIn, pathLabel } from "../../naming/labels.ts";
-import { appType, containerType, volumeType } from "../../naming/resourceTypes.ts";
+import {
+  engineLabel,
+  imageFolderLabel,
+  labelsIn,
+  pathLabel,
+  stackLabel,
+} from "../../naming/labels.ts";
+import {
+  appType,
+  containerType,
+  resourceRecordType,
+  volumeType,
+} from "../../naming/resourceTypes.ts";
 import type { PreparationRecord } from "../containers/volumes.ts";
 import { commandInputs } from "../state/commands.ts";
 import { select, type StateResource } from "../state/resources.ts";
@@ -65,13 +76,59 @@ export function usedVolumes(resources: readonly StateResource[]): UsedVolume[] {
   return [...byName.values()].filter(({ name }) => !isAnonymous(name));
 }
 
-/** The {@link usedVolumes} that somebody has removed. A copy on an engine that the group has left does not count. */
+/** What the state remembers of volumes beyond their resources. An `up` writes it at its start. */
+export interface VolumeRecord {
+  /** Those of the members that a lower `count` has removed, also if they have been deleted since. */
+  readonly surplus: readonly UsedVolume[];
+  /** As those of a {@link PreparationRecord}, for these volumes. */
+  readonly spentEntries: readonly string[];
+  /** The names of the volumes that the user has created, and that therefore have no labels. */
+  readonly unlabelled: readonly string[];
+}
+
+/** Undefined if an earlier version has written the state. */
+export function volumeRecordIn(resources: readonly StateResource[]): VolumeRecord | undefined {
+  const [record] = select(resources, { type: resourceRecordType });
+  return record?.outputs["volumes"] as VolumeRecord | undefined;
+}
+
+/** The {@link usedVolumes} that somebody has removed. */
 export function deletedVolumes(
   resources: readonly StateResource[],
   inventory: Inventory,
 ): UsedVolume[] {
-  const stored = storedVolumes(inventory);
-  return usedVolumes(resources).filter(({ name, engineName }) => {
+  return missingAmong(usedVolumes(resources), resources, inventory);
+}
+
+/** The {@link usedVolumes}, and those that a higher `count` would use again. */
+export function neededVolumes(resources: readonly StateResource[]): UsedVolume[] {
+  const all = [...(volumeRecordIn(resources)?.surplus ?? []), ...usedVolumes(resources)];
+  return [...new Map(all.map((volume) => [volume.name, volume])).values()];
+}
+
+/** The {@link neededVolumes} that somebody has removed. */
+export function lostVolumes(
+  resources: readonly StateResource[],
+  inventory: Inventory,
+): UsedVolume[] {
+  return missingAmong(neededVolumes(resources), resources, inventory);
+}
+
+/** A copy on an engine that the group has left does not count, nor the empty volume that any `docker run -v` creates. */
+function missingAmong(
+  volumes: readonly UsedVolume[],
+  resources: readonly StateResource[],
+  inventory: Inventory,
+): UsedVolume[] {
+  const record = volumeRecordIn(resources);
+  const mounted = inventory.containers.flatMap(({ volumes = {} }) => Object.values(volumes));
+  const isRecreated = ({ name, labels }: KnownVolume) =>
+    record !== undefined &&
+    !(stackLabel in labels) &&
+    !record.unlabelled.includes(name) &&
+    !mounted.includes(name);
+  const stored = storedVolumes(inventory).filter((volume) => !isRecreated(volume));
+  return volumes.filter(({ name, engineName }) => {
     const copies = stored.filter((copy) => copy.name === name).map(({ engine }) => engine?.name);
     const exists = copies.some((engine) => !engine || !engineName || engine === engineName);
     return !exists && !inventory.foreign.stackVolumes.includes(name);

@@ -35,13 +35,17 @@ export interface Manifest {
   readonly idMaps?: IdMaps;
 }
 
-interface ArchivedVolume {
+export interface ArchivedVolume {
   /** Without the stack's prefix, so that another stack can restore it: `db-1-data`. */
   readonly name: string;
   /** The folder for which the settings declared it. Default: only the image declares it. */
   readonly path?: string | undefined;
   /** The folder of an image for which it was created. Default: none, or unknown. */
   readonly imageFolder?: string | undefined;
+  /** The folder at which the group had it. Default: it was not in use, or unknown. */
+  readonly mountedAt?: string | undefined;
+  /** Only in a restore: the name of the volume that gets its data. Default: its own. */
+  readonly into?: string | undefined;
   /** The group whose data it has. Default: it was chosen by its name, so it may be another group's. */
   readonly group?: string;
 }
@@ -121,8 +125,15 @@ function parseManifest(json: string): Manifest {
   const isListOf = (value: unknown, isItem: (item: unknown) => boolean) =>
     Array.isArray(value) && value.every(isItem);
   const isVolume = (volume: unknown) => {
-    const { name, path = "", imageFolder = "", group: owner } = isMap(volume) ? volume : {};
-    if (!isText(group) || !isText(name) || !isText(path) || !isText(imageFolder)) return false;
+    const {
+      name,
+      path = "",
+      imageFolder = "",
+      mountedAt = "",
+      group: owner,
+    } = isMap(volume) ? volume : {};
+    if (!isText(group) || !isText(name) || ![path, imageFolder, mountedAt].every(isText))
+      return false;
     // A group can keep mounting a volume that is named after a removed one.
     return owner === undefined
       ? isNamedAfter(group, name)

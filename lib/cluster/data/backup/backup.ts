@@ -22,7 +22,7 @@ import { whilePaused } from "./writers.ts";
 
 export interface BackupSource extends VolumeAccess {
   readonly group: string;
-  readonly volumes: readonly FoundVolume[];
+  readonly volumes: readonly (FoundVolume & { readonly mountedAt?: string | undefined })[];
 }
 
 /** The file exists only once the backup is complete and verified, and is never overwritten. */
@@ -149,6 +149,7 @@ async function copyPart(
       name: archivedName(source, group, name),
       path: labels[pathLabel],
       imageFolder: labels[imageFolderLabel],
+      mountedAt: source.volumes.find((volume) => volume.name === name)?.mountedAt,
       group,
     })),
     ...details,

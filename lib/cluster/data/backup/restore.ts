@@ -27,6 +27,7 @@ import { containerId, inferIdMaps, nobody } from "./owners.ts";
 import { editEntries, type FileOwner, type TarEntry } from "./tarEntries.ts";
 import { copy, type VolumeAccess, withVolumes } from "./transfer.ts";
 import { nameOnEngine, namesOnEngine } from "./volumeNames.ts";
+import { removeIfExists } from "../../../docker/requests.ts";
 
 export interface RestoreTarget extends VolumeAccess {
   /** The labels of new volumes. */
@@ -49,7 +50,10 @@ export async function restoreBackup(
 ): Promise<void> {
   for (const { engine, manifest } of parts) {
     const volumes = new Map(
-      manifest.volumes.map(({ name }) => [name, nameOnEngine(prefixes, manifest.group, name)]),
+      manifest.volumes.map(({ name, into = name }) => [
+        name,
+        nameOnEngine(prefixes, manifest.group, into),
+      ]),
     );
     const image = manifest.hasAttributes ? await provideImage(engine) : undefined;
     for (const { name, path, imageFolder } of manifest.volumes) {
@@ -172,6 +176,13 @@ export async function refuseUnlessEmpty(
     `The volume ${first} ${reason}, so nothing was restored. To replace the group's data, add --in-place, which saves ` +
       `the present data, and keeps the rest of the stack running. To delete that data instead, run ${steps} first.`,
   );
+}
+
+/** Docker recreates a deleted volume for any `docker run -v`. It lacks the labels by which the next `up` knows that it was restored. */
+export async function removeIfEmpty(engine: Engine, claim: Claim, volume: string): Promise<void> {
+  const exists = (await listVolumes(engine)).some(({ name }) => name === volume);
+  if (!exists || (await findContainers(engine, { volume: [volume] })).length > 0) return;
+  if (!(await hasData(engine, claim, volume))) await removeIfExists(engine, `/volumes/${volume}`);
 }
 
 /** Reads the volume only up to its first file or folder. */

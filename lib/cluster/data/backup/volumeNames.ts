@@ -27,5 +27,5 @@ export function nameOnEngine(
 }
 
 export function namesOnEngine(prefixes: VolumePrefixes, { group, volumes }: Manifest): string[] {
-  return volumes.map(({ name }) => nameOnEngine(prefixes, group, name));
+  return volumes.map(({ name, into = name }) => nameOnEngine(prefixes, group, into));
 }

@@ -120,6 +120,14 @@ beforeAll(async () => {
 
 test("deleted volumes are refused and reported, and the advised restore brings back only them", async () => {
   await deleteData(...deleted);
+  // That recreates the volume.
+  await docker(
+    ["run", "--rm", `--volume=${deleted[0]!}:/look`, await busyboxImage(), "ls", "/look"],
+    60_000,
+  );
+  expect(await project.refuse("backup", workload, "partial.tar.gz", "--stack", stack)).toContain(
+    "would lack",
+  );
   const before = await containersOf(stack);
   const output = await pulumi.fail("up", ...atOnce);
   expect(refusedIn(output)).toEqual(deleted);

@@ -14,6 +14,7 @@ import {
   commandType,
   containerType,
   type RecordedResource,
+  resourceRecordType,
   volumeType,
 } from "../../../../lib/naming/resourceTypes.ts";
 import { imageVolume } from "../../../../lib/naming/volumes.ts";
@@ -51,12 +52,19 @@ export class DataModel {
   #labels = { ...stackLabels, "serf.state": "0" };
   #state: RecordedResource[] = [];
   #writes = 0;
-  /** Puts a deleted volume back, as a restore does. */
-  #restores: (() => void)[] = [];
+  readonly #recreated = new Set<string>();
+  /** The volumes of the last container. */
+  #mounted: { engine?: FakeEngine; names: string[] } = { names: [] };
+  #deleted: {
+    engine: FakeEngine;
+    name: string;
+    path: string | undefined;
+    files: FakeEngine["volumes"][number]["files"];
+  }[] = [];
 
   /** @returns the errors if it is refused. */
   async up(settings: Settings): Promise<string[] | Run> {
-    const instance = await this.#plan(settings);
+    const { instance, record } = await this.#plan(settings, 1);
     const early = dataLosses(instance);
     const { mounts: ofImage, losses } = dataFolders(instance, [imageFolder]);
     if (early.length + losses.length > 0) return early.length > 0 ? early : [...losses];
@@ -91,6 +99,7 @@ export class DataModel {
     };
     this.#state = [
       ...this.#state.filter(({ type }) => type === volumeType),
+      record,
       ...declared.map(({ name }) => resource(volumeType, name, { name })),
       resource(appType, group, { volumes: declared.map(({ name }) => name) }),
       resource(commandType, `${group}-app-preparation`, { stdin: JSON.stringify(preparation) }),
@@ -110,8 +119,29 @@ export class DataModel {
       run.left.set(path, content);
       files.set("rows", { content });
     }
-    this.#restores = [];
+    this.#mounted = { engine, names: mounts.map(({ name }) => name) };
+    // The engines do not say which of them has a volume without labels, so one that is left behind could stand for another.
+    for (const { engine: left, name } of this.#deleted.filter((one) => one.engine !== engine))
+      left.volumes = left.volumes.filter((volume) => volume.name !== name);
+    this.#deleted = [];
     return run;
+  }
+
+  /** An `up` with `count: 0`. */
+  async scaleDown(settings: Settings): Promise<void> {
+    const { record } = await this.#plan(settings, 0);
+    this.removeContainer();
+    this.#state = [...this.#state.filter(({ type }) => type === volumeType), record];
+    this.refresh();
+    for (const each of this.#engines) await recordLastUse(each, this.#labels, []);
+  }
+
+  /** As `docker run -v` does with the deleted volumes. Only their labels tell those from the previous ones, so each name gets this once. */
+  look(): void {
+    for (const { engine, name } of this.#deleted) {
+      if (!this.#recreated.has(name)) engine.addVolume(name, {});
+      this.#recreated.add(name);
+    }
   }
 
   removeContainer(): void {
@@ -120,21 +150,22 @@ export class DataModel {
 
   /** Removes the container, and those of its volumes that are chosen. */
   deleteVolumes(isChosen: () => boolean): void {
-    for (const engine of this.#engines) {
-      const names = Object.values(engine.containers[0]?.volumes ?? {}).filter(isChosen);
-      for (const { name, labels, files } of engine.volumes) {
-        if (!names.includes(name)) continue;
-        const { "serf.path": path } = labels;
-        const restored = { ...stackLabels, ...(path && { "serf.path": path }) };
-        this.#restores.push(() => engine.volumes.push({ name, labels: restored, files }));
-      }
-      engine.volumes = engine.volumes.filter(({ name }) => !names.includes(name));
-    }
+    const names = this.#mounted.names.filter(isChosen);
+    const engine = this.#mounted.engine!;
+    for (const { name, labels, files } of engine.volumes.filter(({ name }) => names.includes(name)))
+      this.#deleted.push({ engine, name, path: labels["serf.path"], files });
+    engine.volumes = engine.volumes.filter(({ name }) => !names.includes(name));
     this.removeContainer();
   }
 
   restore(): void {
-    for (const restore of this.#restores) restore();
+    for (const { engine, name, path, files } of this.#deleted) {
+      const labels = { ...stackLabels, ...(path && { "serf.path": path }) };
+      engine.volumes = [
+        ...engine.volumes.filter((other) => other.name !== name),
+        { name, labels, files },
+      ];
+    }
   }
 
   /** Drops from the state what the engines no longer have. */
@@ -158,8 +189,8 @@ export class DataModel {
     this.#labels = { ...stackLabels, "serf.state": String(this.#writes) };
   }
 
-  async #plan({ kind, group, engine, ...program }: Settings) {
-    const groups = [{ name: group, count: 1, [kind]: { ...program, sharedVolumes: {} } }];
+  async #plan({ kind, group, engine, ...program }: Settings, count: number) {
+    const groups = [{ name: group, count, [kind]: { ...program, sharedVolumes: {} } }];
     const labels = this.#labels;
     const data = new StackData(
       { labels, groups },
@@ -169,7 +200,10 @@ export class DataModel {
     );
     const member = `${prefix}-${group}-1`;
     const last = data.lastWorkload(member) ?? data.lastInstance(member);
-    return instanceData(
+    const record = resource(resourceRecordType, "resource-record", {
+      volumes: data.nextRecord(groups),
+    });
+    const instance = instanceData(
       { data, names: { prefix }, nameOf: String, settings: { groups } },
       {
         kind,
@@ -184,5 +218,6 @@ export class DataModel {
         carried: last?.mounts ?? [],
       },
     );
+    return { instance, record };
   }
 }

@@ -49,7 +49,14 @@ test.each([1, 2, 3])(
       for (let step = 0; step < 8; step++) {
         const incident = pick(["none", "none", "container", "volumes", "volumes"] as const);
         if (incident === "container") site.removeContainer();
-        if (incident === "volumes") site.deleteVolumes(() => random() < 0.7);
+        if (incident === "volumes") {
+          // A prune follows a lower count, and other `up`s may follow the prune.
+          const isPruned = random() < 0.3;
+          if (isPruned) await site.scaleDown(settings);
+          site.deleteVolumes(() => random() < 0.7);
+          if (random() < 0.3) site.look();
+          if (isPruned && random() < 0.5) await site.scaleDown(settings);
+        }
         // A stack that is destroyed without its volumes starts afresh.
         const reset = pick(["none", "refresh", incident === "volumes" ? "none" : "destroy"]);
         if (reset === "refresh") site.refresh();

@@ -1,0 +1,64 @@
+import { beforeAll, expect, test } from "vitest";
+import { docker } from "../../../support/docker.ts";
+import { projectWith } from "../../support/stack.ts";
+import { idle, scriptedGroup, ScriptedStack } from "./scripted.ts";
+
+// Data survives changes that concern it only indirectly. The tests run in order.
+
+const stack = "e2e-kept-folders";
+const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
+const site = new ScriptedStack(project, stack);
+const inStack = ["--stack", stack];
+
+/** Notes it if another instance has its lock file, as PostgreSQL's does only within one container. */
+const locking = `[ ! -e /db/lock ] || echo twice > /db/clash; touch /db/lock
+trap 'rm /db/lock; exit 0' TERM; while :; do sleep 1 & wait $!; done`;
+const single = (VERSION: string) =>
+  scriptedGroup(locking, {
+    build: "./database",
+    minUptime: 0,
+    sharedVolumes: { db: "/db" },
+    environment: { VERSION },
+  });
+const kv = (app: object, count: number) => scriptedGroup(idle, { minUptime: 0, ...app }, count);
+const first = { volumes: { data: "/data" } };
+
+beforeAll(async () => {
+  site.writeImage("database", "VOLUME /db");
+  site.declare({ single: single("1"), kv: kv(first, 2) });
+  await site.start();
+  for (const instance of await site.running("kv"))
+    await docker(["exec", instance, "sh", "-c", "echo saved > /data/rows"]);
+  await project.succeed("backup", "kv", "kv.tar.gz", ...inStack);
+}, 900_000);
+
+test("a single instance that shares its image's VOLUME stops before the next one starts", async () => {
+  site.declare({ single: single("2"), kv: kv(first, 1) });
+  expect(await project.succeed("preview", "--summary", ...inStack)).toContain(
+    "The app of single: 1 instance stops before a new one starts",
+  );
+  await site.start();
+  expect(await site.exec("single", "ls /db")).toBe("lock");
+});
+
+test("an instance does not return without its pruned volume, which a restore brings back", async () => {
+  await docker(["volume", "rm", `serf-${stack}-kv-2-data`]);
+  await site.start();
+  await project.succeed("status", ...inStack);
+  site.declare({ single: single("2"), kv: kv(first, 2) });
+  expect(await site.refuse()).toContain(`the volume serf-${stack}-kv-2-data has been deleted`);
+  const output = await project.succeed("restore", "kv", "kv.tar.gz", ...inStack);
+  expect(output).toContain(`Restored serf-${stack}-kv-2-data.`);
+  await site.start();
+  for (const instance of await site.running("kv"))
+    expect(await docker(["exec", instance, "cat", "/data/rows"])).toBe("saved\n");
+});
+
+test("a backup from before a rename fills the volume that is at its folder now", async () => {
+  const renamed = { volumes: { store: "/data" }, detachedVolumes: { data: "/data" } };
+  site.declare({ single: single("2"), kv: kv(renamed, 2) });
+  await site.start();
+  await project.succeed("restore", "kv", "kv.tar.gz", "--in-place", "--yes", ...inStack);
+  expect(await site.exec("kv", "cat /data/rows")).toBe("saved");
+  await project.expectNoChange(stack);
+});
