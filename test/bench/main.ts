@@ -23,6 +23,7 @@ import { measureRounds } from "./measure/rounds.ts";
 import { parseOptions, takesValue } from "./options.ts";
 import { renderMarkdown } from "./report/markdown.ts";
 import { renderSvg } from "./report/svg.ts";
+import { measureRollout } from "./rollout/measure.ts";
 import type { Contender } from "./support/contender.ts";
 import { composePeer, findProgram, terraformPeer } from "./support/goProgram.ts";
 import type { ProjectCopy } from "./support/projectCopy.ts";
@@ -61,8 +62,7 @@ await main(async () => {
   await interruptible(async () => {
     await claimEntries(clientEngine(), "bench", neighbours);
     try {
-      const { env } = await toolchain(clientEngine());
-      const measure = options.isEveryday ? measureEveryday : measureContenders;
+      const { env } = await toolchain(clientEngine(), { haproxy: options.hasRollout });
       await onCleanEngine(env, (copy, setting) => measure(options, copy, setting));
     } finally {
       await releaseEntries(clientEngine(), "bench");
@@ -70,6 +70,12 @@ await main(async () => {
   });
   return 0;
 });
+
+async function measure(options: Options, copy: ProjectCopy, setting: Setting): Promise<void> {
+  if (options.isEveryday) await measureEveryday(options, copy, setting);
+  if (options.hasRollout) await measureRollout(options, copy, setting);
+  if (!options.isEveryday && !options.hasRollout) await measureContenders(options, copy, setting);
+}
 
 /** Measures the chosen contenders, and writes the results even when the run is interrupted. */
 async function measureContenders(

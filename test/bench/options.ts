@@ -9,12 +9,17 @@ import { contenderNames } from "./support/result.ts";
 /** The most joiners that fit into the bench's subnet. */
 const mostJoiners = 220;
 
+/** The rollout's proxy finds Swarm's tasks in one answer of Docker's DNS server, which must fit. */
+const mostReplicas = 40;
+
 const options = {
   "first-up": { type: "boolean", default: false },
   scenario: { type: "string", multiple: true },
   everyday: { type: "boolean", default: false },
   shape: { type: "string", multiple: true },
   change: { type: "string", multiple: true },
+  rollout: { type: "boolean", default: false },
+  replicas: { type: "string", default: "20" },
   large: { type: "boolean", default: false },
   rounds: { type: "string", default: "3" },
   only: { type: "string" },
@@ -39,6 +44,7 @@ export function parseOptions(args: readonly string[]) {
   const values = valuesIn(args);
   const { large, rounds, only, contender, out, parallelism, profile, render, scenario } = values;
   const usual = [3, 20, 100, ...(large ? [200] : [])];
+  const isAllOfEveryday = values.everyday && !values.shape && !values.change;
   return {
     sizes: only?.split(",").map((text) => count("only", text, mostJoiners)) ?? usual,
     rounds: count("rounds", rounds, 100),
@@ -48,6 +54,8 @@ export function parseOptions(args: readonly string[]) {
     isEveryday: values.everyday,
     shapes: someOf("shape", values.shape, Object.keys(shapes)),
     changes: someOf("change", values.change, Object.keys(changes)),
+    hasRollout: values.rollout || isAllOfEveryday,
+    replicas: count("replicas", values.replicas, mostReplicas, 2),
     out,
     profile: oneOf("profile", profile, profiles),
     parallelism: parallelism === undefined ? undefined : count("parallelism", parallelism, 64),
@@ -62,7 +70,7 @@ function valuesIn(args: readonly string[]) {
     throw new UserError(
       `${(error as Error).message.replace(/\.?$/, ".")} The options are --large, --rounds R, ` +
         "--only N,N…, --contender NAME, --out DIR, --parallelism P, --profile P, --render FILE, --first-up, " +
-        "--scenario NAME, --everyday, --shape NAME and --change NAME.",
+        "--scenario NAME, --everyday, --shape NAME, --change NAME, --rollout and --replicas N.",
     );
   }
 }
@@ -83,10 +91,10 @@ function oneOf<T extends string>(option: string, text: string, values: readonly 
   throw new UserError(`--${option} must be one of ${allowed}, but is ${JSON.stringify(text)}.`);
 }
 
-function count(option: string, text: string, most: number): number {
+function count(option: string, text: string, most: number, least = 1): number {
   const value = /^\d+$/.test(text) ? Number(text) : 0;
-  if (value >= 1 && value <= most) return value;
+  if (value >= least && value <= most) return value;
   throw new UserError(
-    `--${option} must be a whole number from 1 to ${most}, but is ${JSON.stringify(text)}.`,
+    `--${option} must be a whole number from ${least} to ${most}, but is ${JSON.stringify(text)}.`,
   );
 }

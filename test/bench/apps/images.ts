@@ -31,16 +31,9 @@ export async function buildImages(
   haproxyImage: string,
   runtimeImage: string | undefined,
 ): Promise<void> {
-  await build(webImage("example"), {
-    context: resolve(import.meta.dirname, "../../../examples/web"),
-    args: runtimeImage === undefined ? {} : { RUNTIME_IMAGE: runtimeImage },
-  });
-
-  const compiled = await provideProgram(server);
-  const dockerfile = await readFile(resolve(server.folder, "Dockerfile"), "utf8");
+  await buildExample(runtimeImage);
   for (const version of ["first", "second", "broken"] as const) {
-    const args = { EXAMPLE_IMAGE: webImage("example"), GREETING: greetings[version] };
-    await build(webImage(version), { context: compiled, dockerfile, args });
+    await buildServer(webImage(version), greetings[version]);
   }
 
   const context = resolve(import.meta.dirname, "serfDemo");
@@ -53,6 +46,23 @@ export async function buildImages(
     await build(demoImages.web(version), { context, args: demoArgs(version), target: "web" });
   }
   await build(demoImages.balancer, { context, args: demoArgs("first"), target: "balancer" });
+}
+
+/** Builds `examples/web`, which is the base image of {@link buildServer}. */
+export async function buildExample(runtimeImage: string | undefined): Promise<void> {
+  await build(webImage("example"), {
+    context: resolve(import.meta.dirname, "../../../examples/web"),
+    args: runtimeImage === undefined ? {} : { RUNTIME_IMAGE: runtimeImage },
+  });
+}
+
+/** Builds an image of the server in `server/`. */
+export async function buildServer(tag: string, greeting: string): Promise<void> {
+  await build(tag, {
+    context: await provideProgram(server),
+    dockerfile: await readFile(resolve(server.folder, "Dockerfile"), "utf8"),
+    args: { EXAMPLE_IMAGE: webImage("example"), GREETING: greeting },
+  });
 }
 
 /** The versions of HAProxy differ in which requests they retry, so the results name the one that ran. */

@@ -1,4 +1,4 @@
-/** The load of the apps benchmark. No visitor ever repeats a request, so every failure counts. */
+/** The load of the apps and rollout benchmarks. No visitor ever repeats a request, so every failure counts. */
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { Agent, type IncomingMessage, request, type RequestOptions } from "node:http";
@@ -35,15 +35,30 @@ export interface Delays {
   readonly timeout: number;
 }
 
-const defaultDelays: Delays = { late: 700, slow: 6000, timeout: 10_000 };
+/** Who visits, and where. */
+export interface Load {
+  readonly host: string;
+  /** The path of a GET. */
+  readonly path: string;
+  readonly visitors: Readonly<Partial<Record<RequestKind, number>>>;
+  readonly hasWebsocket: boolean;
+  readonly delays: Delays;
+}
+
+const defaultLoad: Load = {
+  host: "127.0.0.1",
+  path: "/",
+  visitors: { GET: 4, POST: 8, "late request": 4, "slow response": 4 },
+  hasWebsocket: true,
+  delays: { late: 700, slow: 6000, timeout: 10_000 },
+};
 
 /** Milliseconds between a visitor's requests. It keeps a port that refuses at once from getting more load. */
 const thinkTime = 10;
 
-const host = "127.0.0.1";
-
-/** Sends requests to a loopback port from the moment it is created. */
+/** Sends requests to a port from the moment it is created. */
 export class Visitors {
+  readonly #host: string;
   readonly #port: number;
   readonly #delays: Delays;
   readonly #keepAlive = new Agent({ keepAlive: true });
@@ -56,17 +71,19 @@ export class Visitors {
   #lastResponse = Date.now();
   #longestGap = 0;
 
-  constructor(port: number, delays: Delays = defaultDelays) {
+  constructor(port: number, load: Partial<Load> = {}) {
+    const { host, path, visitors, hasWebsocket, delays } = { ...defaultLoad, ...load };
+    this.#host = host;
     this.#port = port;
     this.#delays = delays;
     const post = { agent: this.#keepAlive, method: "POST", path: "/echo" };
     const slow = { agent: false, path: `/slow?delay=${delays.slow}ms` };
     this.#loops = [
-      ...this.#start("GET", 4, () => this.#sendTimed({ agent: false })),
-      ...this.#start("POST", 8, () => this.#sendTimed(post, "order")),
-      ...this.#start("late request", 4, () => this.#sendLate()),
-      ...this.#start("slow response", 4, () => this.#send(slow, undefined, delays.slow)),
-      this.#holdWebsocket(),
+      ...this.#start("GET", visitors, () => this.#sendTimed({ agent: false, path })),
+      ...this.#start("POST", visitors, () => this.#sendTimed(post, "order")),
+      ...this.#start("late request", visitors, () => this.#sendLate()),
+      ...this.#start("slow response", visitors, () => this.#send(slow, undefined, delays.slow)),
+      ...(hasWebsocket ? [this.#holdWebsocket()] : []),
     ];
   }
 
@@ -83,9 +100,13 @@ export class Visitors {
     };
   }
 
-  #start(kind: RequestKind, count: number, visit: () => Promise<void>): Promise<void>[] {
+  #start(
+    kind: RequestKind,
+    visitors: Load["visitors"],
+    visit: () => Promise<void>,
+  ): Promise<void>[] {
     const tally = this.#requests[kind];
-    return Array.from({ length: count }, async () => {
+    return Array.from({ length: visitors[kind] ?? 0 }, async () => {
       while (!this.#stopping.signal.aborted) {
         await visit().catch((error: unknown) => {
           const { code, message } = error as NodeJS.ErrnoException;
@@ -102,7 +123,7 @@ export class Visitors {
   async #send(options: RequestOptions, body?: string, delay = 0): Promise<void> {
     const signal = AbortSignal.timeout(delay + this.#delays.timeout);
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      request({ host, port: this.#port, signal, ...options }, resolve)
+      request({ host: this.#host, port: this.#port, signal, ...options }, resolve)
         .on("error", reject)
         .end(body);
     });
@@ -122,7 +143,7 @@ export class Visitors {
 
   async #sendLate(): Promise<void> {
     // The error shows below, as a closed socket. Without a listener it would end the process.
-    const socket = connect(this.#port, host).on("error", () => undefined);
+    const socket = connect(this.#port, this.#host).on("error", () => undefined);
     await pause(this.#delays.late);
     if (!socket.writable) throw new Error("closed before the request");
     await this.#send({ createConnection: () => socket });
@@ -151,7 +172,13 @@ export class Visitors {
       "Sec-WebSocket-Key": randomBytes(16).toString("base64"),
       "Sec-WebSocket-Version": 13,
     };
-    const options = { host, port: this.#port, path: "/websocket", headers, agent: false };
+    const options = {
+      host: this.#host,
+      port: this.#port,
+      path: "/websocket",
+      headers,
+      agent: false,
+    };
     return new Promise((resolve) => {
       const handshake = request({ ...options, timeout: this.#delays.timeout });
       handshake

@@ -1,10 +1,9 @@
-/** A stack with one handler and one declared event, which a user changes and deploys with the npm scripts. */
+/** A stack with two handlers and one declared event, which a user changes and deploys with the npm scripts. */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { runChild } from "../support/child.ts";
 import { stack } from "../support/place.ts";
-import { configurationOf, type ProjectCopy } from "../support/projectCopy.ts";
+import { configurationOf, type ProjectCopy, runScript } from "../support/projectCopy.ts";
 
 /** The settings for a number of members. */
 type Members = (count: number, copy: ProjectCopy) => object;
@@ -56,21 +55,23 @@ export class EverydayStack {
       keyRotation: await keyRotationIn(file),
       tags: { revision: `r${tag}` },
       handlerFolder: "./handlers",
-      handlers: { deploy: { on: "user:deploy" } },
+      handlers: { deploy: { on: "user:deploy" }, revision: { on: "query:revision" } },
       events: [{ name: "deploy", payload: `v${payload}` }],
     };
     await mkdir(join(dir, "handlers"), { recursive: true });
-    const handler = `#!/bin/sh\n# Revision ${script}\ncat > "$SERF_DATA/version"\n`;
-    await writeFile(join(dir, "handlers", "deploy"), handler, { mode: 0o755 });
+    // An edit of `deploy` would also run its event again, which the change of a payload measures.
+    const handlers = { deploy: 'cat > "$SERF_DATA/version"', revision: `echo ${script}` };
+    for (const [name, line] of Object.entries(handlers)) {
+      await writeFile(join(dir, "handlers", name), `#!/bin/sh\n${line}\n`, { mode: 0o755 });
+    }
     await writeFile(join(dir, "members.tmpl"), template);
     await writeFile(file, configurationOf(settings));
   }
 
   /** Runs an npm script, and returns its seconds. */
   async time(script: string, ...args: string[]): Promise<number> {
-    const { dir: cwd, env } = this.#copy;
     const start = performance.now();
-    await runChild(["npm", "run", script, "--", ...args, "--stack", stack], { cwd, env });
+    await runScript(this.#copy, script, ...args);
     return (performance.now() - start) / 1000;
   }
 }

@@ -14,13 +14,23 @@ interface Work {
   readonly output: string;
 }
 
+/** A command has failed. The message has only the end of its output. */
+export class ChildError extends Error {
+  readonly output: string;
+
+  constructor(summary: string, output: string) {
+    super(`${summary}:\n${output.slice(-2000)}`);
+    this.output = output;
+  }
+}
+
 /** The shell only reports the CPU times of its children, and waits for them when it is terminated. */
 const accounting = 'trap : TERM; "$@" 2>&1; code=$?; echo; times; exit $code';
 
 /**
  * Runs a contender's command and waits until it exits, at most {@link commandTimeout}.
  *
- * @throws Error with the tail of its output when it fails, times out or the run is interrupted.
+ * @throws ChildError when it fails, times out or the run is interrupted.
  */
 export async function runChild(
   command: readonly string[],
@@ -41,7 +51,7 @@ export async function runChild(
     const reason = isLate ? "did not end in time" : `exited with ${String(code)}`;
     // Without paths, because failures are published with the results.
     const program = basename(command[0]!);
-    throw new Error(`${program} ${reason}:\n${workIn(stdout).output.slice(-2000)}`);
+    throw new ChildError(`${program} ${reason}`, workIn(stdout).output);
   } finally {
     interrupted.removeEventListener("abort", end);
   }

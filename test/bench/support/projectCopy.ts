@@ -1,7 +1,8 @@
 import { cp, mkdtemp, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { gossipPort, rpcPort } from "./place.ts";
+import { runChild } from "./child.ts";
+import { gossipPort, rpcPort, stack } from "./place.ts";
 
 /** A copy of the project with its own state. */
 export interface ProjectCopy {
@@ -31,6 +32,15 @@ export async function copyProject(env: NodeJS.ProcessEnv, parent = tmpdir()): Pr
   await symlink(join(root, "node_modules"), join(dir, "node_modules"));
   const removed = { NODE_COMPILE_CACHE: undefined, PULUMI_CONFIG_PASSPHRASE_FILE: undefined };
   return { dir, root, env: { ...env, ...removed, PULUMI_CONFIG_PASSPHRASE: "bench" } };
+}
+
+/** Runs an npm script on the copy's stack. */
+export async function runScript(
+  { dir, env }: ProjectCopy,
+  script: string,
+  ...args: string[]
+): Promise<void> {
+  await runChild(["npm", "run", script, "--", ...args, "--stack", stack], { cwd: dir, env });
 }
 
 /** The file of the copy's stack with these settings, in JSON, which is YAML as well. */

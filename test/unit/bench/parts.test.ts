@@ -31,6 +31,18 @@ describe("options", () => {
   });
 
   test.each([
+    [[], false],
+    [["--rollout"], true],
+    [["--everyday"], true],
+    [["--everyday", "--shape=small"], false],
+    [["--everyday", "--change=tag"], false],
+    [["--everyday", "--change=tag", "--rollout"], true],
+  ])("%j includes the rollouts: %j", (args, hasRollout) => {
+    expect(parseOptions(args)).toMatchObject({ hasRollout, replicas: 20 });
+  });
+
+  test.each([
+    [["--replicas", "1"]],
     [["--only", "x"]],
     [["--only", "221"]],
     [["--rounds", "0"]],

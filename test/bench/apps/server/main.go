@@ -1,16 +1,18 @@
-// The web server that all contenders of the apps benchmark run. It shuts down gracefully, as a production server does.
+// The web server that all contenders of the apps and rollout benchmarks run. It shuts down gracefully, as a production server does.
 package main
 
 import (
 	"context"
 	"crypto/sha1"
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"io"
 	"log"
 	"net/http"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -18,6 +20,10 @@ import (
 const (
 	// A deployment script creates this file to take the instance out of the balancer.
 	drainFile = "/tmp/drain"
+	// The handler of the event deploy writes its payload to this file.
+	payloadFile = "/www/version"
+	// With this greeting or payload, the server starts but /version fails.
+	badVersion = "bad"
 	// RFC 6455, section 1.3.
 	websocketGUID = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
 )
@@ -29,6 +35,7 @@ func main() {
 	}
 	http.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, greeting) })
 	http.HandleFunc("GET /index.html", healthCheck)
+	http.HandleFunc("GET /version", func(w http.ResponseWriter, _ *http.Request) { version(w, greeting) })
 	http.HandleFunc("POST /echo", echo)
 	http.HandleFunc("GET /slow", slow)
 	http.HandleFunc("GET /websocket", websocket)
@@ -52,6 +59,18 @@ func healthCheck(w http.ResponseWriter, _ *http.Request) {
 	if _, err := os.Stat(drainFile); err == nil {
 		w.WriteHeader(http.StatusNotFound)
 	}
+}
+
+// version says which instance has answered, and what it runs.
+func version(w http.ResponseWriter, greeting string) {
+	// A Swarm's task has no such file.
+	content, _ := os.ReadFile(payloadFile)
+	payload := strings.TrimSpace(string(content))
+	if greeting == badVersion || payload == badVersion {
+		w.WriteHeader(http.StatusInternalServerError)
+	}
+	host, _ := os.Hostname()
+	json.NewEncoder(w).Encode(map[string]string{"host": host, "image": greeting, "payload": payload})
 }
 
 func echo(w http.ResponseWriter, r *http.Request) {

@@ -21,7 +21,7 @@ async function visit(respond: RequestListener, timeout = 10_000) {
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { port } = server.address() as AddressInfo;
-  const visitors = new Visitors(port, { late: 50, slow: 1, timeout });
+  const visitors = new Visitors(port, { delays: { late: 50, slow: 1, timeout } });
   onTestFinished(async () => {
     await visitors.stop();
     for (const socket of websockets) socket.destroy();
@@ -89,10 +89,25 @@ test("a request whose connection is closed at once fails, also a late one", asyn
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => void server.close());
   const { port } = server.address() as AddressInfo;
-  const visitors = new Visitors(port, { late: 50, slow: 1, timeout: 10_000 });
+  const visitors = new Visitors(port, { delays: { late: 50, slow: 1, timeout: 10_000 } });
   const visits = await visitors.stop();
   expect(Object.keys(failuresIn(visits))).toEqual(requestKinds);
   expect(visits.websocketCuts).toBe(0);
+});
+
+test("a load of GETs sends nothing else, and only to its path", async () => {
+  const paths = new Set<string>();
+  const server = createServer(({ url }, response) => {
+    paths.add(url!);
+    response.end("ok");
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void server.close());
+  const { port } = server.address() as AddressInfo;
+  const load = { path: "/version", visitors: { GET: 2 }, hasWebsocket: false };
+  const { requests } = await new Visitors(port, load).stop();
+  expect(requestKinds.map((kind) => requests[kind].sent)).toEqual([2, 0, 0, 0]);
+  expect([...paths]).toEqual(["/version"]);
 });
 
 test("each cut of the WebSocket counts once", async () => {
