@@ -58,6 +58,7 @@ func TestNoHandlerBlocksTheNextOneOrLeavesProcessesBehind(t *testing.T) {
 	inSandbox(t)
 	for name, test := range map[string]struct{ script, log string }{
 		"hangs":           {"trap '' TERM; sleep 777 & sleep 777", "handler first on user:first: timed out after 2 s"},
+		"hangs as in su":  {"setsid --fork --wait sleep 777", "timed out after 2 s"},
 		"leaves a child":  {"sleep 777 &", ""},
 		"keeps its pipes": {"setsid sleep 888 &", "because a process that it left behind keeps its output open"},
 	} {

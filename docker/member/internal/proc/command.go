@@ -40,7 +40,7 @@ func RunPrepared(command *exec.Cmd, timeout time.Duration) error {
 		return err
 	}
 	hasExited := wait.ClosesWithin(run.Exited, timeout)
-	Send(-run.PID, syscall.SIGKILL)
+	run.EndGroup(syscall.SIGKILL, 0)
 	reason := fmt.Sprintf("timed out after %v s", timeout.Seconds())
 	if hasExited {
 		if run.Code == 0 {

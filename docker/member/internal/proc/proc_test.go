@@ -4,11 +4,14 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
+	"serf-member/internal/disk"
 	"serf-member/internal/expect"
 	"serf-member/internal/logs"
 )
@@ -62,6 +65,20 @@ func TestLinesOf(t *testing.T) {
 	} {
 		if got := strings.Join(LinesOf(captured), " | "); got != want {
 			t.Errorf("%q: got %q, want %q", captured, got, want)
+		}
+	}
+}
+
+func TestACommandThatTimesOutLeavesNoProcessInAnotherSession(t *testing.T) {
+	pidFile := filepath.Join(t.TempDir(), "pid")
+	// su does the same.
+	err := Run([]string{"setsid", "--fork", "--wait", "sh", "-c", "echo $$ > $0; exec sleep 30", pidFile}, 2*time.Second)
+	expect.Text(t, err.Error(), "timed out")
+	pid := int(disk.NumberIn(pidFile, ""))
+	expect.Equal(t, "it has started", pid > 0, true)
+	for deadline := time.Now().Add(5 * time.Second); ReadTree().Find(pid).pid != 0; time.Sleep(20 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("it keeps running")
 		}
 	}
 }

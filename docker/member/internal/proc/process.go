@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -96,15 +97,22 @@ func (p *Process) Stop(signal syscall.Signal) int {
 	return p.Wait()
 }
 
-// EndGroup sends a signal to the group of a process that leads one, and kills what is left of it after the grace.
+// EndGroup sends a signal to the group of a process that leads one, and kills what is left of it after the grace. If the
+// process is still running, that includes its descendants in other groups. Otherwise those are daemons, and stay.
 func (p *Process) EndGroup(signal syscall.Signal, grace time.Duration) {
-	Send(-p.PID, signal)
-	for deadline := time.Now().Add(grace); Send(-p.PID, 0); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			Send(-p.PID, syscall.SIGKILL)
-			return
-		}
+	groups := []int{p.PID}
+	if !wait.IsClosed(p.Exited) {
+		// Before the signal, after which they would be orphans.
+		groups = append(groups, ReadTree().otherGroupsBelow(p.PID)...)
 	}
+	send := func(signal syscall.Signal) {
+		groups = slices.DeleteFunc(groups, func(group int) bool { return !Send(-group, signal) })
+	}
+	send(signal)
+	for deadline := time.Now().Add(grace); len(groups) > 0 && time.Now().Before(deadline); send(0) {
+		time.Sleep(20 * time.Millisecond)
+	}
+	send(syscall.SIGKILL)
 }
 
 // FindOrphan returns the name of a process that this one has inherited, or nothing.

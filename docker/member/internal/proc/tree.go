@@ -89,6 +89,17 @@ func (t Tree) ChildrenOf(pid int) (found []int) {
 	return found
 }
 
+// otherGroupsBelow returns the process groups that descendants of the process lead, as the command of su or timeout does.
+func (t Tree) otherGroupsBelow(pid int) (groups []int) {
+	for _, child := range t.ChildrenOf(pid) {
+		if group, _ := syscall.Getpgid(child); group == child {
+			groups = append(groups, group)
+		}
+		groups = append(groups, t.otherGroupsBelow(child)...)
+	}
+	return groups
+}
+
 // HandlersOf returns the process if it handles the signal, and otherwise the nearest of its descendants that do.
 func (t Tree) HandlersOf(pid int, signal syscall.Signal) (found []int) {
 	if t.Find(pid).Handles(signal) {
