@@ -118,7 +118,7 @@ func TestARestartedMemberFindsTheClusterWithoutItsSeed(t *testing.T) {
 			returning.crash()
 			seed.crash()
 
-			const path = "/var/lib/serf/snapshot"
+			path := returning.recordPath("snapshot")
 			returning.write(path, returning.read(path)+"not-alive: oth", 0o644)
 			returning.boot().awaitJoin(other)
 		})

@@ -67,7 +67,7 @@ func (m *testMember) awaitEvents(want results.Declared) {
 
 func (m *testMember) versions() string { return strings.Join(strings.Fields(m.read("/versions")), " ") }
 
-const keptEventsPath = container.SharedFolder + "/.kept-events"
+const keptEventsName = ".kept-events"
 
 func TestADeclaredEventGetsWhatSerfGivesAHandler(t *testing.T) {
 	inSandbox(t)
@@ -85,7 +85,7 @@ func TestADeclaredEventGetsWhatSerfGivesAHandler(t *testing.T) {
 func TestAMemberTakesChangedEventsOnlyOnRequestOrWithANewContainer(t *testing.T) {
 	inSandbox(t)
 	m := newDeployed(t, nil, "deploy 1", "other a", "deploy 2").start()
-	m.awaitFile(keptEventsPath)
+	m.awaitFile(m.recordPath(keptEventsName))
 	expect.Equal(t, "at the start", m.versions(), "1 a 2")
 
 	m.withEvents("other b", "deploy 1", "deploy 2").crash()
@@ -96,7 +96,7 @@ func TestAMemberTakesChangedEventsOnlyOnRequestOrWithANewContainer(t *testing.T)
 	m.awaitEvents(results.Declared{})
 	expect.Equal(t, "after the request", m.versions(), "b")
 
-	m.awaitFile(keptEventsPath)
+	m.awaitFile(m.recordPath(keptEventsName))
 	m.withEvents("deploy 3").crash()
 	m.write("/.dockerenv", "", 0o644)
 	m.boot().awaitEvents(results.Declared{})
@@ -299,7 +299,7 @@ func TestAPayloadThatKeepsTheWorkloadFromStartingCanBeReverted(t *testing.T) {
 	inSandbox(t)
 	m := newDeployed(t, nil, "deploy 1").withWorkload("while ! grep -s crash /version; do sleep 0.1; done; exit 3")
 	m.settings.MinUptime = 2
-	m.start().awaitFile(keptEventsPath)
+	m.start().awaitFile(m.recordPath(keptEventsName))
 	m.withEvents("deploy crash").request(results.Take)
 	m.expectExit(3)
 	m.withEvents("deploy 1").boot().expectExit(3)

@@ -64,6 +64,13 @@ func startSeed(t *testing.T) *testMember { return newMember(t, "seed", nil).star
 func (m *testMember) address() string    { return m.host + ":7946" }
 func (m *testMember) rpcAddress() string { return m.host + ":7373" }
 
+func (m *testMember) recordPath(name string) string {
+	if m.program != nil {
+		return container.WorkloadFolder + "/" + name
+	}
+	return container.SharedFolder + "/" + name
+}
+
 // Follows a workload's script to keep it running. A shell runs its traps only between commands, and during `wait`.
 const idle = "\nwhile :; do sleep 1000 & wait; done"
 

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"serf-member/internal/container"
 	"serf-member/internal/events"
 	"serf-member/internal/expect"
 	"serf-member/internal/gossip"
@@ -17,7 +16,7 @@ import (
 // A testStack is a seed, which comes first, and its joiners. Each notes the user events for which its handler runs.
 type testStack []*testMember
 
-const positionPath = container.SharedFolder + "/event-position"
+const positionName = "event-position"
 
 // newStack returns an advertising stack that has not started.
 func newStack(t *testing.T, joiners int) testStack {
@@ -114,7 +113,7 @@ func (s testStack) settle() {
 	})
 	for _, member := range s {
 		if member.has("/run/serf/events") {
-			member.awaitText(positionPath, fmt.Sprint(`"Clock":`, member.eventClock()))
+			member.awaitText(member.recordPath(positionName), fmt.Sprint(`"Clock":`, member.eventClock()))
 		}
 	}
 	// For the join with which each member follows a leap.

@@ -14,6 +14,7 @@ import (
 	"serf-member/internal/exit"
 	"serf-member/internal/handler"
 	"serf-member/internal/proc"
+	"serf-member/internal/templates"
 	"serf-member/internal/workload"
 )
 
@@ -39,7 +40,12 @@ func installWorkload(program string) error {
 	if target, _ := os.Readlink(handlePath); target != container.OwnPath && disk.Exists(handlePath) {
 		return fmt.Errorf("the image has a file %s, but event handlers need that path; rename the file", handlePath)
 	}
-	return errors.Join(link("handle"), os.WriteFile(workload.ImageProgramPath, []byte(program), 0o644))
+	return errors.Join(
+		link("handle"),
+		os.WriteFile(workload.ImageProgramPath, []byte(program), 0o644),
+		os.Chmod(container.SharedFolder, container.OpenFolderMode),
+		templates.ListImageFiles(),
+	)
 }
 
 // createFolders gives the agent's group write access, because a workload runs as any user, with that group added.

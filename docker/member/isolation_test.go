@@ -137,7 +137,7 @@ func TestAKeyThatAnotherStackHasRotatedLastsAsLongAsTheContainer(t *testing.T) {
 			return foreign.rpc().Call(step[0], object{"Key": step[1]}, nil) == nil
 		})
 	}
-	const saved = "/var/lib/serf/rotated-keys"
+	saved := m.recordPath("rotated-keys")
 	m.awaitText(saved, toJSON([]string{otherKey}))
 	m.expectMode(saved, 0o600)
 	m.crash()

@@ -21,7 +21,7 @@ sleep 777 & echo $$ $! >/pids; touch /running`
 	for run := range 4 {
 		// Only the main process's ID is safe in a new container.
 		if run == 3 {
-			web.remove("/var/lib/serf/first-pid")
+			web.remove(web.recordPath("first-pid"))
 			web.write("/pids", last[0], 0o644)
 		}
 		web.boot().awaitFile("/running")

@@ -90,7 +90,7 @@ func TestAnUpgradeReplaysNothing(t *testing.T) {
 	for _, member := range []*testMember{joiner, seed} {
 		member.stop()
 		// The snapshot of a member that was added after the event.
-		path := container.SharedFolder + "/snapshot"
+		path := member.recordPath("snapshot")
 		member.write(path, regexp.MustCompile("event-clock: .*\\n").ReplaceAllString(member.read(path), ""), 0o644)
 		delete(member.config, "replay_on_join")
 		// Serf's rejoin from the snapshot, which replays, races with this join, which does not.
@@ -151,7 +151,7 @@ func TestEventsBehindASlowHandlerOutlastACrash(t *testing.T) {
 	stack.settle()
 	stack.send(seed, "after")
 	stack.expectEvents("slow", "queued", "after")
-	joiner.awaitText(positionPath, fmt.Sprintf(`"Settled":%d,"Handled":{}`, joiner.eventClock()))
+	joiner.awaitText(joiner.recordPath(positionName), fmt.Sprintf(`"Settled":%d,"Handled":{}`, joiner.eventClock()))
 }
 
 func TestARestartBringsBackNoCoalescedEventAndDropsNoNewOne(t *testing.T) {
@@ -200,7 +200,7 @@ func TestTheManualsHandlerIgnoresAnOlderEvent(t *testing.T) {
 func TestAPositionThatCannotBeReadOrSavedIsLogged(t *testing.T) {
 	inSandbox(t)
 	m := newMember(t, "seed", nil).advertised()
-	m.write(positionPath+"/in-the-way", "", 0o644)
+	m.write(m.recordPath(positionName)+"/in-the-way", "", 0o644)
 	m.start()
 	m.awaitLog("[WARN] the position in the events is lost: ")
 	m.awaitLog("[WARN] events may run again after a restart: ")

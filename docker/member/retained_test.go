@@ -37,7 +37,7 @@ func TestRetainedDataLeadsOnlyItsOwnStackBackIntoTheCluster(t *testing.T) {
 					m.rpc().Join([]string{foreign.address()}, false)
 					return m.statusOf(foreign.name) == "alive"
 				})
-				m.awaitText("/var/lib/serf/advertised-snapshot", "alive: "+foreign.name)
+				m.awaitText(m.recordPath("advertised-snapshot"), "alive: "+foreign.name)
 				m.stop()
 				// Beside a workload, a start moves the addresses into another file.
 				start(m, test.before)
@@ -45,8 +45,8 @@ func TestRetainedDataLeadsOnlyItsOwnStackBackIntoTheCluster(t *testing.T) {
 				m.stop()
 				foreign.awaitStatus(m, "left")
 				// As version 0.4.0 has left it.
-				m.remove(positionPath)
-				m.write("/var/lib/serf/event-clock", "1000", 0o644)
+				m.remove(m.recordPath(positionName))
+				m.write(m.recordPath("event-clock"), "1000", 0o644)
 			}
 			// Gossip about a leave would reach the next agent at that address.
 			time.Sleep(2 * time.Second)

@@ -25,6 +25,8 @@ import (
 const (
 	// Tells the test binary what it is started for.
 	stageVariable = "SERF_TEST_STAGE"
+	// Names a folder of the container that is a mount.
+	volumeVariable = "SERF_TEST_VOLUME"
 	// The only address of the sandbox that is not a loopback address, as a container has one.
 	containerAddress = "192.0.2.1"
 	// Ends a container's first process, and with it all others, like SIGKILL, but lets it write its coverage. It is not
@@ -153,6 +155,9 @@ func enterContainer(root string, arguments []string) error {
 		if disk.Exists(folder) {
 			steps = append(steps, bindReadOnly(folder, root+folder))
 		}
+	}
+	if volume := os.Getenv(volumeVariable); volume != "" {
+		steps = append(steps, bind(root+volume, root+volume))
 	}
 	if folder := os.Getenv("GOCOVERDIR"); folder != "" {
 		steps = append(steps, bind(folder, root+"/coverage"), os.Setenv("GOCOVERDIR", "/coverage"))

@@ -15,6 +15,7 @@ import (
 	"serf-member/internal/handler"
 	"serf-member/internal/keyring"
 	"serf-member/internal/logs"
+	"serf-member/internal/migrations"
 	"serf-member/internal/templates"
 	"serf-member/internal/wait"
 	"serf-member/internal/workload"
@@ -36,6 +37,7 @@ func runWithWorkload(serfAgent *agent.Agent, command []string, signals chan os.S
 		return exit.Of(err)
 	}
 	defer log.Close()
+	migrations.MoveRecords()
 	group.LinkCount(serfAgent.File)
 	events, err := declared.New(serfAgent.File, serfAgent.Name(), program)
 	if err != nil {

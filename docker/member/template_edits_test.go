@@ -1,7 +1,7 @@
 package main
 
 import (
-	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -20,7 +20,7 @@ func signalled(text string) group.Template {
 func (m *testMember) declareEdit(text string) {
 	m.t.Helper()
 	m.withTemplates("second", signalled(text)).signal(workloadReloadSignal)
-	m.awaitFile("/var/lib/serf/kept-templates")
+	m.awaitFile(m.recordPath("kept-templates"))
 }
 
 func (m *testMember) restart() {
@@ -41,12 +41,12 @@ func TestAnEditWaitsUntilItIsAppliedAndMustThenPassTheChecks(t *testing.T) {
 		web.setTag("v", value)
 		lb.awaitText("/notes", "reload web-1 "+value)
 		lb.restart()
-		lb.awaitFile("/var/lib/serf/kept-templates")
+		lb.awaitFile(lb.recordPath("kept-templates"))
 		expect.Equal(t, "the file after a restart", lb.read(serversPath), "web-1 "+value+";")
 	}
 
 	expect.Text(t, lb.succeed("templates", "apply", "seed.json", "first"), `"isNew":false`)
-	lb.awaitFile("/var/lib/serf/kept-templates")
+	lb.awaitFile(lb.recordPath("kept-templates"))
 	expect.Equal(t, "the revision", *lb.ask(results.Request{}, lb).Answer.Loaded.Templates, "first")
 
 	begun := time.Now()
@@ -91,8 +91,9 @@ func TestAFileIsWrittenOnlyIfItsOutputChangesOrItIsMissing(t *testing.T) {
 	web.setTag("v", "changed")
 	lb.awaitText("/notes", "reload web-1 changed;")
 	lb.awaitText("/run/serf/templates.json", `"problems":[{"target":"`+serversPath+`","kind":"overwritten"`)
-	folder, name := filepath.Split(serversPath)
-	expect.Equal(t, "the copy", lb.read(folder+"."+name+".overwritten"), "its own")
+	copied := regexp.MustCompile(`that version is in (\S+)\. `).FindStringSubmatch(lb.succeed("templates"))[1]
+	expect.Equal(t, "the copy", lb.read(copied), "its own")
+	lb.expectOnlyFile(serversPath)
 	expect.Equal(t, "the file that is written once", lb.read("/once"), "its own")
 	for _, path := range []string{serversPath, "/once"} {
 		lb.remove(path)

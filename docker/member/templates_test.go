@@ -201,7 +201,7 @@ func TestWithoutJoinFirstOnlyTheEarlierTemplateWaitsForTheJoin(t *testing.T) {
 	lb.boot().awaitText("/notes", "start fixed []\nreload fixed [web-1]")
 
 	// The earlier template of a failing one waits for the join, and then keeps the file up to date.
-	lb.awaitText("/etc/lb/.servers.template", "fixed")
+	lb.awaitText(lb.templateRecord(), "fixed")
 	lb.crash()
 	lb.remove("/notes")
 	template.Text = "{{ index members 9 }}"

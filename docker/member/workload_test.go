@@ -237,7 +237,7 @@ func TestSecretsReachTheWorkloadAndNotTheLog(t *testing.T) {
 func TestALeaveCommandEndsWithItsInput(t *testing.T) {
 	inSandbox(t)
 	web := newMember(t, "web", nil).withWorkload(idle).start()
-	const mark = "/var/lib/serf/.was-ready"
+	const mark = container.WorkloadFolder + "/.was-ready"
 	web.awaitFile(mark)
 	web.env = append(web.env, "SERF_LEAVING=leaveCommand")
 	leave := func(script string, isAbandoned bool) int {
@@ -262,7 +262,7 @@ func TestALeaveCommandEndsWithItsInput(t *testing.T) {
 func TestAPreStopCommandMayStopTheWorkload(t *testing.T) {
 	inSandbox(t)
 	web := newMember(t, "web", nil).withWorkload("until [ -e /stop ]; do sleep 0.1; done").start()
-	const mark = "/var/lib/serf/.was-ready"
+	const mark = container.WorkloadFolder + "/.was-ready"
 	web.awaitFile(mark)
 	web.env = append(web.env, "SERF_LEAVING=preStopCommand")
 	script := "touch /stop; until grep -q 'workload exited' /log; do sleep 0.1; done; sleep 2; serf tags -set stopped=true"

@@ -17,7 +17,7 @@ export const privateFolder = "/etc/serf/private";
 /** The agents' data in a container, with a folder for each agent. */
 export const dataFolder = "/var/lib/serf";
 
-/** The same beside a workload: a volume with that agent's folder alone. It is not the group's data. */
+/** The same beside a workload: a volume with that agent's records and folder alone. It is not the group's data. */
 export const workloadAgentFolder = "/var/cache/serf";
 
 /** The user ID and group ID of the agents in the image. */
@@ -142,9 +142,11 @@ export function hasTemplatesFile({ templates, workloadPorts }: GroupConfig): boo
   return (templates ?? workloadPorts) !== undefined;
 }
 
+export const countSuffix = ".count";
+
 /** The name and content of the file that docker/member/internal/group/files.go reads; empty for a group without one. */
 export function countFiles({ group, count }: GroupConfig): [string, string][] {
-  return count === undefined ? [] : [[`${group}.count`, `${count}\n`]];
+  return count === undefined ? [] : [[group + countSuffix, `${count}\n`]];
 }
 
 /** The file that names a group's {@link Edition}; see lib/cluster/editions/volume.ts. */

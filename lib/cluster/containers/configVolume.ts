@@ -11,7 +11,7 @@ import type { Engine } from "../../docker/engine.ts";
 import { inspect } from "../../docker/inventory.ts";
 import { runContainer, type TemporarySpec, withContainer } from "../../docker/temporary.ts";
 import { memberProgram, type VolumeNames } from "../../naming/names.ts";
-import { agentUser, configFolder, dataFolder } from "../../serf/config.ts";
+import { agentUser, configFolder, countSuffix, dataFolder } from "../../serf/config.ts";
 import { volumeFilesOf } from "../editions/volume.ts";
 import { engineMounts } from "./description.ts";
 
@@ -93,14 +93,17 @@ export async function readConfigEntries(
 type Files = Iterable<readonly [name: string, content: string]>;
 
 /** A workload runs as any user, and reads the files as a member of the group. */
-const agentOnlyAccess = { owner: agentUser, mode: 0o440 };
+function modeOf(name: string): number {
+  // The count is also for a program that has dropped root, and the group with it.
+  return name.endsWith(countSuffix) ? 0o444 : 0o440;
+}
 
 /**
  * The files that have to be written. A file is missing for a moment when the engine writes it, and a handler that runs
  * `serf` just then would have no token. A file with another mode is outdated too, since workloads cannot read it.
  */
 export function outdatedFiles(files: Files, entries: readonly ArchiveEntry[]): Files {
-  const readable = entries.filter(({ mode = 0 }) => (mode & 0o777) === agentOnlyAccess.mode);
+  const readable = entries.filter(({ path, mode = 0 }) => (mode & 0o777) === modeOf(path));
   const present = new Map(readable.map(({ path, content }) => [path, content]));
   return [...files].filter(([name, content]) => present.get(name)?.toString() !== content);
 }
@@ -126,6 +129,7 @@ function forAgents(files: Files, folder: string): NewFile[] {
   return [...files].map(([name, content]) => ({
     path: `${folder}/${name}`,
     content,
-    ...agentOnlyAccess,
+    owner: agentUser,
+    mode: modeOf(name),
   }));
 }

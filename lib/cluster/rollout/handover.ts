@@ -53,8 +53,9 @@ export async function runInMember(
 /** Whether no container of the member has been ready since it was added. Without its folder, that is unknown. */
 export async function wasNeverReady({ id, name, engine }: FoundContainer): Promise<boolean> {
   const stat = (path: string) =>
-    retry(() => statPath(engine, id, `${workloadAgentFolder}/${name}${path}`), engineRetries);
+    retry(() => statPath(engine, id, `${workloadAgentFolder}/${path}`), engineRetries);
   // Go's flag for a folder is the highest bit.
-  const hasFolder = ((await stat(""))?.mode ?? 0) >= 2 ** 31;
-  return hasFolder && (await stat("/.was-ready")) === undefined;
+  const hasFolder = ((await stat(name))?.mode ?? 0) >= 2 ** 31;
+  // The second is where a member of an earlier version has it.
+  return hasFolder && !(await stat(".was-ready")) && !(await stat(`${name}/.was-ready`));
 }

@@ -220,7 +220,7 @@ func (a *Agent) snapshotPath() string {
 	if a.isAdvertised() {
 		return advertisedSnapshotPath()
 	}
-	return container.DataPath("snapshot")
+	return container.RecordPath("snapshot")
 }
 
 // reload applies the group's current tags, handlers and log level.

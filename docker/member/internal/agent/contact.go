@@ -34,7 +34,7 @@ var stackSuffix = regexp.MustCompile(`\.s[0-9a-f]{6}$`)
 func (a *Agent) firstEventClock() int {
 	addresses := sample(without(a.known, a.ownAddress()), 16)
 	// Members that run already would not notice a step as small as that to the clock of plain agents.
-	if len(a.known) == 0 && !disk.Exists(container.DataPath("snapshot")) && slices.Contains(a.config.RetryJoin, a.argument("bind")) {
+	if len(a.known) == 0 && !disk.Exists(container.RecordPath("snapshot")) && slices.Contains(a.config.RetryJoin, a.argument("bind")) {
 		for _, peer := range a.config.Peers {
 			found, _ := resolve(peer)
 			addresses = append(addresses, without(found, a.ownAddress())...)

@@ -19,10 +19,9 @@ func prepareDataFolder() {
 		os.Chmod(folder, 0o711)
 		return
 	}
-	// The workload's next container may have another user, but has this group too.
-	os.Chown(folder, -1, container.AgentID)
-	os.Chmod(folder, 0o771)
+	os.Chmod(folder, container.OpenFolderMode)
 	if os.Getuid() != 0 {
+		adoptFiles(container.WorkloadFolder)
 		adoptFiles(folder)
 	}
 }

@@ -20,7 +20,7 @@ import (
 func forgetPreviousStack() {
 	const name = "stack-id"
 	id, err := os.ReadFile(filepath.Join(container.ConfigFolder, name))
-	path := container.DataPath(name)
+	path := container.RecordPath(name)
 	if previous, _ := os.ReadFile(path); err != nil || bytes.Equal(previous, id) {
 		return
 	}

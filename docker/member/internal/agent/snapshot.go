@@ -16,10 +16,10 @@ import (
 )
 
 func advertisedSnapshotPath() string {
-	return container.DataPath("advertised-snapshot")
+	return container.RecordPath("advertised-snapshot")
 }
 
-func knownPath() string { return container.DataPath("known") }
+func knownPath() string { return container.RecordPath("known") }
 
 // A snapshot is what an agent has recorded before it stopped. Source of the format: serf/snapshot.go in Serf.
 type snapshot struct {

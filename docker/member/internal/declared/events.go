@@ -96,7 +96,7 @@ type keptEvents struct {
 
 const keptName = ".kept-events"
 
-func keptPath() string { return container.DataPath(keptName) }
+func keptPath() string { return container.RecordPath(keptName) }
 
 func keep(events eventList) {
 	logs.WarnOf(disk.WriteJSON(keptPath(), keptEvents{container.Stamp(), events}, 0o644), "a restart will run the declared events")

@@ -27,7 +27,7 @@ type Position struct {
 }
 
 func containerName() string { return filepath.Base(container.DataFolder()) }
-func PositionPath() string  { return container.DataPath("event-position") }
+func PositionPath() string  { return container.RecordPath("event-position") }
 
 // ReadPosition returns one without a clock for a new member. The files of an earlier member with its name may still exist, so a
 // deployment gives a member a new ID whenever it is added; see lib/cluster/configuration/roster.ts.

@@ -62,7 +62,7 @@ type rotatedKeys struct {
 	Keys   []string
 }
 
-func RotatedPath() string { return container.DataPath("rotated-keys") }
+func RotatedPath() string { return container.RecordPath("rotated-keys") }
 
 func originOf(declared []string) string {
 	hostname, _ := os.Hostname()

@@ -7,7 +7,7 @@ import (
 )
 
 // ClockPath returns the file in which a member of state format 6 has its event clock, instead of a position.
-func ClockPath() string { return container.DataPath("event-clock") }
+func ClockPath() string { return container.RecordPath("event-clock") }
 
 // Clock returns 0 for a member of any other format.
 func Clock() int { return int(disk.NumberIn(ClockPath(), "")) }

@@ -26,7 +26,7 @@ const blockSize = 250
 
 // SkipIDs makes the next process the first of a block.
 func SkipIDs() {
-	path := container.DataPath("first-pid")
+	path := container.RecordPath("first-pid")
 	first := (lastProcessID()/blockSize + 1) * blockSize
 	if first == int(disk.NumberIn(path, "")) {
 		first += blockSize

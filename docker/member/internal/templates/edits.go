@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"net"
 	"os"
-	"path/filepath"
 	"time"
 
 	"serf-member/internal/container"
@@ -21,9 +20,22 @@ import (
 
 func socketPath() string { return container.RunPath("templates.sock") }
 
-// keptPath returns a file with the templates that a restart is to keep, while the rollout has not applied an edit here. A new
-// container starts with the declared ones.
-func keptPath() string { return filepath.Join(container.SharedFolder, "kept-templates") }
+// keptPath returns a file with the templates that a restart is to keep, while the rollout has not applied an edit here.
+func keptPath() string { return container.RecordPath("kept-templates") }
+
+type keptTemplates struct {
+	Container int64
+	Config    group.Templates
+}
+
+// readKept finds none in a new container, which starts with the declared ones.
+func readKept() (config group.Templates, hasKept bool) {
+	var kept keptTemplates
+	if disk.ReadJSON(keptPath(), &kept) != nil || kept.Container != container.Stamp() {
+		return config, false
+	}
+	return kept.Config, true
+}
 
 type applyResult struct {
 	Revision string `json:"revision"`
@@ -98,7 +110,7 @@ func (t *templates) readConfig(holdsEditsBack bool) (group.Templates, error) {
 		config.Files, config.Revision = t.config.Files, t.config.Revision
 		// A workload that cannot start with these gets the declared ones at its next attempt.
 		if wait.IsClosed(t.program.WasReady) {
-			logs.WarnOf(disk.WriteJSON(keptPath(), config, 0o600), "a restart will apply the edited templates")
+			logs.WarnOf(disk.WriteJSON(keptPath(), keptTemplates{container.Stamp(), config}, 0o600), "a restart will apply the edited templates")
 		}
 	}
 	return config, nil

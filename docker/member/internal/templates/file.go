@@ -2,8 +2,6 @@ package templates
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"fmt"
 	"os"
 	"reflect"
 	"time"
@@ -64,9 +62,8 @@ type renderedFile struct {
 type replacement struct {
 	template *group.Template
 	// What the workload has read; nil if there was no file.
-	previous []byte
-	// See sumSuffix.
-	previousSum string
+	previous       []byte
+	previousRecord fileRecord
 	// Whether a later update has failed, so that the reload does not bring the file up to date.
 	isOutdated bool
 }
@@ -77,6 +74,7 @@ const maxRetryPause = 10 * time.Second
 func (f *renderedFile) want(template *group.Template) {
 	f.wanted, f.earlier, f.isOutdated, f.problem, f.pause, f.reported = template, nil, true, nil, 0, fileReport{}
 	f.overwritten = nil
+	adoptEarlierRecord(template.Target)
 	// Its commands are the wanted ones, since a less privileged process of the workload may have written the text.
 	if text, wasRendered := f.earlierTemplate(); wasRendered && text != template.Text {
 		f.earlier = &group.Template{Target: template.Target, Text: text, Check: template.Check, Reload: template.Reload}
@@ -123,7 +121,7 @@ func (f *renderedFile) update(request render.Request, hasJoined bool) {
 
 // write leaves the file alone unless it is missing or the template's output has changed, since the workload may write it too.
 func (f *renderedFile) write(template *group.Template) *templateProblem {
-	if _, wasRendered := f.earlierTemplate(); wasRendered && template.Once && f.unloaded == nil {
+	if template.Once && f.unloaded == nil && hasState(template.Target) {
 		f.leftOut = nil
 		f.accept(template)
 		return nil
@@ -139,19 +137,19 @@ func (f *renderedFile) write(template *group.Template) *templateProblem {
 		return &templateProblem{template.Target, kindFailed, result.Error}
 	}
 	previous, err := os.ReadFile(template.Target)
-	previousSum, _ := readBeside(template.Target, sumSuffix)
+	record := readRecord(template.Target)
 	sum := checksum([]byte(result.Content))
-	isSame := err == nil && (sum == previousSum || string(previous) == result.Content)
+	isSame := err == nil && (sum == record.Sum || string(previous) == result.Content)
 	// A file that another template or the image has provided has not passed this check.
 	if !isSame || template != f.proven {
 		if err := replaceChecked(template.Target, []byte(result.Content), template.Check, isSame); err != nil {
 			return &templateProblem{template.Target, kindFailed, err.Error()}
 		}
 	}
-	if sum != previousSum {
-		writeBeside(template.Target, sumSuffix, sum)
+	if sum != record.Sum {
+		writeRecord(template.Target, fileRecord{Text: record.Text, Sum: sum})
 	}
-	if !isSame && err == nil && previousSum != "" && previousSum != checksum(previous) {
+	if !isSame && err == nil && record.Sum != "" && record.Sum != checksum(previous) {
 		f.reportOverwritten(previous)
 	}
 	switch {
@@ -160,20 +158,16 @@ func (f *renderedFile) write(template *group.Template) *templateProblem {
 	case isSame:
 		f.accept(template)
 	default:
-		f.unloaded = &replacement{template: template, previous: previous, previousSum: previousSum}
+		f.unloaded = &replacement{template: template, previous: previous, previousRecord: record}
 	}
 	return nil
 }
 
-// reportOverwritten keeps a copy of what another program had written, which may include its secrets.
 func (f *renderedFile) reportOverwritten(content []byte) {
 	target := f.wanted.Target
 	reason := "another program had changed it before " + time.Now().UTC().Format(time.RFC3339)
-	if file, err := createBeside(linkedFile(target), "overwritten", 0o600); err == nil {
-		if _, err := file.Write(content); err == nil {
-			reason += "; that version is in " + file.Name()
-		}
-		file.Close()
+	if keepOverwritten(target, content) == nil {
+		reason += "; that version is in " + recordPath(target, "overwritten")
 	}
 	reason += ". If the workload keeps its state there, put the file in a volume and set once to true"
 	f.overwritten = &templateProblem{target, kindOverwritten, reason}
@@ -199,7 +193,7 @@ func (f *renderedFile) finishReload(err error) {
 	if restore() != nil {
 		f.unloaded = unloaded
 	} else {
-		writeBeside(template.Target, sumSuffix, unloaded.previousSum)
+		writeRecord(template.Target, unloaded.previousRecord)
 	}
 	f.fail(templateProblem{template.Target, kindFailed, "its reload has failed: " + err.Error()})
 	f.isOutdated = template == f.wanted && f.fallback() != nil
@@ -210,7 +204,7 @@ func (f *renderedFile) accept(template *group.Template) {
 		return
 	}
 	if template != f.proven {
-		writeBeside(template.Target, markSuffix, template.Text)
+		writeRecord(template.Target, fileRecord{Text: &template.Text, Sum: readRecord(template.Target).Sum})
 	}
 	if f.problem != nil {
 		logs.Printf("INFO", "the file %s is up to date", template.Target)
@@ -226,17 +220,10 @@ func (f *renderedFile) fail(problem templateProblem) {
 	f.retryAt = time.Now().Add(f.pause)
 }
 
-// The file with this suffix has the template from which the target was last rendered. It is beside the target, so that it
-// lasts as long. A target without it is the image's, and no good file to start with.
-const markSuffix = "template"
-
-// The file with this suffix has the checksum of the template's last output.
-const sumSuffix = "sum"
-
-func checksum(content []byte) string { return fmt.Sprintf("%x", sha256.Sum256(content)) }
-
 // earlierTemplate returns the text from which the file was rendered, and whether it was rendered at all.
 func (f *renderedFile) earlierTemplate() (string, bool) {
-	text, err := readBeside(f.wanted.Target, markSuffix)
-	return text, err == nil && disk.Exists(f.wanted.Target)
+	if text := readRecord(f.wanted.Target).Text; text != nil {
+		return *text, true
+	}
+	return "", false
 }

@@ -42,7 +42,7 @@ func replace(target string, content []byte) error { return replaceChecked(target
 // replaceChecked moves new content into place once it has passed the check. The file keeps its mode and owner.
 func replaceChecked(target string, content []byte, check []string, checksOnly bool) error {
 	target = linkedFile(target)
-	candidate, err := createBeside(target, "new", 0o644)
+	candidate, err := createBeside(target)
 	if err != nil {
 		return err
 	}
@@ -71,24 +71,12 @@ func replaceChecked(target string, content []byte, check []string, checksOnly bo
 }
 
 // createBeside follows no link, which a less privileged process of the workload may have put there.
-func createBeside(target, suffix string, mode os.FileMode) (*os.File, error) {
+func createBeside(target string) (*os.File, error) {
 	if err := os.MkdirAll(filepath.Dir(target), 0o755); err != nil {
 		return nil, err
 	}
-	path := disk.Sibling(target, suffix)
+	path := disk.Sibling(target, "new")
 	// The creation fails if this does.
 	os.Remove(path)
-	return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
-}
-
-func writeBeside(target, suffix, text string) {
-	if file, err := createBeside(linkedFile(target), suffix, 0o644); err == nil {
-		file.WriteString(text)
-		file.Close()
-	}
-}
-
-func readBeside(target, suffix string) (string, error) {
-	content, err := os.ReadFile(disk.Sibling(linkedFile(target), suffix))
-	return string(content), err
+	return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 }

@@ -19,7 +19,6 @@ import (
 	"time"
 
 	"serf-member/internal/agent"
-	"serf-member/internal/disk"
 	"serf-member/internal/group"
 	"serf-member/internal/render"
 	"serf-member/internal/results"
@@ -51,7 +50,8 @@ func Start(serfAgent *agent.Agent, program *workload.Workload, signals chan<- os
 	if err != nil {
 		return err
 	}
-	hasKept := disk.ReadJSON(keptPath(), &t.config) == nil
+	var hasKept bool
+	t.config, hasKept = readKept()
 	if err := t.configure(hasKept); err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ const leavingVariable = "SERF_LEAVING"
 const leaveGrace = 5 * time.Second
 
 // wasReadyPath returns a file that exists while the member may have something to hand over, also in a later container.
-func wasReadyPath() string { return container.DataPath(".was-ready") }
+func wasReadyPath() string { return container.RecordPath(".was-ready") }
 
 // markAsReady ignores a workload that exits at once, which without checks and minUptime is ready for that moment.
 func (w *Workload) markAsReady() {

@@ -171,6 +171,15 @@ test("the volume does not keep a retired key", async () => {
   expect([...files().values()].join()).not.toContain("second");
 });
 
+test("any user may read a group's count, also one that an earlier version has written", async () => {
+  const volume = engine.addVolume("config").files;
+  volume.set("joiner.count", { content: "3\n", mode: 0o440 });
+  const groupConfigs = [{ ...configOf("joiner"), count: 3 }];
+  await updateConfigurations(engine, { ...place, part: "joiners", groupConfigs }, secrets);
+  expect(volume.get("joiner.count")!.mode).toBe(0o444);
+  expect(volume.get("joiner.json")!.mode).toBe(0o440);
+});
+
 test("an unchanged file, which a handler may be reading, is written again only if its mode is wrong", async () => {
   await update("members");
   const volume = engine.addVolume("config").files;
