@@ -22,10 +22,13 @@ const [, included] = /```yaml\n(workload:[^`]*)```/.exec(
 )!;
 const source = "examples/nginx/web.conf.tmpl";
 
-/** What the official image has. */
+/** What the official image has, with another `user` than nginx's default. */
 const officialFiles = [
   "mkdir -p /var/lib/nginx /var/log/nginx /etc/nginx /run /tmp",
-  "echo 'daemon off; events {} http { include conf.d/*.conf; }' > /etc/nginx/nginx.conf",
+  "echo 'daemon off; user www; events {} http { include /etc/nginx/conf.d/*.conf; }' > /etc/nginx/nginx.conf",
+  "echo 'proxy_set_header Host $host;' > /etc/nginx/proxy_params",
+  "echo www:x:101:101::/: >> /etc/passwd",
+  "echo www:x:101: >> /etc/group",
   "echo nobody:x:65534:65534::/: >> /etc/passwd",
   "echo nogroup:x:65534: >> /etc/group",
 ];
@@ -64,14 +67,26 @@ test("they start without a server, and take one that comes later", async () => {
   }
 });
 
-test("the check finds a mistake in the file that nginx includes", async () => {
-  const misspelt = join(temporaryFolder(), "web.conf.tmpl");
-  writeFileSync(misspelt, readFileSync(source, "utf8").replace("proxy_pass", "proxy_pas"));
-  const { agents } = await bed.configure({ groups: await groupsWith(1, misspelt) });
+/** Gives nginx the example's template, with something else in place of `proxy_pass`. */
+async function applyEdit(replacement: string) {
+  const edited = join(temporaryFolder(), "web.conf.tmpl");
+  writeFileSync(edited, readFileSync(source, "utf8").replace("proxy_pass", replacement));
+  const { agents } = await bed.configure({ groups: await groupsWith(1, edited) });
   const { templates } = agents.joinerGroups.find(({ group }) => group === "nginx")!;
   const edits = { setting: "nginx", group: "nginx", ...templates! };
   const member = { name: bed.named("nginx-1"), engine: bed.engine };
-  await expect(applyTemplates(member, edits)).rejects.toThrow(
+  return await applyTemplates(member, edits);
+}
+
+test("the check finds a mistake in the file that nginx includes", async () => {
+  await expect(applyEdit("proxy_pas")).rejects.toThrow(
     /its check has failed.*unknown directive "proxy_pas"/,
   );
+});
+
+test("the check takes a relative include, and leaves nginx its temporary folders", async () => {
+  const inNginx = (...command: string[]) => docker(["exec", bed.named("nginx-1"), ...command]);
+  await applyEdit("include proxy_params; proxy_pass");
+  await inNginx("sh", "/check", "/etc/nginx/conf.d/web.conf");
+  expect(await inNginx("stat", "-c", "%U", "/var/lib/nginx/body")).toBe("www\n");
 });
