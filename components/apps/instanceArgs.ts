@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { readUploads, withMode } from "../../lib/cluster/files/uploads.ts";
 import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/plan/app.ts";
 import { isInFolder, stagedPath } from "../../lib/apps/volumeFiles.ts";
-import { commonArgs } from "../../lib/cluster/containers/args.ts";
+import { commonArgs, optionArgs, settledInputs } from "../../lib/cluster/containers/args.ts";
 import { describeUserContainer } from "../../lib/cluster/containers/userContainer.ts";
 import { type Mount, scratchLabels } from "../../lib/docker/mounts.ts";
 import {
@@ -176,7 +176,6 @@ function appArgs({ plan, image }: ContainerContext, { spec }: PlannedContainer) 
     target,
     readOnly,
   }));
-  const { capabilities = {}, ...options } = app.containerOptions;
   return {
     image,
     ...commonArgs(description, app.user),
@@ -185,9 +184,7 @@ function appArgs({ plan, image }: ContainerContext, { spec }: PlannedContainer) 
     ...(mounts.length > 0 && { mounts }),
     // If omitted, the provider reads back the network's name and replaces the container.
     networkMode: "bridge",
-    ...options,
-    // The provider crashes in the next preview if `capabilities` has no entry.
-    ...(Object.values(capabilities).flat().length > 0 && { capabilities }),
+    ...optionArgs(app.containerOptions),
   };
 }
 
@@ -195,16 +192,8 @@ function volumeArgs({ path, name }: MountedVolume | Mount) {
   return { containerPath: path, volumeName: name };
 }
 
-/**
- * The inputs of `containerOptions` that the provider must not compare. It reads them back as the engine has completed or
- * rewritten them, and would replace the container in every `up`. A real change of the options changes the container's spec.
- */
 export function settledOptions(app: App, container: PlannedContainer): string[] {
-  const names = Object.keys(app.containerOptions);
-  // The engine adds a security option for `privileged`, and for a namespace of the host.
-  return names.length > 0 && keptContainer(container)
-    ? [...new Set([...names, "securityOpts"])]
-    : [];
+  return keptContainer(container) ? settledInputs(app.containerOptions) : [];
 }
 
 /** The state's container, unless its settings or its generation replace it. */

@@ -1,6 +1,11 @@
 import * as docker from "@pulumi/docker";
 import type * as pulumi from "@pulumi/pulumi";
-import { containerArgs, containerLabels, withMounts } from "../../lib/cluster/containers/args.ts";
+import {
+  containerArgs,
+  containerLabels,
+  settledInputs,
+  withMounts,
+} from "../../lib/cluster/containers/args.ts";
 import { describeContainer } from "../../lib/cluster/containers/description.ts";
 import { recordedPortsOf, settledPorts } from "../../lib/cluster/containers/ports.ts";
 import { secretFilesOf } from "../../lib/cluster/containers/userContainer.ts";
@@ -61,8 +66,11 @@ export function declareMember(
       provider: engine.link.providers.docker,
       // The replacement has the same name and address.
       deleteBeforeReplace: true,
-      // The provider takes the engine's order of the ports for a change.
-      ignoreChanges: settledPorts(args.ports, isReplaced ? [] : recordedPortsOf(generations, name)),
+      ignoreChanges: [
+        // The provider takes the engine's order of the ports for a change.
+        ...settledPorts(args.ports, isReplaced ? [] : recordedPortsOf(generations, name)),
+        ...(isReplaced ? [] : settledInputs(description.options)),
+      ],
       ...encryptedOutputs({ uploads: uploads.length > 0 }),
       ...deleteTimeoutFor(description.stopGrace),
     },

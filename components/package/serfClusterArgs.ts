@@ -281,6 +281,12 @@ export interface SerfWorkloadArgs {
    */
   readonly detachedVolumes?: Readonly<Record<string, string>>;
   /**
+   * Further options of the container, with the names and units of the Docker provider's docker.Container: a map with
+   * capabilities, cpuSet, cpuShares, devices, dns, dnsOpts, dnsSearches, gpus, groupAdds, hosts, ipcMode, privileged,
+   * runtime, securityOpts, shmSize, stopSignal, sysctls, tmpfs, ulimits, workingDir. Default: none.
+   */
+  readonly containerOptions?: Readonly<Record<string, unknown>>;
+  /**
    * Whether the member joins the cluster before its workload starts. A template that lists members implies it.
    * Default: false.
    */
@@ -305,7 +311,10 @@ export interface SerfWorkloadArgs {
    * number from 1 to 3600. Default: convergenceTimeout.
    */
   readonly startTimeout?: number;
-  /** Seconds to wait for the workload to exit after its stop signal: a whole number from 0 to 86400. Default: 10. */
+  /**
+   * Seconds to wait for the workload to exit after its stop signal: a whole number from 0 to 86400. Default: 90 with
+   * a volume, also one of the image, else 10.
+   */
   readonly stopTimeout?: number;
   /**
    * A command that runs in a ready member before an up replaces or removes it, for example a primary's switchover.

@@ -1,5 +1,6 @@
 /** Connects the declared resources to `lib/cluster/rollout`. Pulumi decides what changes, and the rollout decides when. */
 import * as pulumi from "@pulumi/pulumi";
+import { findKillOfReplaced } from "../../lib/cluster/containers/kills.ts";
 import { limitProcesses } from "../../lib/cluster/containers/processLimit.ts";
 import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
 import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
@@ -23,6 +24,7 @@ import { type StopRequest, StopRequests } from "../../lib/cluster/rollout/stopRe
 import { MemberUpdates } from "../../lib/cluster/rollout/update.ts";
 import { UserTasks } from "../../lib/cluster/rollout/userTasks.ts";
 import { watchedCluster } from "../../lib/cluster/rollout/watch.ts";
+import { ignoreEngineError } from "../../lib/docker/api.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import { isInterruptionRequested, recordUnderWay } from "../../lib/system/interruption.ts";
 import { recordFact } from "../../lib/review/facts.ts";
@@ -232,9 +234,18 @@ export class Change {
     if (isReplaced === abandoned) return "rejected";
     if (isReplaced || (this.#input.generations.lacksProcessLimit(name) && !isSkipped))
       this.#limits.push(this.#limitProcesses(member));
-    if (isReplaced) return "replaced";
+    if (isReplaced) {
+      await this.#warnOfKill(name);
+      return "replaced";
+    }
     if (isSkipped || scheduled.events === "deferred") return "unchanged";
     return await updates.applyEdits(scheduled, member).catch(reject);
+  }
+
+  async #warnOfKill(name: string): Promise<void> {
+    const previous = this.#input.generations.container(name);
+    const warning = previous && (await findKillOfReplaced(previous).catch(ignoreEngineError));
+    if (warning !== undefined) void pulumi.log.warn(warning);
   }
 
   async #mayStop({ name, inTurnOf = name }: StopRequest, { members }: Schedule): Promise<boolean> {

@@ -8,7 +8,7 @@ export function checkedApp(group: string, app: App): CheckedContainer {
   return {
     ...app,
     setting: `groups.${group}.app`,
-    workingDir: app.containerOptions.workingDir as string | undefined,
+    workingDir: app.containerOptions.workingDir,
     uploads: readUploads(app),
     added: [],
     needsShell: Object.keys(app.secretEnvironment).length > 0,

@@ -93,6 +93,7 @@ const causes: readonly Cause[] = [
   },
   { inputs: "unknownVolumes", settings: "engines workload.volumes" },
   { inputs: `${engineLabel} placement`, settings: "engines on", phrase: "another placement" },
+  { inputs: specLabel, settings: "workload.containerOptions" },
   { inputs: `${specLabel} options`, settings: "agent", except: "agent.log_level" },
   { inputs: "stopTimeout", settings: "balancer.count" },
   { inputs: "agent", settings: "agent", phrase: "other options of the agent" },

@@ -3,9 +3,10 @@ import { isMap } from "../system/json.ts";
 import { memberTags, readyTag } from "../serf/tags.ts";
 import { agentSetting, readAgentOptions } from "./agent.ts";
 import { appSettings } from "./apps/app.ts";
-import { insteadOfKey } from "./apps/composeWords.ts";
+import { composeOptions, insteadOfKey } from "./apps/composeWords.ts";
 import { type AppGroup, appTags, readApp } from "./apps/groups.ts";
 import { composeAdvice } from "./program/composeWords.ts";
+import { appOnlyOptions } from "./program/containerOptions.ts";
 import { readNodeLabels } from "./engines.ts";
 import { maxJoiners, defaultGroup, shortName } from "./groups.ts";
 import { readHandlerOverrides } from "./handlers.ts";
@@ -73,6 +74,8 @@ export function readGroups(reader: SettingsReader, key: string): AppGroup[] {
 function adviceInWorkload(key: string): string | undefined {
   if (groupKeys.includes(key)) return "move it up, beside `workload`";
   if (composeAdvice.has(key)) return composeAdvice.get(key);
+  const [, option] = Object.entries(composeOptions).find((names) => names.includes(key)) ?? [];
+  if (option !== undefined && !appOnlyOptions.includes(option)) return insteadOfKey.get(key);
   return Object.hasOwn(appSettings, key) || insteadOfKey.has(key)
     ? "only apps have that, so remove it, or use `app` instead of `workload`"
     : undefined;

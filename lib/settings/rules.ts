@@ -25,6 +25,7 @@ import { metricsPorts } from "./metrics.ts";
 import { afterErrors } from "./orderRules.ts";
 import { filesErrors } from "./program/fileRules.ts";
 import { reservedPathErrors } from "./program/memberPaths.ts";
+import { tmpfsErrors } from "./program/tmpfs.ts";
 import { programErrors } from "./program/program.ts";
 import { publishedPorts } from "./program/publishedPorts.ts";
 import { tagErrors } from "./readGroups.ts";
@@ -134,9 +135,10 @@ export function workloadErrors(
         `${setting}.ports is set, but groups.${name}.count is ${count}, and only one container can publish a port of the ` +
           "host; set count to 1, or use `app`, whose ports lead to all instances",
       ...programErrors(setting, workload, secrets, facts),
-      ...filesErrors(workload.files, facts, reservedPathErrors).map(
-        (error) => `${setting}.${error}`,
-      ),
+      ...filesErrors(workload.files, facts, (files) => [
+        ...reservedPathErrors(files),
+        ...tmpfsErrors(workload, files),
+      ]).map((error) => `${setting}.${error}`),
     ].filter((error) => error !== false);
   });
 }

@@ -94,7 +94,7 @@ test("the user's handlers are checked in the image that runs them, before any co
 });
 
 test.for([
-  [undefined, 20],
+  [undefined, 100],
   [3600, 3610],
 ] as const)("with stopTimeout %s, a member has %i s to stop", async ([stopTimeout, seconds]) => {
   const { inputs } = containerOf(
@@ -102,6 +102,26 @@ test.for([
     "web-1",
   );
   expect(inputs).toMatchObject({ stopTimeout: seconds, destroyGraceSeconds: seconds });
+});
+
+test.for([
+  [{ volumes: { data: "/data" } }, '"stopTimeout":90'],
+  [{ volumes: { data: "/data" }, stopTimeout: 0 }, '"stopTimeout":0'],
+  [{ detachedVolumes: { cache: "/cache" } }, '"stopTimeoutWithData":90,"scratch":["/cache"]'],
+] as const)("with %j, the member is told %s", async ([more, expected]) => {
+  const { inputs } = containerOf(await deployWith({ workload: { ...workload, ...more } }), "web-1");
+  expect(inputs["envs"]).toContainEqual(expect.stringContaining(expected));
+});
+
+test("containerOptions add to what a member needs, and the stop signal is the workload's", async () => {
+  const tmpfs = { "/cache": "" };
+  const containerOptions = { shmSize: 256, groupAdds: ["50"], tmpfs, stopSignal: "SIGQUIT" };
+  const declared = await deployWith({ workload: { ...workload, containerOptions } });
+  const { inputs } = containerOf(declared, "web-1");
+  expect(inputs).toMatchObject({ shmSize: 256, groupAdds: ["7946", "50"] });
+  expect(Object.keys(inputs["tmpfs"] as object).sort()).toEqual(["/cache", "/run/serf"]);
+  expect(inputs).not.toHaveProperty("stopSignal");
+  expect(inputs["envs"]).toContainEqual(expect.stringContaining('"stopSignal":"SIGQUIT"'));
 });
 
 test("a member gets its files, variables and secrets, and is replaced only if one of them changes", async () => {

@@ -45,7 +45,7 @@ const renames = [
   ["json monitor .lamport: number", "cli/events/events.ts", "lamport", "clock"],
   [
     "setting groups.*.app.containerOptions.shmSize",
-    "lib/settings/apps/containerOptions.ts",
+    "lib/settings/program/containerOptions.ts",
     "shmSize",
     "shm",
   ],

@@ -1,8 +1,8 @@
 /** The Docker implementation of {@link Site}: a stack's app containers and the routing to them. */
 import { isDeepStrictEqual } from "node:util";
+import { stopAndReportKill } from "../../cluster/containers/kills.ts";
 import { setRestartPolicy } from "../../docker/containerChanges.ts";
 import { agentsAmong, type FoundContainer, isOn } from "../../docker/found.ts";
-import { stopContainer } from "../../docker/requests.ts";
 import { printNote } from "../../output/printable.ts";
 import { mapParallel, serializeByKey } from "../../system/run.ts";
 import { groupLabel, memberLabel, stopFirstLabel } from "../../naming/labels.ts";
@@ -155,8 +155,8 @@ export class DockerSite implements Site {
 
   async stop(id: string): Promise<void> {
     // Use the container's own timeout: the setting may have changed, or the app may have been removed.
-    const { engine, details } = this.#found.get(id)!;
-    await stopContainer(engine, id, details.stopTimeout);
+    const found = this.#found.get(id)!;
+    await stopAndReportKill(found, found.details.stopTimeout);
   }
 
   async restoreFiles(candidates: readonly string[]): Promise<void> {

@@ -19,6 +19,7 @@ import {
 } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
 import { agentUser } from "../../serf/config.ts";
+import type { ContainerOptions } from "../../settings/program/containerOptions.ts";
 import { type ContainerDescription, hashOf, hostNetwork } from "./description.ts";
 import { portArgs } from "./ports.ts";
 import { type CommonDescription, isResetEntrypoint } from "./userContainer.ts";
@@ -73,7 +74,7 @@ export function containerArgs<Network extends pulumi.Input<string> = string>(
   labels: Readonly<Record<string, string>>,
   network: Network | string = description.network.name,
 ) {
-  const { command, droppedCapabilities, ports, workload } = description;
+  const { command, droppedCapabilities, ports, workload, options = {} } = description;
   const { address } = description.network;
   const networks: { name: Network | string; ipv4Address?: string; aliases?: string[] }[] = [
     {
@@ -97,8 +98,12 @@ export function containerArgs<Network extends pulumi.Input<string> = string>(
     readOnly: description.isRootReadOnly,
     tmpfs: { ...description.tmpfs },
     ...(droppedCapabilities.length > 0 && { capabilities: { drops: [...droppedCapabilities] } }),
+    ...optionArgs(options),
     // The group gives any user access to the agent's files.
-    ...(workload && { hostname: workload.hostname, groupAdds: [String(agentUser)] }),
+    ...(workload && {
+      hostname: workload.hostname,
+      groupAdds: [String(agentUser), ...(options.groupAdds ?? [])],
+    }),
     restart: description.restartPolicy,
     networkMode: description.networkMode,
     ...(description.network.name !== hostNetwork && { networksAdvanced: networks }),
@@ -128,6 +133,25 @@ export function commonArgs(description: CommonDescription, user: string | undefi
     stopTimeout: stopGrace,
     destroyGraceSeconds: stopGrace,
   };
+}
+
+export function optionArgs<Options extends ContainerOptions>({
+  capabilities = {},
+  ...options
+}: Options) {
+  // The provider crashes in the next preview if `capabilities` has no entry.
+  return { ...options, ...(Object.values(capabilities).flat().length > 0 && { capabilities }) };
+}
+
+/**
+ * The inputs of `containerOptions` that the provider must not compare in a container that is kept. It reads them back as the
+ * engine has completed or rewritten them, and would replace the container in every `up`. A real change of the options
+ * changes the container's spec.
+ */
+export function settledInputs(options: ContainerOptions = {}): string[] {
+  const names = Object.keys(options);
+  // The engine adds a security option for `privileged`, and for a namespace of the host.
+  return names.length > 0 ? [...new Set([...names, "securityOpts"])] : [];
 }
 
 /**

@@ -16,6 +16,7 @@ import {
 import { type AgentStart, startArguments } from "../../serf/start.ts";
 import { stopGrace } from "../../serf/stop.ts";
 import { type Metrics, metricsPort } from "../../settings/metrics.ts";
+import type { ContainerOptions } from "../../settings/program/containerOptions.ts";
 import { handlersPath } from "../../settings/program/memberPaths.ts";
 import type { PublishedPort } from "../../settings/program/publishedPorts.ts";
 import { scratchFolders } from "../../settings/program/volumes.ts";
@@ -114,6 +115,8 @@ export interface ContainerDescription extends CommonDescription {
   readonly advertised?: { readonly memberName: string; readonly port: number };
   /** The folders of a workload that need not last. Default: none. */
   readonly scratch?: readonly string[];
+  /** Those of a workload's `containerOptions` that no other field has. Default: none. */
+  readonly options?: Omit<ContainerOptions, "tmpfs" | "stopSignal" | "readOnly">;
   readonly workload?: Pick<
     MemberWorkload,
     "source" | "hostname" | "group" | "user" | "secretsRevision" | "filesHash" | "templatesHash"

@@ -16,10 +16,8 @@ export interface Edit {
 }
 
 export interface ExpectedContainer extends ContainerInputs {
-  /** Only a transform sets these. */
+  /** Only a transform sets it. */
   readonly memoryReservation?: number | undefined;
-  readonly cpuShares?: number | undefined;
-  readonly cpuSet?: string | undefined;
 }
 
 /**
@@ -44,10 +42,11 @@ export function asRecorded(
     ...planned,
     ...Object.fromEntries(values),
     ...(networks && { networksAdvanced: [...networks, ...added] }),
-    // Never planned. If a transform's values counted as drift, every `up` would recreate every member.
+    // If a transform's values counted as drift, every `up` would recreate every member. Planned ones are `containerOptions`,
+    // whose edits Pulumi does not undo.
     memoryReservation: outputs.memoryReservation,
-    cpuShares: outputs.cpuShares,
-    cpuSet: outputs.cpuSet,
+    cpuShares: planned.cpuShares ?? outputs.cpuShares,
+    cpuSet: planned.cpuSet ?? outputs.cpuSet,
   };
 }
 

@@ -3,12 +3,7 @@ import { type Engine, listOnEach, pingEngine } from "../../docker/engine.ts";
 import { containerLog, endingOf, searchedLines } from "../../docker/logs.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { inspect, listOwnContainers } from "../../docker/inventory.ts";
-import {
-  requestIgnoringGone,
-  startContainer,
-  stateOf,
-  stopContainer,
-} from "../../docker/requests.ts";
+import { requestIgnoringGone, startContainer, stateOf } from "../../docker/requests.ts";
 import { keepsExiting } from "../../docker/restarts.ts";
 import { quoted } from "../../output/printable.ts";
 import { mapParallel, pause } from "../../system/run.ts";
@@ -20,6 +15,7 @@ import {
   workloadLabel,
 } from "../../naming/labels.ts";
 import { leaveTime, stopGrace, type StopMode } from "../../serf/stop.ts";
+import { stopAndReportKill } from "./kills.ts";
 
 /**
  * The signals that make an agent leave while its container keeps running, and reload its configuration. A workload has its
@@ -76,7 +72,7 @@ export async function removeContainers(
   mode: StopMode = "leave",
 ): Promise<void> {
   const apps = containers.filter(({ labels }) => isAppRole(labels[roleLabel]));
-  await mapParallel(apps, fewContainers, ({ id }) => stopContainer(engine, id));
+  await mapParallel(apps, fewContainers, (app) => stopAndReportKill(app));
   const running = containers.filter((found) => found.isRunning && !apps.includes(found));
   const areMany = running.length > fewContainers;
   const hasEndpointFix = areMany && Number.parseInt(await pingEngine(engine)) >= endpointBugFixedIn;
@@ -100,9 +96,10 @@ export async function removeContainers(
   });
 }
 
-async function stopMember({ id, labels, engine }: Member): Promise<void> {
+async function stopMember(member: FoundContainer): Promise<void> {
+  const { id, labels, engine } = member;
   const path = `/containers/${id}/stop?t=${stopGrace}`;
-  if (workloadLabel in labels) await stopContainer(engine, id);
+  if (workloadLabel in labels) await stopAndReportKill(member);
   else await requestIgnoringGone(engine, { method: "POST", path });
 }
 

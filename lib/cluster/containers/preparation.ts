@@ -9,6 +9,7 @@ import type { PreparationRecord } from "./volumes.ts";
 import { prepareVolumeFiles, type VolumeFiles } from "../files/volumeFiles.ts";
 import { markCrashLoops } from "./crashLoops.ts";
 import type { LabelledVolume } from "../../naming/volumes.ts";
+import { stopAndReportKill } from "./kills.ts";
 import { removeContainers } from "./lifecycle.ts";
 import { copyAnonymousVolumes, anonymousVolumesOf } from "../../migrations/anonymousVolumes.ts";
 
@@ -65,7 +66,7 @@ export async function prepareMember(
     (container) => displaces.includes(container.name) || holdsClaimedPort(container),
   );
   for (const { name } of displaced) await beforeStop(name);
-  await Promise.all(displaced.map(({ id }) => stopContainer(engine, id)));
+  await Promise.all(displaced.map((container) => stopAndReportKill(container)));
 }
 
 /**

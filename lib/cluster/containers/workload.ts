@@ -11,11 +11,15 @@ import {
 import type { AgentStart } from "../../serf/start.ts";
 import { stopGrace } from "../../serf/stop.ts";
 import { handlersPath } from "../../settings/program/memberPaths.ts";
+import { scratchFolders } from "../../settings/program/volumes.ts";
 import type { Workload } from "../../settings/program/workload.ts";
 import { isAtOrBelow } from "../../settings/values/paths.ts";
 import type { UploadedFile } from "../files/uploads.ts";
 import { type Dependency, waitTimeout } from "./dependencies.ts";
 import { describeUserContainer } from "./userContainer.ts";
+
+/** The default in seconds for a workload with data, which may have to flush it. It is systemd's for a service. */
+const stopTimeoutWithData = 90;
 
 /** The content of a workload's `files`. */
 export interface WorkloadFiles {
@@ -69,17 +73,19 @@ export function workloadOverrides(
 ) {
   const { command, environment, ports, user } = workload;
   const { source, hostname, group, secretsRevision, filesHash, templatesHash } = workload;
+  // The stop signal is for the workload, and not for the container's first process.
+  const { tmpfs, stopSignal, ...options } = workload.containerOptions;
   const variables = {
     ...environment,
     SERF_SELF_NAME: advertised?.memberName ?? name,
     SERF_DATA: `${workloadAgentFolder}/${name}`,
     SERF_RPC_ADDR: `127.0.0.1:${rpcPort}`,
-    SERF_WORKLOAD: JSON.stringify(memberProgramSettings(workload)),
+    SERF_WORKLOAD: JSON.stringify({ ...memberProgramSettings(workload), stopSignal }),
   };
   return {
     ...describeUserContainer(
       { ...workload, environment: variables },
-      stopGrace + workload.stopTimeout,
+      stopGrace + (workload.stopTimeout ?? stopTimeoutWithData),
     ),
     command: [...agent.command, ...(command.length > 0 ? ["--", ...command] : [])],
     mounts: agent.mounts.map((mount) =>
@@ -88,8 +94,9 @@ export function workloadOverrides(
         : mount,
     ),
     isRootReadOnly: false,
-    // The agent's keys stay in memory, and out of `docker commit`.
-    tmpfs: { [runFolder]: `size=1m,mode=0770,gid=${agentUser},noexec,nosuid,nodev` },
+    // The agent's keys stay in memory, and out of `docker commit`. Their files are private, and the count is for any user.
+    tmpfs: { ...tmpfs, [runFolder]: `size=1m,mode=0775,gid=${agentUser},noexec,nosuid,nodev` },
+    ...(Object.keys(options).length > 0 && { options }),
     droppedCapabilities: [],
     processLimit: 0,
     // Sorted, so that their order in the settings replaces no member.
@@ -102,7 +109,7 @@ export function workloadOverrides(
 
 /** The input of docker/member/internal/workload/workload.go. */
 function memberProgramSettings(workload: MemberWorkload) {
-  const { port, entrypoint, joinFirst, check, checkCommand, minUptime, stopTimeout } = workload;
+  const { port, entrypoint, joinFirst, check, checkCommand, minUptime } = workload;
   const secretFiles = Object.fromEntries(
     Object.entries(workload.secretEnvironment).map(([name, secret]) => [name, secretPath(secret)]),
   );
@@ -117,10 +124,18 @@ function memberProgramSettings(workload: MemberWorkload) {
     check,
     checkCommand,
     minUptime,
-    stopTimeout,
+    ...stopTimeoutsOf(workload),
     after,
     // For the `up` that removes the group; see lib/cluster/rollout/leaveOrder.ts.
     ...(workload.after.length > 0 && { afterGroups: workload.after.toSorted() }),
     ...(handlerFiles.length > 0 && { handlerFiles }),
   };
+}
+
+/** An image's `VOLUME` is data too, but a preview may not know the image. So that case is left to the member. */
+function stopTimeoutsOf(workload: MemberWorkload) {
+  const { stopTimeout, volumes } = workload;
+  if (stopTimeout !== undefined) return { stopTimeout };
+  if (Object.keys(volumes).length > 0) return { stopTimeout: stopTimeoutWithData };
+  return { stopTimeoutWithData, scratch: scratchFolders(workload) };
 }

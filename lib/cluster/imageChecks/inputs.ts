@@ -11,12 +11,21 @@ export function workloadCheckInputs(
   workload: Omit<Workload, "image" | "build"> & WorkloadFiles,
 ): { readonly container: CheckedContainer; readonly trial: Omit<Trial, "image" | "labels"> } {
   const { environment, user } = workload;
+  const { workingDir } = workload.containerOptions;
   const scripts = handlerUploads(workload);
   const added = [...addedPrograms, handlersPath];
   const mounts = Object.values(workload.volumes);
   const usesImageCheck = workload.checkCommand.join(" ") === imageCheck;
   return {
-    container: { ...workload, setting, added, mounts, usesImageCheck, appendedPath: linkFolder },
+    container: {
+      ...workload,
+      setting,
+      added,
+      mounts,
+      usesImageCheck,
+      workingDir,
+      appendedPath: linkFolder,
+    },
     trial: { path: environment["PATH"], user, scripts },
   };
 }

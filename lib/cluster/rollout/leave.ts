@@ -10,7 +10,7 @@ import { UserError } from "../../system/errors.ts";
 import { withLock } from "../../system/lock.mjs";
 import { poll, retry } from "../../system/poll.ts";
 import { pause } from "../../system/run.ts";
-import type { Labels } from "../../naming/labels.ts";
+import { type Labels, workloadLabel } from "../../naming/labels.ts";
 import { lockPath } from "../../naming/locks.ts";
 import { agentContainers, removeContainers } from "../containers/lifecycle.ts";
 import { describeWorkloads } from "../containers/readiness.ts";
@@ -33,8 +33,10 @@ export interface LeaveContext {
 /** @throws UserError that names the members which have stayed, if a step fails or the user interrupts. */
 export async function leaveInOrder(graph: Graph, context: LeaveContext): Promise<void> {
   const { leaving: steps = [] } = graph;
-  // Pulumi takes a single step just as well.
-  if (steps.length < 2 && !steps.flat().some(({ handover }) => handover)) return;
+  const hasWorkload = ({ name, handover }: LeavingMember) =>
+    handover !== undefined || workloadLabel in (context.containerOf(name)?.labels ?? {});
+  // Pulumi takes a single step just as well, but would not say that a workload was killed.
+  if (steps.length < 2 && !steps.flat().some(hasWorkload)) return;
   const remaining = new Set(steps.flat().filter(({ name }) => context.containerOf(name)));
   for (const { name, handover } of steps.flat().filter((member) => !remaining.has(member)))
     if (handover) context.announce(`${name} is already gone.`);

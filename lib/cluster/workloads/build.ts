@@ -32,7 +32,7 @@ export async function buildMemberImage(
       `${build.setting!} needs the image ${workloadImage}, which was just removed; run \`up\` again.`,
     );
   }
-  const { Entrypoint, Cmd, StopSignal, Shell, Healthcheck, User, OnBuild } = image.Config;
+  const { Entrypoint, Cmd, StopSignal, Shell, Healthcheck, Volumes, User, OnBuild } = image.Config;
   const architecture = image.Architecture || (await engineArchitecture(engine));
   const used = { name: workloadImage, id: image.Id, digest: digestsOf(image, workloadImage)[0] };
   const labels = { ...build.labels, [baseImageLabel]: JSON.stringify(used) };
@@ -41,7 +41,14 @@ export async function buildMemberImage(
       ...build.buildArgs,
       WORKLOAD_IMAGE: base,
       WORKLOAD_PLATFORM: ["linux", architecture, image.Variant].filter(Boolean).join("/"),
-      WORKLOAD_PROGRAM: JSON.stringify({ Entrypoint, Cmd, StopSignal, Shell, Healthcheck }),
+      WORKLOAD_PROGRAM: JSON.stringify({
+        Entrypoint,
+        Cmd,
+        StopSignal,
+        Shell,
+        Healthcheck,
+        Volumes,
+      }),
       WORKLOAD_USER: User || "0",
     };
     return buildImage(engine, { ...build, buildArgs, labels });

@@ -15,7 +15,7 @@ import { shortName } from "../groups.ts";
 import { type FromEnvFiles, programSettings } from "../program/program.ts";
 import { scheduleSettings } from "./schedule.ts";
 import { argumentList } from "../program/commands.ts";
-import { containerOptionsSetting } from "./containerOptions.ts";
+import { containerOptionsSetting } from "../program/containerOptions.ts";
 import { mountSettings } from "./mounts.ts";
 import { absolutePath } from "../values/paths.ts";
 import { newInstances, reloadsBalancer, successors } from "../values/effects.ts";
@@ -173,7 +173,13 @@ export const appSettings = {
     sharing: "printAndCopy",
   }),
   minUptime: programSettings.minUptime,
-  stopTimeout: programSettings.stopTimeout,
+  stopTimeout: integer([0, 86_400], {
+    description:
+      "Seconds to wait for an instance to finish in-flight requests, and then again for it to exit",
+    default: "10",
+    change: newInstances,
+    sharing: "printAndCopy",
+  }),
 };
 
 export type App = Values<typeof appSettings> & FromEnvFiles;

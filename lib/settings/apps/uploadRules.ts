@@ -1,7 +1,8 @@
 /** Where an app's files and secrets cannot be: below a tmpfs, in a host folder, or, with some sizes, in a Swarm service. */
-import { join, normalize } from "node:path/posix";
+import { normalize } from "node:path/posix";
 import { secretsFolder } from "../../docker/secrets.ts";
 import { filesErrors, type LocalFiles, type SourceFile } from "../program/fileRules.ts";
+import { tmpfsErrors } from "../program/tmpfs.ts";
 import { isAtOrBelow } from "../values/paths.ts";
 import type { Settings } from "../types.ts";
 import { secretsOf } from "../program/usedSecrets.ts";
@@ -16,13 +17,13 @@ export function uploadErrors(app: App, settings: Settings, facts: LocalFiles): s
   return filesErrors(app.files, facts, (files) =>
     settings.swarm === "services"
       ? swarmErrors(app, files, settings)
-      : [...hostFolderErrors(app, files), ...tmpfsErrors(app, files)],
+      : [...hostFolderErrors(app, files), ...hiddenErrors(app, files)],
   );
 }
 
 export function tmpfsWarnings({ name, app }: AppGroup): string[] {
   if (app === undefined || secretsOf(app).length === 0) return [];
-  return tmpfsPaths(app)
+  return Object.keys(app.containerOptions.tmpfs ?? {})
     .filter((path) => normalize(`${path}/`) === "/var/run/")
     .map(
       (path) =>
@@ -60,28 +61,9 @@ function hostFolderErrors({ hostFolders }: App, files: readonly SourceFile[]): s
   ];
 }
 
-/** Docker copies into a container before it starts, and mounts an empty tmpfs over that when it starts. */
-function tmpfsErrors(app: App, files: readonly SourceFile[]): string[] {
-  const copied = [
+function hiddenErrors(app: App, files: readonly SourceFile[]): string[] {
+  return tmpfsErrors(app, files, [
     ...secretsOf(app).map((name) => ({ what: "the secret", path: `${secretsFolder}/${name}` })),
-    ...files.map(({ path }) => ({ what: "the file", path })),
     ...(app.assets === undefined ? [] : [{ what: "the assets in", path: app.assets }]),
-  ];
-  const volumes = [app.volumes, app.sharedVolumes].flatMap(Object.values<string>);
-  return tmpfsPaths(app).flatMap((tmpfs) => {
-    const innerVolumes = volumes.filter((volume) => isAtOrBelow(volume, tmpfs));
-    const hidden = copied.find(
-      ({ path }) =>
-        isAtOrBelow(path, tmpfs) && !innerVolumes.some((volume) => isAtOrBelow(path, volume)),
-    );
-    if (hidden === undefined) return [];
-    return (
-      `containerOptions.tmpfs has ${tmpfs}, which would hide ${hidden.what} ${hidden.path}; it must be a folder into which ` +
-      `nothing is copied, such as ${join(tmpfs, "tmp")}`
-    );
-  });
-}
-
-function tmpfsPaths({ containerOptions }: App): string[] {
-  return Object.keys(containerOptions.tmpfs ?? {});
+  ]);
 }

@@ -3,6 +3,7 @@ import { secretsFolder } from "../../docker/secrets.ts";
 import { memberProgram } from "../../naming/names.ts";
 import { configFolder, dataFolder, runFolder, workloadAgentFolder } from "../../serf/config.ts";
 import type { SourceFile } from "./fileRules.ts";
+import type { MountOptions } from "./tmpfs.ts";
 import { isAtOrBelow } from "../values/paths.ts";
 
 export const handlersPath = "/etc/serf/handlers";
@@ -21,6 +22,7 @@ const reservedPaths = [
   ...["hosts", "load", "prune"].map((builtIn) => `${handlersPath}/${builtIn}`),
   "/etc/serf/workload.json",
   "/etc/serf/image-handlers",
+  "/etc/serf/image-files",
   configFolder,
   dataFolder,
   // In most images /var/run is a link to /run.
@@ -45,12 +47,17 @@ export function reservedPathErrors(files: readonly SourceFile[]): string[] {
   return [...new Set(errors)];
 }
 
-/** An error for each entry of `volumes` that would hide such a path or lie in one, without the workload's key. */
-export function reservedFolderErrors(volumes: Readonly<Record<string, string>>): string[] {
-  return Object.entries(volumes).flatMap(([key, folder]) => {
+/** An error for each volume or tmpfs that would hide such a path or lie in one, without the workload's key. */
+export function reservedFolderErrors({ volumes, containerOptions }: MountOptions): string[] {
+  const { tmpfs = {} } = containerOptions;
+  const mounts = [
+    ...Object.entries(volumes).map(([key, folder]) => [`volumes.${key} is`, folder] as const),
+    ...Object.keys(tmpfs).map((folder) => ["containerOptions.tmpfs has", folder] as const),
+  ];
+  return mounts.flatMap(([subject, folder]) => {
     const taken = reservedPathAt(folder);
     return taken === undefined
       ? []
-      : `.volumes.${key} is ${folder}, but the stack needs ${taken} in each member; choose a folder that neither holds it nor lies in it`;
+      : `.${subject} ${folder}, but the stack needs ${taken} in each member; choose a folder that neither holds it nor lies in it`;
   });
 }

@@ -8,14 +8,7 @@ import { portsSetting } from "./publishedPorts.ts";
 import { isSecretName, type Secrets, setSecret } from "../secrets.ts";
 import { newInstances, reloadsBalancer } from "../values/effects.ts";
 import { stringMap, texts } from "../values/strings.ts";
-import {
-  inputMap,
-  integer,
-  optionalText,
-  readGiven,
-  type Values,
-  wholeNumber,
-} from "../values/kinds.ts";
+import { inputMap, optionalText, readGiven, type Values, wholeNumber } from "../values/kinds.ts";
 import { matching } from "../values/reader.ts";
 import { volumeSettings } from "./volumes.ts";
 
@@ -113,13 +106,6 @@ export const programSettings = {
       "Seconds for which a new instance must run and pass its health checks before it is accepted",
     meaning: "5 for a worker, 0 for an app with a port",
     change: "takes effect with the next release",
-    sharing: "printAndCopy",
-  }),
-  stopTimeout: integer([0, 86_400], {
-    description:
-      "Seconds to wait for an instance to finish in-flight requests, and then again for it to exit",
-    default: "10",
-    change: newInstances,
     sharing: "printAndCopy",
   }),
   envFile: envFileSetting,

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { gossipPort, rpcPort } from "../../serf/config.ts";
 import { imageCheck, noCheck, shellCommand } from "./commands.ts";
+import { workloadOptionsSetting } from "./containerOptions.ts";
 import { reservedFolderErrors } from "./memberPaths.ts";
 import { programConflicts, programSettings, type FromEnvFiles } from "./program.ts";
 import { templatesSetting } from "./templates.ts";
@@ -57,6 +58,7 @@ export const workloadSettings = {
       "The volumes whose data the workload may start without, and the folders of its image that need not last. No volume is deleted",
     change: "an entry for a folder without a volume replaces the group's members",
   },
+  containerOptions: reworded(workloadOptionsSetting),
   joinFirst: flag(false, {
     description:
       "Whether the member joins the cluster before its workload starts. A template that lists members implies it",
@@ -90,8 +92,12 @@ export const workloadSettings = {
     change: "takes effect with the next change",
     sharing: "printAndCopy",
   }),
-  stopTimeout: reworded(programSettings.stopTimeout, {
+  stopTimeout: optionalText({
+    ...wholeNumber(0, 86_400),
     description: "Seconds to wait for the workload to exit after its stop signal",
+    meaning: "90 with a volume, also one of the image, else 10",
+    change: replacesMembers,
+    sharing: "printAndCopy",
   }),
   preStopCommand: shellCommand({
     description:
@@ -169,7 +175,7 @@ function combinationErrors(workload: Workload): string[] {
     ...managedVariableErrors(".environment", Object.keys(environment)),
     ...managedVariableErrors(".secretEnvironment", Object.keys(secretEnvironment)),
     duplicateFolderError(Object.values(workload.volumes)),
-    ...reservedFolderErrors(workload.volumes),
+    ...reservedFolderErrors(workload),
     isOfAgent(port) && `.port is ${port!}, ${taken}`,
     ...ports.map(
       ({ internal }, index) =>

@@ -9,10 +9,13 @@ export interface Inputs extends Partial<
   Omit<ContainerInputs, "capabilities" | "networksAdvanced">
 > {
   readonly networksAdvanced: readonly { name: string; ipv4Address?: string; aliases?: string[] }[];
-  readonly capabilities?: { readonly adds?: string[]; readonly drops?: string[] };
+  readonly capabilities?: {
+    readonly adds?: string[] | undefined;
+    readonly drops?: string[] | undefined;
+  };
   readonly entrypoints?: string[];
   readonly healthcheck?: { tests: string[]; interval: string; timeout: string; retries: number };
-  readonly sysctls?: Record<string, string>;
+  readonly sysctls?: Record<string, string> | undefined;
   readonly uploads?: readonly {
     file: string;
     content?: string;

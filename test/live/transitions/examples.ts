@@ -212,6 +212,7 @@ function programExamples(place: Place, kind: string, program: string): Examples 
     ...own("minUptime", 1),
     ...own("startTimeout", 100),
     ...own("stopTimeout", 5),
+    ...own("containerOptions", { shmSize: 32 }),
     ...own("detachedVolumes", { old: "/old" }),
   };
 }
@@ -280,7 +281,6 @@ function appExamples(place: Place): Examples {
     ...own("assets", "/etc/ssl"),
     ...own("network", "front", routed()),
     ...own("init", true),
-    ...own("containerOptions", { shmSize: 32 }),
     ...own("stopFirst", true),
     ...own("host", "shop.example", routed()),
     ...own("redirect", true, routed({ [`${app}.host`]: ["a.example", "b.example"] })),

@@ -5,7 +5,9 @@ package workload
 // the workload that handle them.
 
 import (
+	"cmp"
 	"os"
+	"path"
 	"slices"
 	"syscall"
 	"time"
@@ -104,13 +106,23 @@ func (w *Workload) ListensFor(signal syscall.Signal) bool {
 	return slices.ContainsFunc(tree.HandlersOf(w.PID, signal), func(pid int) bool { return !tree.Find(pid).Blocks(signal) })
 }
 
-// Terminate sends the image's stop signal, kills a workload that does not exit in time, and returns the exit code. If a
+// stopTimeout is in seconds. Only here is the image known, which may give the workload data without any setting.
+func (w *Workload) stopTimeout() int {
+	for folder := range w.image.Volumes {
+		if !slices.Contains(w.Scratch, path.Join("/", folder)) {
+			return cmp.Or(w.StopTimeoutWithData, w.StopTimeout)
+		}
+	}
+	return w.StopTimeout
+}
+
+// Terminate sends the stop signal, kills a workload that does not exit in time, and returns the exit code. If a
 // shell has no trap for the signal, the programs that it runs get the signal too, and the time.
 func (w *Workload) Terminate() int {
 	if w.Process == nil {
 		return 0
 	}
-	signal, tree := proc.ParseSignal(w.image.StopSignal), proc.ReadTree()
+	signal, tree := proc.ParseSignal(cmp.Or(w.StopSignal, w.image.StopSignal)), proc.ReadTree()
 	var programs []int
 	if main := tree.Find(w.PID); main.IsShell && !main.Handles(signal) {
 		// The others, such as a tee at the end of a pipe, must outlast those that handle it.
@@ -121,11 +133,11 @@ func (w *Workload) Terminate() int {
 	// The shell first, so that it starts nothing else.
 	w.Process.Signal(signal)
 	signalAll(programs, signal)
-	deadline := time.Now().Add(time.Duration(w.StopTimeout) * time.Second)
+	deadline := time.Now().Add(time.Duration(w.stopTimeout()) * time.Second)
 	isRunning := func(pid int) bool { return proc.Send(pid, 0) }
 	for !wait.ClosesWithin(w.Exited, time.Until(deadline)) || slices.ContainsFunc(programs, isRunning) {
 		if !time.Now().Before(deadline) {
-			logs.Printf("WARN", "the workload is killed, because it has not exited %d s after its stop signal (setting stopTimeout)", w.StopTimeout)
+			logs.Printf("WARN", "the workload is killed, because it has not exited %d s after its stop signal (setting stopTimeout)", w.stopTimeout())
 			w.Stop(syscall.SIGKILL)
 			return 128 + int(syscall.SIGKILL)
 		}

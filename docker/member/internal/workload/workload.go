@@ -38,6 +38,7 @@ type ImageProgram struct {
 	Cmd         []string
 	StopSignal  string
 	Shell       []string
+	Volumes     map[string]struct{}
 	Healthcheck struct {
 		Test    []string
 		Timeout time.Duration
@@ -57,7 +58,12 @@ type Settings struct {
 	CheckCommand []string
 	// In seconds.
 	MinUptime, StopTimeout int
-	After                  Dependencies
+	// Replaces StopTimeout if the image has a VOLUME that is not among the Scratch folders, unless it is zero.
+	StopTimeoutWithData int
+	Scratch             []string
+	// Replaces the image's, unless it is empty.
+	StopSignal string
+	After      Dependencies
 }
 
 // The values of the settings that a deployment may leave out.

@@ -29,3 +29,20 @@ func TestAnEntrypointReplacesThatOfTheImageAndItsArguments(t *testing.T) {
 		expect.Equal(t, "the command line", strings.Join(program.commandLine(test.command), " "), want)
 	}
 }
+
+func TestAnImagesVolumeCountsAsDataForTheStopTimeout(t *testing.T) {
+	withVolume := ImageProgram{Volumes: map[string]struct{}{"/data/": {}}}
+	for name, test := range map[string]struct {
+		image    ImageProgram
+		settings Settings
+		want     int
+	}{
+		"no volume":        {ImageProgram{}, Settings{StopTimeout: 10, StopTimeoutWithData: 90}, 10},
+		"a volume":         {withVolume, Settings{StopTimeout: 10, StopTimeoutWithData: 90}, 90},
+		"a scratch folder": {withVolume, Settings{StopTimeout: 10, StopTimeoutWithData: 90, Scratch: []string{"/data"}}, 10},
+		"the setting":      {withVolume, Settings{StopTimeout: 0}, 0},
+	} {
+		program := Workload{image: test.image, Settings: test.settings}
+		expect.Equal(t, name, program.stopTimeout(), test.want)
+	}
+}

@@ -120,6 +120,8 @@ const examples: Readonly<Record<string, readonly [value: unknown, stack?: Config
       command: [["serve", "third-marker"]],
       environment: [{ MODE: "third-marker" }],
       secretEnvironment: [{ PASSWORD: "other" }],
+      containerOptions: [{ shmSize: 64 }],
+      stopTimeout: [20],
       user: [undefined, { "groups.work.workload.user": "101" }],
       port: [81],
       ports: [["8081:80"]],

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { app, appService, broken, container, labelled, service } from "../../support/resources.ts";
-import type { ContainerOptions } from "../../../../lib/settings/apps/containerOptions.ts";
+import type { ContainerOptions } from "../../../../lib/settings/program/containerOptions.ts";
 import { type StackResource, unknownValue } from "../../../../policy/rules/rule.ts";
 
 test("a hardened container breaks no rule", () => {

@@ -98,6 +98,7 @@ function routesOf(
     "HEAD /_ping": () => ({}),
     "GET /version": () => ({ Version: engine.version, Arch: "amd64" }),
     "GET /info": () => forms.info(engine),
+    "GET /events": () => undefined,
     "GET /nodes": () => engine.nodes.map(forms.node),
     "GET /(?:services|tasks|secrets|configs)": () => [],
 

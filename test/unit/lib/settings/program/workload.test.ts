@@ -18,6 +18,7 @@ test("a workload's settings are read as those of an app", () => {
     environment: { N: 5 },
     user: "1000:1000",
     port: "80",
+    stopTimeout: 20,
     limits: { memory: 64 },
   };
   const groups = JSON.stringify({
@@ -45,7 +46,19 @@ test.for(Object.keys(appSettings).filter((key) => !(key in workloadSettings)))(
 test.for([
   [{ workload: { image, handlers: {} } }, /workload.handlers is not a setting; move it up/],
   [{ workload: { image, env_file: ".env" } }, /workload.env_file is not a setting; use `envFile`/],
-  [{ workload: { image, cap_add: [] } }, /workload.cap_add is not a setting; only apps have that/],
+  [
+    { workload: { image, shm_size: 1 } },
+    /shm_size is not a setting; use `containerOptions.shmSize`/,
+  ],
+  [{ workload: { image, read_only: true } }, /read_only is not a setting; only apps have that/],
+  [
+    { workload: { image, containerOptions: { pidMode: "host" } } },
+    /pidMode .* only apps have that/,
+  ],
+  [
+    { workload: { image, containerOptions: { tmpfs: { "/run": "" } } } },
+    /tmpfs has \/run, but the stack needs/,
+  ],
   [{ workload: { image, file: {} } }, /workload.file is not a setting; did you mean files\?/],
   [
     { workload: { image, joinFirst: true }, tags: { ready: "yes" } },

@@ -1,8 +1,9 @@
-/** The setting `containerOptions` of an app: inputs of `docker.Container` that have no setting of their own. */
+/** The setting `containerOptions` of an app or a workload: inputs of `docker.Container` that have no setting of their own. */
 import type { ContainerArgs } from "@pulumi/docker";
+import type { Unwrap } from "@pulumi/pulumi";
 import { isMap } from "../../system/json.ts";
 import { newInstances } from "../values/effects.ts";
-import { json } from "../values/kinds.ts";
+import { json, type Setting } from "../values/kinds.ts";
 import type { Shared } from "../values/sharing.ts";
 
 /** The provider reports a wrong type only when it creates the container, so the types are checked here. */
@@ -93,31 +94,45 @@ const optionTypes = {
   workingDir: { ...text, sharing: "printAndCopy" },
 } satisfies Partial<Record<keyof ContainerArgs, OptionType & Shared>>;
 
-export type ContainerOptions = Pick<ContainerArgs, keyof typeof optionTypes>;
+/** The values are plain, since they come from the settings. */
+export type ContainerOptions = {
+  readonly [Name in keyof typeof optionTypes]?: Unwrap<ContainerArgs[Name]>;
+};
 
-const optionNames = Object.keys(optionTypes);
+/** A member's own program has to be the first process of its container, and writes to its file system. */
+export const appOnlyOptions: readonly string[] = ["pidMode", "readOnly"];
 
-export const containerOptionsSetting = json<ContainerOptions>("object", {
-  argument: "Readonly<Record<string, unknown>>",
-  description:
-    "Further options of the container, with the names and units of the Docker provider's docker.Container",
-  allowed: `a map with ${optionNames.join(", ")}`,
-  change: newInstances,
-  read: (reader, key) => {
-    const options = reader.within(key);
-    options.refuseOthers(optionNames);
-    const valid = Object.entries(optionTypes).flatMap(([name, { allowed, accepts }]) => {
-      const value = options.values[name];
-      if (value === undefined) return [];
-      if (accepts(value)) return [[name, name === "capabilities" ? withPrefix(value) : value]];
-      options.refuse(name, value, allowed);
-      return [];
-    });
-    return Object.fromEntries(valid) as ContainerOptions;
-  },
-  sharing: "printAndCopy",
-  parts: optionTypes,
-});
+export const containerOptionsSetting = optionsSetting([]);
+
+export const workloadOptionsSetting = optionsSetting(appOnlyOptions);
+
+function optionsSetting(leftOut: readonly string[]): Setting<ContainerOptions> {
+  const types = Object.entries(optionTypes).filter(([name]) => !leftOut.includes(name));
+  const names = types.map(([name]) => name);
+  return json<ContainerOptions>("object", {
+    argument: "Readonly<Record<string, unknown>>",
+    description:
+      "Further options of the container, with the names and units of the Docker provider's docker.Container",
+    allowed: `a map with ${names.join(", ")}`,
+    change: newInstances,
+    read: (reader, key) => {
+      const options = reader.within(key);
+      options.refuseOthers(names, (name) =>
+        leftOut.includes(name) ? "only apps have that, so remove it" : undefined,
+      );
+      const valid = types.flatMap(([name, { allowed, accepts }]) => {
+        const value = options.values[name];
+        if (value === undefined) return [];
+        if (accepts(value)) return [[name, name === "capabilities" ? withPrefix(value) : value]];
+        options.refuse(name, value, allowed);
+        return [];
+      });
+      return Object.fromEntries(valid) as ContainerOptions;
+    },
+    sharing: "printAndCopy",
+    parts: Object.fromEntries(types),
+  });
+}
 
 /** Newer engines report `NET_ADMIN` as `CAP_NET_ADMIN`, which the provider would take for a change. */
 function withPrefix(capabilities: unknown): Record<string, string[]> {
