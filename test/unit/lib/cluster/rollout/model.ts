@@ -56,7 +56,6 @@ import {
   urnOf,
 } from "./model/state.ts";
 
-export { payloadFor } from "./model/config.ts";
 export type { Config, Group, Payload, UserResource, Version } from "./model/config.ts";
 
 let model: Model;

@@ -1,7 +1,8 @@
 // Any change, in a whole or a partial run, and then the way back or on. The checks need no expected values.
 import { expect, test, vi } from "vitest";
 import { randomNumbers } from "../../../../support/random.ts";
-import { type Config, type Payload, payloadFor, useModel, type Version } from "./model.ts";
+import { type Config, type Payload, useModel, type Version } from "./model.ts";
+import { payloadFor } from "./model/config.ts";
 
 const model = useModel();
 
