@@ -248,6 +248,11 @@ export interface SerfWorkloadArgs {
    */
   readonly port?: number;
   /**
+   * Whether advertise also publishes port, so that the members of other stacks, and whoever else the firewall admits,
+   * reach it. Default: false.
+   */
+  readonly advertisePort?: boolean;
+  /**
    * TCP or UDP ports to publish on the Docker host, by default on 127.0.0.1, for a group of one member: a list of
    * [ADDRESS:]HOST_PORT:APP_PORT[/udp], for example 2222:22, auto:22 or 0.0.0.0:53:53/udp. Default: none.
    */

@@ -187,11 +187,17 @@ function completePlan(
     observed,
     plannedGenerations(savedPlan(), recorded),
   );
+  const data = new StackData(
+    stackGroups(wanted),
+    recorded.resources,
+    observed?.inventory,
+    lastUses,
+  );
   return {
     ...wanted,
     labels: owner.labels,
     generations,
-    data: new StackData(stackGroups(wanted), recorded.resources, observed?.inventory, lastUses),
+    data,
     ownership: {
       owner: settings.owner ?? recorded.owner ?? userToRecord(owner),
       backend: backendToRecord(owner, recorded),
@@ -200,7 +206,7 @@ function completePlan(
       ...(Object.keys(settings.autoPorts).length > 0 && { autoPorts: settings.autoPorts }),
     },
     recordedCommands: recorded.commands,
-    change: new Change({ ...wanted, generations }, lock, cluster.userTasks),
+    change: new Change({ ...wanted, generations, data }, lock, cluster.userTasks),
     groupContainers: new GroupContainers(),
   };
 }

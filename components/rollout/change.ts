@@ -13,6 +13,7 @@ import { checkPartialImages, checkPartialRun } from "../../lib/cluster/rollout/p
 import { type ChangeInput, planGraph } from "../../lib/cluster/rollout/plan.ts";
 import { hasPreStopCommand, runPreStopCommand } from "../../lib/cluster/rollout/preStop.ts";
 import {
+  describeEarlyExits,
   describeFailures,
   describeInterruption,
   describeLeftDown,
@@ -202,6 +203,8 @@ export class Change {
     }).finally(() => updates.close());
     cancelWarning();
     await Promise.all(this.#limits);
+    const earlyExits = schedule.hasSucceeded && (await describeEarlyExits(schedule, observed));
+    if (earlyExits) void pulumi.log.warn(earlyExits);
     if (schedule.hasSucceeded && this.#errors.size === 0) return;
     const interruption = isInterruptionRequested() ? [describeInterruption(schedule)] : [];
     const failures = await describeFailures(schedule, observed, Date.now() / 1000);

@@ -35,6 +35,8 @@ import { readRecord, type ReleaseRecord } from "./release/record.ts";
 import type { ServiceTraffic } from "./serviceTraffic.ts";
 import { type PreviousRoutes } from "../settings/apps/routeChanges.ts";
 import { balancerGroup } from "../settings/apps/groups.ts";
+import { parseJson } from "../system/json.ts";
+import { routesIn } from "./balancer/frontends.ts";
 
 /** The name of the release of the apps that wait for these workloads. No group's name has a dot. */
 export function releaseName(workloads: readonly string[]): string {
@@ -127,17 +129,17 @@ function releasedRoutes(releases: readonly Partial<ReleaseInput>[]): PreviousRou
 
 /** Swarm services have no release, and the state has only HAProxy's configuration. */
 function serviceRoutes(resources: readonly StateResource[]): PreviousRoutes {
-  const [config] = select(resources, { type: serviceConfigType }).filter(({ name }) =>
+  const groups = select(resources, { type: serviceType, role: appRole }).flatMap(
+    ({ outputs }) => labelsIn(outputs["labels"]).get(groupLabel) ?? [],
+  );
+  const file = select(resources, { type: serviceConfigType }).find(({ name }) =>
     name.endsWith(`${balancerGroup}-haproxy`),
   );
-  const text = config && Buffer.from(String(config.outputs["data"]), "base64").toString();
-  const rules = text?.matchAll(/(?:use|default)_backend ([\w-]+)/g);
-  const services = select(resources, { type: serviceType, role: appRole });
-  return {
-    groups: services.flatMap(({ outputs }) => labelsIn(outputs["labels"]).get(groupLabel) ?? []),
-    routed: rules && [...rules].map(([, group]) => group!),
-    internal: [],
-  };
+  if (file === undefined) return { groups, routed: undefined, internal: [] };
+  const text = Buffer.from(String(file.outputs["data"]), "base64").toString();
+  const { config = text } = (parseJson(text) ?? {}) as { readonly config?: string };
+  const { routed, isExclusive } = routesIn(config);
+  return { groups, routed, internal: isExclusive ? [] : groups };
 }
 
 export interface RecordedInstance extends InstanceTraces {

@@ -65,10 +65,11 @@ export async function containerLog(
   container: string,
   lines = 8,
   since = 0,
+  until = 0,
 ): Promise<string> {
   // First, because a container that is removed in between would seem to have no secrets.
   const mask = await containerMask(engine, container);
-  return await readLog(engine, `/containers/${container}`, mask, { lines, since });
+  return await readLog(engine, `/containers/${container}`, mask, { lines, since, until });
 }
 
 /**
@@ -85,13 +86,26 @@ export function taskLog(
   return readLog(engine, `/tasks/${task}`, maskOf(secrets), { lines, timeout: 5000 });
 }
 
+/** Times are in milliseconds, and 0 is no limit. */
+interface LogRange {
+  readonly lines: number;
+  readonly since?: number;
+  readonly until?: number;
+  readonly timeout?: number;
+}
+
 async function readLog(
   engine: Engine,
   source: string,
   mask: Mask,
-  { lines, since = 0, timeout = 30_000 }: { lines: number; since?: number; timeout?: number },
+  { lines, since = 0, until = 0, timeout = 30_000 }: LogRange,
 ): Promise<string> {
-  const range = { tail: String(lines), ...(since > 0 && { since: (since / 1000).toFixed(3) }) };
+  const seconds = (time: number) => (time / 1000).toFixed(3);
+  const range = {
+    tail: String(lines),
+    ...(since > 0 && { since: seconds(since) }),
+    ...(until > 0 && { until: seconds(until) }),
+  };
   const path = `${source}/logs?${query({ stdout: "1", stderr: "1", ...range })}`;
   const log = await engine.client
     .request({ method: "GET", path, timeout })

@@ -4,12 +4,13 @@ import { isMap } from "../system/json.ts";
 import {
   groupLabel,
   isAppRole,
+  gossipPortLabel,
   labelsIn,
   memberNameLabel,
   roleLabel,
   workloadLabel,
 } from "../naming/labels.ts";
-import { containerType, hostAgentType, type Outputs } from "../naming/resourceTypes.ts";
+import { containerType, hostAgentType, labelIn, type Outputs } from "../naming/resourceTypes.ts";
 import { table } from "../settings/table.ts";
 import { changedSettings, factsOf } from "./facts.ts";
 import {
@@ -49,6 +50,7 @@ export function cautionsOf(preview: Preview): string[] {
       setting === "swarm" ? `swarm changes: ${table.swarm.change}.` : [],
     ),
     ...openedPorts(changes),
+    ...openedWorkloads(changes),
     ...renamedMembers(changes),
     ...new Set(changes.flatMap(rootUser)),
   ];
@@ -78,6 +80,24 @@ function openedPorts(changes: readonly Change[]): string[] {
         : `${numbers.length === 1 ? "port" : "ports"} ${numbers.join(", ")}`;
     return `Other machines can newly reach the host's ${list} at ${address}.`;
   });
+}
+
+/** The numbers of those ports do not show which of them lead to a program of the user's. */
+function openedWorkloads(changes: readonly Change[]): string[] {
+  // See lib/cluster/plan/advertised.ts.
+  const isOpen = (inputs: Outputs) =>
+    labelIn(inputs, workloadLabel) !== undefined &&
+    memberNameIn(inputs) !== undefined &&
+    publicPorts(inputs).some(([, port]) => port === Number(labelIn(inputs, gossipPortLabel)) + 1);
+  const groupsWith = (side: "before" | "after") =>
+    new Set(
+      changes
+        .filter((change) => isOpen(change[side]))
+        .map((change) => labelIn(change[side], groupLabel)!),
+    );
+  return [...groupsWith("after").difference(groupsWith("before"))].map(
+    (group) => `That includes the port of the workload ${group}, which has advertisePort.`,
+  );
 }
 
 /** Ports beyond this number are counted instead of named. */

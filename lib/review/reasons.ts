@@ -76,7 +76,7 @@ const causes: readonly Cause[] = [
   {
     inputs: "ports port endpointSpec",
     settings:
-      `gossipPort hostAgentPort publishAddress metrics workload.port workload.ports ${advertised} ` +
+      `gossipPort hostAgentPort publishAddress metrics workload.port workload.ports workload.advertisePort ${advertised} ` +
       "balancer.port balancer.address balancer.stats balancer.count balancer.tls app.tcp",
     phrase: "other ports",
   },

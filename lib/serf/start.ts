@@ -36,12 +36,13 @@ export interface Advertised {
   readonly address: string;
   /** The host's port that leads to the workload's `port`. Default: there is none. */
   readonly workloadPort?: number;
+  /** The `host:port` of its workload, which is on the cluster's network unless that port exists. Default: it has none. */
+  readonly endpoint?: string;
 }
 
 /** The tags in which the members of a group differ. */
 export function advertisedTags(advertised: Advertised | undefined): Tags {
-  if (advertised?.workloadPort === undefined) return {};
-  return { [endpointTag]: `${advertised.address}:${advertised.workloadPort}` };
+  return advertised?.endpoint === undefined ? {} : { [endpointTag]: advertised.endpoint };
 }
 
 /** The `host:port` at which the other members reach an agent. */

@@ -70,9 +70,12 @@ function endpointTagErrors({ groups, tags }: Settings, advertise: string): strin
     const declared = memberTags(name, tags, groupTags);
     const subject = `groups.${name}.tags and tags`;
     if (endpointTag in declared) {
-      return `${subject} have ${endpointTag}, but with advertise that tag says where the workload's port is published; rename it`;
+      return `${subject} have ${endpointTag}, but with advertise that tag says where the workload's port is; rename it`;
     }
-    const bytes = tagBytes({ ...declared, [endpointTag]: `${advertise}:65535` });
+    const bytes = tagBytes({
+      ...declared,
+      [endpointTag]: `${workload.advertisePort ? advertise : "255.255.255.255"}:65535`,
+    });
     return bytes > maxTagBytes
       ? `${subject} take ${bytes} bytes with the tag ${endpointTag}, but must fit into ${maxTagBytes}; shorten them`
       : [];

@@ -25,6 +25,7 @@ import { topologyErrors } from "./topologyRules.ts";
 import type { Configured, DeploymentFacts, HostAgentKind, Settings } from "./types.ts";
 import { readAll } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";
+import { unexpandedErrors } from "./program/unexpanded.ts";
 
 /** The configuration is invalid. The message lists every error. */
 export class SettingsError extends Error {
@@ -73,7 +74,12 @@ export function parseSettings(
     ...(isRejected("groups", "balancer", "secrets") ? [] : groupContradictions(settings, facts)),
     ...(isRejected("advertise") ? [] : advertiseErrors(settings, facts.hasUnknownKey)),
     ...(isRejected("groups", "advertise", "guests") ? [] : unknownGroupErrors(settings)),
-    ...(reader.errors.length > 0 ? [] : unhandledEventErrors(settings)),
+    ...(reader.errors.length > 0
+      ? []
+      : [
+          ...unhandledEventErrors(settings),
+          ...unexpandedErrors(values["groups"], settings.groups),
+        ]),
     ...workloadErrors(settings, facts),
     ...topologyErrors(settings, values, facts.isSecret),
   ];

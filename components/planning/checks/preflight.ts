@@ -33,6 +33,7 @@ import {
   qualifiedStackName,
 } from "../../runtime/runMode.ts";
 import { unrollableErrors } from "../../../lib/migrations/busyboxMembers.ts";
+import { undecidedPortErrors } from "../../../lib/migrations/publishedWorkloads.ts";
 
 /** Refuses an empty passphrase on a CI runner, before any secret reaches the state or a plan. */
 export function checkPassphrase(): void {
@@ -58,10 +59,13 @@ export async function checkReplacements(
   if (error !== undefined) throw new pulumi.RunError(error);
 }
 
-/** Refuses an upgrade that could not obey `maxUnavailable`. */
+/** Refuses an upgrade that could not obey `maxUnavailable`, or would close a port unasked. */
 export function checkUpgrade({ settings, recorded, agents }: DesiredStack): void {
   if (isRefreshOrDestroy()) return;
-  refuse(unrollableErrors(settings, recorded.resources, agents.seed.container.image));
+  refuse([
+    ...unrollableErrors(settings, recorded.resources, agents.seed.container.image),
+    ...undecidedPortErrors(settings, recorded),
+  ]);
 }
 
 /** Refuses what the docker client or the engines cannot do at all. It runs before `reconcile`, which needs both. */

@@ -128,6 +128,20 @@ function routes(apps: readonly BalancedApp[]): string[] {
   return [...lines, `default_backend ${defaultBackend}`];
 }
 
+/** Reads {@link routes} back. Unless one of them is exclusive, only `internal` can have kept an app private. */
+export function routesIn(config: string): {
+  readonly routed: string[];
+  readonly isExclusive: boolean;
+} {
+  const rules = [...config.matchAll(/^ *(?:use|default)_backend (\S+)/gm)];
+  const hasDefault = !config.includes("default_backend no_app");
+  const hasRootPath = config.includes(` path ${haproxyString("/")}\n`);
+  return {
+    routed: rules.map(([, group]) => group!),
+    isExclusive: hasDefault || hasRootPath || config.includes("acl host_"),
+  };
+}
+
 /**
  * Docker publishes the stats port on the host's loopback. Apps could reach it on the cluster's network, so they are
  * rejected.

@@ -27,17 +27,28 @@ const longestProbation = 60_000;
 const [firstRetryDelay, longestRetryDelay] = [1000, 5000];
 
 export class CandidateChecks {
-  /** When the run began that has passed. Keyed by container ID, like the next two maps. */
+  /** When the run began that has passed. Keyed by container ID, like the other maps. */
   readonly #passedRuns = new Map<string, number>();
   /** In milliseconds. */
   readonly #probations = new Map<string, number>();
+  /** Why it has exited, with its log. */
+  readonly #firstExits = new Map<string, string>();
   readonly #retries = new Map<string, { readonly deadline: number; readonly delay: number }>();
 
   async awaitPass(instance: CheckedInstance, signal: AbortSignal): Promise<Refusal | undefined> {
     const { container } = instance;
     const healthyFor = Math.max(requiredUptime(instance), this.#probations.get(container) ?? 0);
     const failure = await awaitHealthy(instance, { healthyFor, signal });
-    if (failure !== undefined) return await refusalOf(instance, failure);
+    if (failure !== undefined) {
+      const refusal = await refusalOf(instance, failure);
+      if (refusal.hasExited && !this.#firstExits.has(container))
+        this.#firstExits.set(container, refusal.reason);
+      return refusal;
+    }
+    // An entrypoint that has exited may skip the rest of its initialization.
+    const exit = this.#firstExits.get(container);
+    if (this.#firstExits.delete(container))
+      printNote(`${instance.id} is healthy now, but its first start has failed. ${exit!}`);
     this.#passedRuns.set(container, (await stateOf(instance)).startedAt);
     return undefined;
   }

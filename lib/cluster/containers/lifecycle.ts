@@ -128,8 +128,8 @@ const agentLogPrefix = "serf | ";
 const routineErrors = /agent\.ipc: |remote state is not encrypted|invalid msgType \(255\)/;
 
 /** The last lines of a member's log. Of an agent beside a workload only errors count, since it has the last word. */
-export async function memberLog(engine: Engine, container: string): Promise<string> {
-  const lines = (await containerLog(engine, container, searchedLines)).split("\n");
+export async function memberLog(engine: Engine, container: string, until = 0): Promise<string> {
+  const lines = (await containerLog(engine, container, searchedLines, 0, until)).split("\n");
   const isRelevant = (line: string) =>
     !line.startsWith(agentLogPrefix) ||
     (/\[ERR|==> (Error|Failed|Invalid)/.test(line) && !routineErrors.test(line));

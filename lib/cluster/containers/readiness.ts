@@ -23,6 +23,8 @@ interface Member {
   readonly name: string;
   /** Undefined if it has no container. */
   readonly engine: Engine | undefined;
+  /** When the part of its log ends that matters, since a restart may have pushed it out of sight. Default: now. */
+  readonly until?: number | undefined;
 }
 
 export function hasWorkload({ labels }: Pick<FoundContainer, "labels">): boolean {
@@ -171,8 +173,8 @@ async function joinsLater({ name, engine }: Container): Promise<boolean> {
 
 /** A line for each member and its reason, to append to an error. */
 export async function describeWorkloads(failures: ReadonlyMap<Member, string>): Promise<string> {
-  const descriptions = [...failures].map(async ([{ name, engine }, reason], index) => {
-    const log = engine && index < maxLogs ? await memberLog(engine, name) : "";
+  const descriptions = [...failures].map(async ([{ name, engine, until }, reason], index) => {
+    const log = engine && index < maxLogs ? await memberLog(engine, name, until) : "";
     return `\n${name}: ${reason}.${log === "" ? "" : ` Its log ends:\n${quoted(log)}`}`;
   });
   return (await Promise.all(descriptions)).join("");

@@ -15,6 +15,8 @@ import {
   type NotReady,
   whyWorkloadIsNotReady,
 } from "./readiness.ts";
+import { dataAmong } from "../../docker/mounts.ts";
+import { dataMountsOf } from "../data/groupVolumes.ts";
 
 export interface WorkloadState {
   readonly engine: Engine;
@@ -23,6 +25,10 @@ export interface WorkloadState {
   readonly kind?: NotReady["kind"] | undefined;
   readonly restarts: number;
   readonly isCrashLooping: boolean;
+  /** When it last exited, in milliseconds by its engine's clock. Default: never. */
+  readonly exitedAt?: number | undefined;
+  /** The names of the volumes with its data. Default: none. */
+  readonly volumes?: readonly string[];
 }
 
 export const notRunning: NotReady = { kind: "notRunning", text: "its container is not running" };
@@ -65,12 +71,17 @@ export async function readWorkload(
   const isRunning = container.isRunning && State.Status === "running";
   const isRestarting = State.Status === "restarting";
   const startedAt = Date.parse(State.StartedAt);
+  const volumes = hasWorkload(container)
+    ? dataAmong(dataMountsOf(container)).map(({ name }) => name)
+    : [];
   const { kind, text } = (isRunning ? checked : notRunning) ?? {};
   return {
     engine,
     reason: text,
     kind,
     restarts,
+    ...(restarts > 0 && { exitedAt: Date.parse(State.FinishedAt) }),
+    ...(volumes.length > 0 && { volumes }),
     isCrashLooping:
       restarts > 0 &&
       isCrashLooping({ isRestarting, restarts, startedAt }, await engineTime(engine)),

@@ -81,6 +81,7 @@ export class StackData {
   readonly #containers: readonly DataContainer[];
   readonly #inventory: Inventory | undefined;
   readonly #record: VolumeRecord | undefined;
+  readonly #unused: readonly string[];
   readonly #needed: readonly UsedVolume[];
   /** Of the names of the stack's volumes. */
   readonly #prefix: string;
@@ -120,6 +121,13 @@ export class StackData {
       ({ spentEntries = [] }) => spentEntries,
     );
     const created = this.stored.filter(({ labels }) => stateLabel in labels);
+    const wereUsed = [...lastUses, ...(this.#record?.surplus ?? [])].map(({ name }) => name);
+    this.#unused = created
+      .filter(
+        ({ name, labels }) =>
+          labels[stateLabel] === stack.labels[stateLabel] && !wereUsed.includes(name),
+      )
+      .map(({ name }) => name);
     const uses = [
       ...this.#needed.map((use) => ({ ...use, recency: Infinity })),
       ...lastUses,
@@ -163,6 +171,13 @@ export class StackData {
   exists(name: string): boolean {
     const onEngines = [...this.stored.map((volume) => volume.name), ...this.foreign];
     return this.#volumes.has(name) || onEngines.includes(name) || this.deleted.includes(name);
+  }
+
+  /** Whether a member would start on volumes that are new, or that this state has created and never used. */
+  startsEmpty(member: string): boolean {
+    const own = this.stored.filter(({ name }) => name.startsWith(`${member}-`));
+    const hasRun = this.#containers.some(({ name }) => name === member);
+    return own.every(({ name }) => !hasRun && this.#unused.includes(name));
   }
 
   /** The names of the volumes that were used later than this one. None for a copy or a backup that was never used. */

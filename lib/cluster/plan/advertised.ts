@@ -37,11 +37,16 @@ export function withAdvertising(
     index === undefined ? settings.gossipPort : advertisePorts.first + portsPerJoiner * index;
   const published = { ...common, port, publish: { address, port } };
   if (workload?.port === undefined) return published;
+  if (!workload.advertisePort)
+    return {
+      ...published,
+      advertised: { ...advertised, endpoint: `${container.address}:${workload.port}` },
+    };
   const workloadPort = port + 1;
   return {
     ...published,
     ports: [...ports, { protocol: "tcp", internal: workload.port, address, port: workloadPort }],
-    advertised: { ...advertised, workloadPort },
+    advertised: { ...advertised, workloadPort, endpoint: `${advertise}:${workloadPort}` },
   };
 }
 

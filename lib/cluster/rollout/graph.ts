@@ -15,6 +15,8 @@ export interface GraphMember {
   readonly isBehind?: boolean;
   /** Whether it has another payload than the rest of its group. Default: false. */
   readonly isCanary?: boolean;
+  /** Whether any volumes that its workload gets are empty, and it does not wait for peers. It must not exit then. Default: false. */
+  readonly startsEmpty?: boolean;
   /** When its container was created, by its engine's clock. Default: it has none. */
   readonly createdAt?: number | undefined;
   /** Whether it was paused before this `up`, which repairs that. Default: false. */

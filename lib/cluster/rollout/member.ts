@@ -24,6 +24,8 @@ export type Health =
 export interface MemberState {
   readonly health: Health;
   readonly restarts: number;
+  /** The names of its workload's volumes. Default: none. */
+  readonly volumes?: readonly string[];
 }
 
 /**
@@ -56,6 +58,8 @@ export class ScheduledMember {
   wasUp = false;
   /** Whether it has been up since it was changed. */
   hasComeUp = false;
+  /** Whether this is its workload's first start on its volumes. */
+  isInitializing = false;
   /** The members that were up when it got its permit, and must be up for the permit to return. */
   witnesses: readonly ScheduledMember[] = [];
   /** `deferred`: its turn has left out the declared events. `resumed`: it has got a second turn for them. */
@@ -192,7 +196,7 @@ export class ScheduledMember {
     this.#changedAt = this.#downSince = now;
   }
 
-  observe({ health, restarts }: MemberState, now: number): void {
+  observe({ health, restarts, volumes = [] }: MemberState, now: number): void {
     const { wasPaused, displaces } = this.planned;
     // It has no container yet, but stands for the running one that it stops.
     if (displaces && this.phase === "waiting") return;
@@ -203,6 +207,10 @@ export class ScheduledMember {
     if (this.isDown) this.#stall ??= { since: now, restarts };
     if (!this.isChanged) return;
     this.hasComeUp ||= health === "up";
+    // An entrypoint that finds data skips its initialisation, also if that had failed halfway.
+    this.isInitializing =
+      this.outcome === "replaced" && this.planned.startsEmpty === true && volumes.length > 0;
+    if (this.isInitializing) this.#acceptedRestarts = 0;
     if (["up", "recovering", "disputed"].includes(health)) this.#acceptedRestarts ??= restarts;
     if (this.group.hasWorkload && restarts > (this.#acceptedRestarts ?? Infinity))
       this.failure ??= "exited";

@@ -37,12 +37,15 @@ import {
 import { hasBudget } from "../../settings/maxUnavailable.ts";
 import { declaredEventsOf, type GroupEvents, isCanaryOf } from "../events/declared.ts";
 import { rollableLimit } from "../../migrations/busyboxMembers.ts";
+import type { StackData } from "../data/stackData.ts";
 
 export interface ChangeInput extends Pick<
   DesiredStack,
   "settings" | "names" | "nameOf" | "agents" | "extension" | "recorded"
 > {
   readonly generations: Generations;
+  /** Default: no member starts on empty volumes. */
+  readonly data?: Pick<StackData, "startsEmpty">;
   /** Whether the joiners wait for the seed's container even in a rolling change. Default: false. */
   readonly startsWithSeed?: boolean;
   /** Default: it names no resources. */
@@ -271,6 +274,7 @@ function planMember(
     isSkipped: command !== undefined && isLeftOut(command, id, urn),
     isBehind: generations.runs(name) && !generations.hasReportedSettings(name),
     isCanary: declaredEventsOf(input, group).some((event) => isCanaryOf(name, event)),
+    startsEmpty: container.workload?.joinFirst === false && input.data?.startsEmpty(name) === true,
     createdAt: found?.created,
     wasPaused: found?.state === "paused",
     wasStopped: found !== undefined && !found.isRunning,

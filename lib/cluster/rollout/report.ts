@@ -130,9 +130,15 @@ async function describeStop(
     ({ isDown }) => isDown,
   );
   const culprits = failed.filter(
-    ({ failure, isDown }) => failure === "exited" || (failure === "late" && isDown),
+    // One that has come up since its timeout is named too, unless it has waited for another.
+    ({ failure, isDown }) =>
+      failure === "exited" || (failure === "late" && (isDown || lost.length === 0)),
   );
   const details = await describeMembers([...new Set([...culprits, ...lost])], observed);
+  const uninitialized = failed.filter(
+    ({ failure, isInitializing }) => failure === "exited" && isInitializing,
+  );
+  if (uninitialized.length > 0) return describeUninitialized(uninitialized, observed, details);
   if (permits === Infinity)
     return details && `A workload that this \`up\` has started did not keep running.${details}`;
   const oldPeers = lost.filter(({ phase, planned }) => phase === "waiting" && planned.isExpected);
@@ -155,6 +161,32 @@ async function describeStop(
     ...(late ? [await describeLateWorkload(late, observed)] : []),
   ];
   return lines.join("\n") + details;
+}
+
+function describeUninitialized(
+  members: Members,
+  observed: ObservedMembers,
+  details: string,
+): string {
+  const names = members.map(({ name }) => name);
+  const volumes = names.flatMap((name) => observed.get(name)?.volumes ?? []);
+  return (
+    `${namesOf(members)} exited during the first start on empty volumes, so the data may be only half initialized.${details}\n` +
+    `To start afresh, fix the cause, run \`docker rm --force ${names.join(" ")} && docker volume rm ${volumes.join(" ")}\` on their ` +
+    `Docker engine, and add the entry of detachedVolumes that the next \`up\` names. To go on with this data, run ${upCommand()} again.`
+  );
+}
+
+/** For an `up` that succeeds although workloads have exited before they were ready; undefined if none has. */
+export async function describeEarlyExits(
+  { members }: Schedule,
+  observed: ObservedMembers,
+): Promise<string | undefined> {
+  const exited = members.filter(
+    ({ group, outcome, restarts }) => group.hasWorkload && outcome === "replaced" && restarts > 0,
+  );
+  if (exited.length === 0) return undefined;
+  return `These workloads are ready, but have exited before that.${await describeMembers(exited, observed, true)}`;
 }
 
 /** The new version is ready, and the old one no longer is. A changed password between a primary and its replicas does that. */
@@ -208,12 +240,18 @@ async function describeLateWorkload(
   return `A workload is not ready after ${group.timeout} s. ${await adviceOnLateWorkload(group.name, { name, engine }, kind)}`;
 }
 
-function describeMembers(members: Members, observed: ObservedMembers): Promise<string> {
-  const reasons = members.map(({ name, failure, keepsExiting, restarts }) => {
-    const { engine, reason = "it has no container" } = observed.get(name) ?? {};
-    const hasExited = failure === "exited" || keepsExiting;
+function describeMembers(
+  members: Members,
+  observed: ObservedMembers,
+  haveExited = false,
+): Promise<string> {
+  const reasons = members.map(({ name, failure, keepsExiting, restarts, health }) => {
+    const fallback =
+      health === "up" ? "it or its group was up only after the timeout" : "it has no container";
+    const { engine, exitedAt, reason = fallback } = observed.get(name) ?? {};
+    const hasExited = haveExited || failure === "exited" || keepsExiting;
     return [
-      { name, engine },
+      { name, engine, until: hasExited ? exitedAt : undefined },
       hasExited ? `its container exited ${howOften(restarts)}` : reason,
     ] as const;
   });

@@ -9,6 +9,7 @@ import { templatesSetting } from "./templates.ts";
 import {
   type Described,
   flag,
+  truth,
   optionalText,
   readAll,
   type Setting,
@@ -37,6 +38,15 @@ export const workloadSettings = {
     description:
       "The TCP port that the workload listens on. Without joinFirst, the member joins once that port accepts connections",
     meaning: "none; then the member joins after one second",
+  }),
+  advertisePort: optionalText({
+    ...truth,
+    argument: "boolean",
+    description:
+      "Whether advertise also publishes port, so that the members of other stacks, and whoever else the firewall admits, reach it",
+    meaning: "false",
+    change: replacesMembers,
+    sharing: "printAndCopy",
   }),
   ports: reworded(programSettings.ports, {
     description:
@@ -176,6 +186,9 @@ function combinationErrors(workload: Workload): string[] {
     ...managedVariableErrors(".secretEnvironment", Object.keys(secretEnvironment)),
     duplicateFolderError(Object.values(workload.volumes)),
     ...reservedFolderErrors(workload),
+    workload.advertisePort &&
+      port === undefined &&
+      ".advertisePort is true, but port is not set; set the workload's port",
     isOfAgent(port) && `.port is ${port!}, ${taken}`,
     ...ports.map(
       ({ internal }, index) =>

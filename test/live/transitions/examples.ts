@@ -233,6 +233,7 @@ function workloadExamples(place: Place): Examples {
       { data: "/data", more: "/more" },
       { [`${workload}.detachedVolumes`]: { more: "/more" } },
     ),
+    ...own("advertisePort", true, { advertise: place.address, hostAgent: false }),
     ...own("joinFirst", true, { [`${workload}.templates`]: undefined }),
     ...own("preStopCommand", `${noteCommand("stopping")}; true`),
     ...own("leaveCommand", `${noteCommand("leaving")}; true`),
@@ -287,7 +288,17 @@ function appExamples(place: Place): Examples {
     ...own("path", "/passwd", routed()),
     ...own("stripPath", true, routed({ [`${app}.path`]: "/shop" })),
     ...own("haproxy", "http-response set-header X-App web", routed()),
-    ...own("tcp", port(place, 8), routed({ [`${app}.check`]: undefined })),
+    "app.check/beside-a-host": set("groups.search.app.check", "/passwd", {
+      ...routed({ [`${app}.host`]: "shop.example" }),
+      "groups.search": {
+        count: 1,
+        app: { image: place.images[0], command: ["sh", "-c", server], port: 8000 },
+      },
+    }),
+    "app.tcp": {
+      change: { [`${app}.tcp`]: port(place, 8), [`${app}.internal`]: undefined },
+      needs: routed({ [`${app}.check`]: undefined, [`${app}.internal`]: true }),
+    },
     ...own(
       "internal",
       true,

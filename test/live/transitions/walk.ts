@@ -9,6 +9,7 @@ import { payloadOf } from "./baseStack.ts";
 import { announcedFindings } from "./checks/announced.ts";
 import { containedFindings } from "./checks/contained.ts";
 import { differences, type Fingerprint, fingerprintOf } from "./checks/pathIndependent.ts";
+import { reachableFindings } from "./checks/reachable.ts";
 import { leakFindings } from "./checks/secrets.ts";
 import { type Disturbance, disturbanceNamed } from "./disturbances.ts";
 import type { Deployment } from "./modes/deployment.ts";
@@ -131,6 +132,7 @@ export class Walk {
     this.#snapshots.push(attempt.after);
     this.#note("Announced", announcedFindings(attempt));
     this.#note("Contained", containedFindings(attempt));
+    this.#note("Reachable", await reachableFindings(attempt));
     return attempt;
   }
 

@@ -158,7 +158,7 @@ func (r Request) hostnameOf(name string) string {
 }
 
 // describe takes the port of the member's group, or zero.
-func (p *placeholders) describe(source serfrpc.Member, hostname string, groupPort uint16) *templateMember {
+func (p *placeholders) describe(source serfrpc.Member, hostname string, groupPort uint16, network netip.Prefix) *templateMember {
 	name, tags := source.Name, source.Tags
 	address, _ := netip.ParseAddrPort(source.Addr)
 	m := &templateMember{
@@ -182,7 +182,12 @@ func (p *placeholders) describe(source serfrpc.Member, hostname string, groupPor
 	}
 	// Any other address would let a member direct requests to a third machine, or to this container's loopback.
 	endpoint, err := netip.ParseAddrPort(tags[group.EndpointTag])
-	if err != nil || endpoint.Addr() != address.Addr() || endpoint.Port() == 0 {
+	// Only a member of this stack has a host name. Another stack may use the same subnet for other containers.
+	isPrivate := hostname != "" && !network.Contains(address.Addr()) && network.Contains(endpoint.Addr())
+	if isPrivate {
+		m.Address = endpoint.Addr().String()
+	}
+	if err != nil || endpoint.Addr().String() != m.Address || endpoint.Port() == 0 {
 		endpoint = netip.AddrPortFrom(address.Addr(), groupPort)
 	}
 	if endpoint.Port() != 0 {
@@ -191,7 +196,7 @@ func (p *placeholders) describe(source serfrpc.Member, hostname string, groupPor
 	}
 	reason := "it has no endpoint, which takes a workload with a port"
 	if value := tags[group.EndpointTag]; value != "" {
-		reason = fmt.Sprintf("its endpoint is %.60q, which is not its own address with a port", value)
+		reason = fmt.Sprintf("its endpoint is %.60q, which is not its own address with a port; a workload of another stack needs advertisePort", value)
 	}
 	m.Endpoint = absent{p.hide(hiddenValue{owner: name, reason: reason})}[:0]
 	m.Port = m.Endpoint

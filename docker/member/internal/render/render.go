@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net/netip"
 	"reflect"
 	"slices"
 	"strings"
@@ -29,6 +30,8 @@ type Request struct {
 	Count    int
 	// By group, for members without a usable tag endpoint.
 	Ports map[string]uint16
+	// The network of this member's container. With advertise, the members of its stack may have their endpoints there.
+	Network netip.Prefix
 	// Whether the members only stand in for real ones, to find a template's errors. They are then in every group.
 	IsTrial bool
 }
@@ -61,7 +64,7 @@ func Execute(request Request) Result {
 	r := &rendering{Request: request, placeholders: &placeholders{prefix: fmt.Sprintf("unusable%016x", rand.Uint64())}}
 	r.LeftOut, r.loops.owners = map[string]string{}, map[any]string{}
 	for _, source := range r.Members {
-		m := r.describe(source, r.hostnameOf(source.Name), r.Ports[source.Tags[group.RoleTag]])
+		m := r.describe(source, r.hostnameOf(source.Name), r.Ports[source.Tags[group.RoleTag]], r.Network)
 		r.described = append(r.described, m)
 		for _, element := range []any{m, fmt.Sprint(m.Name), fmt.Sprint(m.Hostname), fmt.Sprint(m.Endpoint)} {
 			r.loops.owners[element] = source.Name

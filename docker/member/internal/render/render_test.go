@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
@@ -35,7 +36,7 @@ var sampleMembers = []serfrpc.Member{
 func TestWhatTemplatesRender(t *testing.T) {
 	const noEndpoint = "it has no endpoint, which takes a workload with a port"
 	const hasSpace = `its tag "dc" is "eu west", and " " there is safe only with quote or json`
-	const foreignEndpoint = `its endpoint is "127.0.0.1:7373", which is not its own address with a port`
+	const foreignEndpoint = `its endpoint is "127.0.0.1:7373", which is not its own address with a port; a workload of another stack needs advertisePort`
 	for _, test := range []struct {
 		text, want string
 		leftOut    map[string]string
@@ -272,4 +273,20 @@ func TestOnlyTheJoinersOfThisStackHaveAHostNameAndAnIndex(t *testing.T) {
 		result := Execute(Request{Text: text, Members: members, Self: members[0].Name, Hostname: test.hostPrefix + "db-1", Count: 3})
 		expect.Equal(t, test.prefix, result.Error+result.Content, fmt.Sprintf("%sdb-1,%[1]smy-web-12 1 true 12 false", test.hostPrefix))
 	}
+}
+
+func TestOnlyAMemberOfTheOwnStackIsReachedOnTheOwnNetwork(t *testing.T) {
+	members := []serfrpc.Member{
+		listed("serf-a-lb-1.s1", "lb", 1),
+		listed("serf-a-web-1.s1", "web", 1, "endpoint", "172.30.0.3:80"),
+		listed("serf-a-web-2.s1", "web", 1, "endpoint", "10.0.0.1:25003"),
+		listed("serf-a-web-3.s1", "web", 1, "endpoint", "172.31.0.3:80"),
+		listed("serf-a-web-1.s2", "web", 2, "endpoint", "172.30.0.3:80"),
+	}
+	result := Execute(Request{
+		Text:    `{{ range members "web" }}{{ .Endpoint }}={{ .Address }}:{{ .Port }} {{ end }}`,
+		Members: members, Self: "serf-a-lb-1.s1", Hostname: "lb-1", Network: netip.MustParsePrefix("172.30.0.0/24"),
+	})
+	expect.Equal(t, "the content", result.Content, "172.30.0.3:80=172.30.0.3:80 10.0.0.1:25003=10.0.0.1:25003 ")
+	expect.Equal(t, "how many are left out", len(result.LeftOut), 2)
 }

@@ -153,6 +153,7 @@ func (t *templates) update(files []*renderedFile) {
 	if err == nil {
 		hostname, _ := os.Hostname()
 		request := render.Request{Members: members, Self: t.agent.Name(), Hostname: hostname, Count: group.Count(), Ports: t.config.WorkloadPorts}
+		request.Network = t.agent.Network()
 		for _, file := range files {
 			file.update(request, hasJoined)
 		}

@@ -2,6 +2,7 @@ import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { projectWith } from "../../support/stack.ts";
 import { idle, scriptedGroup, ScriptedStack } from "./scripted.ts";
+import { run } from "../../../../lib/system/run.ts";
 
 // Data survives changes that concern it only indirectly. The tests run in order.
 
@@ -61,4 +62,36 @@ test("a backup from before a rename fills the volume that is at its folder now",
   await project.succeed("restore", "kv", "kv.tar.gz", "--in-place", "--yes", ...inStack);
   expect(await site.exec("kv", "cat /data/rows")).toBe("saved");
   await project.expectNoChange(stack);
+});
+
+test("a database that exits while it initializes fails the up, and the advice starts it afresh", async () => {
+  // As the official images do: data in the folder means that there is nothing to initialize.
+  const entrypoint = `if [ ! -e /db/version ]; then touch /db/version; sh -c "$INIT" || exit 1; touch /db/complete; fi
+seq 30; ${idle}`;
+  const declare = (INIT: string, entries: object = {}) => {
+    const workload = {
+      build: "./database",
+      command: ["sh", "-c", entrypoint],
+      environment: { INIT },
+    };
+    site.declare({
+      db: {
+        count: 1,
+        workload: {
+          ...workload,
+          minUptime: 0,
+          detachedVolumes: { "single/db": "/db", ...entries },
+        },
+      },
+    });
+  };
+  declare("creat table");
+  const output = await site.refuse();
+  expect(output).toMatch(/db-1 exited during the first start on empty volumes[^]*creat: not found/);
+  await run("sh", ["-c", /`(docker rm [^`]+)`/.exec(output)![1]!], { timeout: 60_000 });
+  declare("true");
+  expect(await site.refuse()).toContain("{ db@deleted: /db }");
+  declare("true", { "db@deleted": "/db" });
+  await site.start();
+  expect(await docker(["exec", `serf-${stack}-db-1`, "ls", "/db"])).toBe("complete\nversion\n");
 });

@@ -23,6 +23,7 @@ describeUnless(whyHostsUnavailable(), "changes of a cluster across machines", ()
       image: await busyboxImage(),
       command: ["busybox", "httpd", "-f", "-p", "8000"],
       port: 8000,
+      advertisePort: true,
     };
     base = { groups: { web: { count: 1, workload } } };
     ofB = { ...base, peers: [a.peer], hostAgentIn: "container" };

@@ -90,6 +90,8 @@ describeUnless(whyHostsUnavailable(), "one cluster across machines", () => {
       config: { "serf:groups": typeof groups };
     };
     groups = config["serf:groups"];
+    for (const { workload } of Object.values(groups))
+      Object.assign(workload, { advertisePort: true });
     for (const machine of [a, b]) await useLocalBaseImages(machine.project);
   });
 

@@ -78,7 +78,7 @@ test("an offline review says what another engine, advertise and encryptGossip do
   const review = await command(1, "preview", "--offline", "--summary");
   expect(review).toMatch(new RegExp(`CAUTION: dockerHost changes from \\S+ to ${other},`));
   expect(review).toContain("gossip is not encrypted");
-  expect(review).toContain("reach the host's ports 25000, 25002, 25003 at 192.0.2.10.");
+  expect(review).toContain("reach the host's ports 25000, 25002 at 192.0.2.10.");
   expect(review).toContain("2 members get another name in Serf");
 });
 

@@ -10,6 +10,7 @@ import { Project } from "../../support/project.ts";
 import { removeHandlerMount, removeMemberImage } from "../../support/released.ts";
 import { passphrase, readRecorded } from "./recorded.ts";
 import { writeUserFiles } from "./stacks.ts";
+import { isMap } from "../../../../lib/system/json.ts";
 
 const stacksFolder = ".serf/state/.pulumi/stacks/serf";
 
@@ -51,7 +52,7 @@ export class Offline {
     this.project.write(`${stacksFolder}/${stack}.json`, JSON.stringify({ version: 3, checkpoint }));
     // The upgrade guide's step for an event that no member handles.
     const guests = stack === "released-groups" && { guests: ["monitor"] };
-    const values = Object.entries({ ...config, ...guests, ...changes });
+    const values = Object.entries({ ...withAdvertisedPorts(config), ...guests, ...changes });
     const keys = values.map(([key, value]) => [`serf:${key}`, value] as const);
     // JSON is YAML.
     this.project.write(
@@ -70,4 +71,14 @@ export class Offline {
     if (preview === undefined) throw new Error(`The preview of ${stack} printed: ${printed}`);
     return withFacts(preview, parseFacts(readFileSync(facts, "utf8")));
   }
+}
+
+/** The upgrade guide's step that keeps the ports of advertised workloads open. */
+function withAdvertisedPorts(config: object): object {
+  if (!("advertise" in config)) return config;
+  const advertising = (key: string, value: unknown) =>
+    key === "workload" && isMap(value) && "port" in value
+      ? { ...value, advertisePort: true }
+      : value;
+  return JSON.parse(JSON.stringify(config), advertising) as object;
 }

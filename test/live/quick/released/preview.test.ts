@@ -375,3 +375,13 @@ test("members of format 1 are not upgraded under maxUnavailable, and the advised
   expect((await errorsOf()).join()).toMatch(/maxUnavailable is 1.*config set .*maxUnavailable all/);
   expect(await errorsOf({ maxUnavailable: "all" })).toEqual([]);
 });
+
+test("the upgrade neither closes an advertised workload's port nor leaves it open unasked", async ({
+  expect,
+}) => {
+  const { groups } = readRecorded("released-rollouts").config as { groups: object };
+  const { diagnostics = [] } = await since030.preview("released-rollouts", { groups });
+  expect(diagnostics.map(({ message }) => message).join()).toMatch(
+    /groups.db.workload.port is open to other machines.*groups.db.workload.advertisePort true/,
+  );
+});

@@ -81,6 +81,16 @@ test.for(["process", "container"])(
   },
 );
 
+test("a workload's port that opens is named with its group", async () => {
+  const config = (more: object) => ({
+    ...advertised,
+    ...groups("workload", { port: 80, ...more }, 1),
+  });
+  expect(cautionsIn(await review(config({}), config({ advertisePort: true }))).join(" ")).toMatch(
+    /newly reach the host's port \d+ at .* That includes the port of the workload web/,
+  );
+});
+
 test("any port beyond loopback is a caution", async () => {
   const publishing = (port: string) => groups("workload", { ports: [port] }, 1);
   const text = await review(publishing("8081:80"), publishing("0.0.0.0:8081:80"));

@@ -125,6 +125,7 @@ const examples: Readonly<Record<string, readonly [value: unknown, stack?: Config
       user: [undefined, { "groups.work.workload.user": "101" }],
       port: [81],
       ports: [["8081:80"]],
+      advertisePort: [true, advertised],
       limits: [{ memory: 64 }],
       entrypoint: [["serve", "third-marker"]],
       envFile: [".npmrc"],

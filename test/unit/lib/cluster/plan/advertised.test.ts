@@ -15,7 +15,7 @@ import { planInput } from "../../../support/planInput.ts";
 import { place } from "../../../support/settings.ts";
 
 const advertise = "192.0.2.10";
-const workload = { image: "nginx", port: 80 };
+const workload = { image: "nginx", port: 80, advertisePort: true };
 
 function plan(values: Record<string, string>, addresses = new Map<string, string>()) {
   const settings = parseSettings({ advertise, ...values }, place);
@@ -44,6 +44,14 @@ test("a member listens on the port that it publishes and advertises, and its tag
     { protocol: "tcp", internal: 25_002, address: advertise, port: 25_002 },
     { protocol: "udp", internal: 25_002, address: advertise, port: 25_002 },
   ]);
+});
+
+test("a workload's port stays on the cluster's network unless it asks otherwise", () => {
+  const web = { count: 1, workload: { image: "redis", port: 6379 } };
+  const { agents } = plan({ groups: JSON.stringify({ web }) });
+  const { command, ports } = describeContainer(agents.joiners[0]!.container);
+  expect(command).toContain("-tag=endpoint=172.30.0.3:6379");
+  expect(ports.map(({ internal }) => internal)).toEqual([25_002, 25_002]);
 });
 
 test("joiners join the seed's own address, and only the seed joins the peers", () => {

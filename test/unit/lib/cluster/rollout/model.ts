@@ -64,7 +64,10 @@ let run: Run;
 
 vi.mock("@pulumi/pulumi", () => ({
   RunError: class extends Error {},
-  log: { info: (message: string) => model.announced.push(message.replaceAll(prefix, "")) },
+  log: {
+    info: (message: string) => model.announced.push(message.replaceAll(prefix, "")),
+    warn: (message: string) => model.announced.push(message.replaceAll(prefix, "")),
+  },
   runtime: { isDryRun: () => false },
   getOrganization: () => "organization",
   getProject: () => "serf",

@@ -265,3 +265,18 @@ test.each(seeds)("the invariants hold in the random walk %d", async (seed) => {
     expect(violations, `step ${step}`).toEqual([]);
   }
 });
+
+test("a member that is ready only after its timeout is named, although it is up when the change ends", async () => {
+  await model().up({ groups: { web: web(first), db: db(first) } });
+  const error = await model().up({
+    groups: { web: web({ startsIn: 58 }), db: db({ startsIn: 40 }) },
+  });
+  expect(error).toContain("web-1: it or its group was up only after the timeout");
+});
+
+test("an `up` that succeeds reports a workload that has exited before it was ready", async () => {
+  expect(await up({ web: web({ exitsAfter: 1, exits: 1, only: "web-2" }) })).toBeUndefined();
+  expect(model().announced.join()).toContain(
+    "have exited before that.\nweb-2: its container exited once",
+  );
+});

@@ -59,7 +59,8 @@ describe.each([
     "a private app with %j stays so when the app with a host goes",
     async (more) => {
       const search = app(more);
-      await expect(change({ admin, search }, { search })).rejects.toThrow(opened);
+      for (const other of [admin, app({ path: "/" })])
+        await expect(change({ other, search }, { search })).rejects.toThrow(opened);
     },
   );
 
@@ -68,9 +69,11 @@ describe.each([
     await change({ search }, { search }, {});
     await expect(change({ search }, { search, web: app() }, {})).rejects.toThrow(opened);
   });
-});
 
-test("removing `internal` publishes an app", async () => {
-  const stack = await deployed({ balancer, groups: { web: app({ internal: true }) } });
-  expect((await previewOf(stack, { balancer, groups: { web: app() } })).error).toBeUndefined();
+  test("removing `internal` publishes an app", async () => {
+    const api = app({ path: "/api" });
+    expect(
+      (await change({ api, web: app({ internal: true }) }, { api, web: app() })).error,
+    ).toBeUndefined();
+  });
 });

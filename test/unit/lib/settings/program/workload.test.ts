@@ -27,8 +27,9 @@ test("a workload's settings are read as those of an app", () => {
   });
   const [, { app } = {}, { workload } = {}] = parseSettings({ groups }, place).groups;
   expect(workload?.command).toEqual(["serve", "--name", "a b"]);
-  const { joinFirst, startTimeout, templates, preStopCommand, leaveCommand } = workload!;
-  const own = { joinFirst, startTimeout, templates, preStopCommand, leaveCommand };
+  const { joinFirst, startTimeout, templates, preStopCommand, leaveCommand, advertisePort } =
+    workload!;
+  const own = { joinFirst, startTimeout, templates, preStopCommand, leaveCommand, advertisePort };
   expect({ ...app, ...own }).toMatchObject(workload!);
 });
 
