@@ -66,6 +66,13 @@ const balancerBuild =
 /** The mount that members without a workload get for their handlers. */
 const tmpfs = 'tmpfs["/etc/serf/handlers"]';
 
+/** The mount through which any user of a workload reads the count. */
+const runTmpfs = 'tmpfs["/run/serf"]';
+
+/** The member of a workload without a `stopTimeout`, which also gets more time to stop. */
+const stopsLater = (member: string, paths: string) =>
+  `replace ${member} (destroyGraceSeconds, ${paths}, stopTimeout, ${runTmpfs}, volumes)`;
+
 /** Without an engine, the volumes of a workload's new container are unknown, and so is the input of its preparation. */
 const newWorkloadImage = (group: string) => [
   `replace ${group}-workload (name)`,
@@ -142,8 +149,8 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     ...["seed", "joiner-1"].map(
       (member) => `replace ${member} (image, labels[5], labels[6], ${tmpfs})`,
     ),
-    "replace api-1 (envs[1], envs[2], envs[4], image, labels[5], labels[7], networksAdvanced, volumes)",
-    "replace web-1 (envs[0], envs[1], envs[3], image, labels[5], labels[7], networksAdvanced, volumes)",
+    stopsLater("api-1", "envs[1], envs[2], envs[4], image, labels[5], labels[7], networksAdvanced"),
+    stopsLater("web-1", "envs[0], envs[1], envs[3], image, labels[5], labels[7], networksAdvanced"),
     "create web-1-preparation ()",
     "update api-1-preparation (stdin)",
     ...["api", "web"].flatMap(newWorkloadImage),
@@ -156,8 +163,8 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     ...["seed", "host", "joiner-1"].map(
       (member) => `replace ${member} (image, labels[5], labels[6], ${tmpfs})`,
     ),
-    "replace api-1 (envs[2], envs[3], envs[5], image, labels[5], labels[8], volumes)",
-    "replace db-1 (envs[0], envs[1], image, labels[5], labels[7], volumes)",
+    `replace api-1 (envs[2], envs[3], envs[5], image, labels[5], labels[8], ${runTmpfs}, volumes)`,
+    stopsLater("db-1", "envs[0], envs[1], envs[3], image, labels[5], labels[7]"),
     "update api-1-preparation (stdin)",
     ...["api", "db"].flatMap(newWorkloadImage),
     "update api-templates (stdin)",
@@ -179,8 +186,8 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
       (member) => `replace ${member} (image, labels[5], labels[6], ${tmpfs}, volumes[1])`,
     ),
     // The engine has reported these ports in another order.
-    "replace api-1 (envs[2], envs[3], envs[5], image, labels[5], labels[8], ports[0].external, ports[0].ip, ports[1].external, ports[1].ip, volumes)",
-    "replace db-1 (envs[0], envs[1], image, labels[5], labels[7], volumes)",
+    `replace api-1 (envs[2], envs[3], envs[5], image, labels[5], labels[8], ports[0].external, ports[0].ip, ports[1].external, ports[1].ip, ${runTmpfs}, volumes)`,
+    stopsLater("db-1", "envs[0], envs[1], envs[3], image, labels[5], labels[7]"),
     "update api-1-preparation (stdin)",
     ...["api", "db"].flatMap(newWorkloadImage),
     ...["api-workload", "db-workload", "image"].map((image) => `update ${image}-handlers (stdin)`),
@@ -197,10 +204,9 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     ...["seed", "host", "joiner-1"].map(
       (member) => `replace ${member} (image, labels[5], labels[6], volumes[1])`,
     ),
-    "replace api-1 (envs[2], envs[3], envs[5], image, labels[5], labels[8], volumes)",
-    ...["cache-1", "db-1"].map(
-      (member) => `replace ${member} (envs[0], envs[1], image, labels[5], labels[7], volumes)`,
-    ),
+    `replace api-1 (envs[2], envs[3], envs[5], image, labels[5], labels[8], ${runTmpfs}, volumes)`,
+    `replace cache-1 (envs[0], envs[1], image, labels[5], labels[7], ${runTmpfs}, volumes)`,
+    stopsLater("db-1", "envs[0], envs[1], envs[3], image, labels[5], labels[7]"),
     // It takes the data in the image's VOLUME along.
     "create cache-1-preparation ()",
     ...["api-1", "db-1"].map((member) => `update ${member}-preparation (stdin)`),
@@ -236,10 +242,9 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     ...["seed", "host", "joiner-1"].map(
       (member) => `replace ${member} (image, labels[5], labels[6])`,
     ),
-    "replace api-1 (image, labels[5], labels[8], volumes)",
-    ...["cache-1", "db-1"].map(
-      (member) => `replace ${member} (image, labels[5], labels[7], volumes)`,
-    ),
+    `replace api-1 (image, labels[5], labels[8], ${runTmpfs}, volumes)`,
+    `replace cache-1 (image, labels[5], labels[7], ${runTmpfs}, volumes)`,
+    stopsLater("db-1", "envs[3], image, labels[5], labels[7]"),
     ...["api", "cache", "db"].flatMap((group) => [
       ...newWorkloadImage(group),
       `update ${group}-1-preparation (stdin)`,
@@ -267,10 +272,9 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     ...["seed", "host", "joiner-1"].map(
       (member) => `replace ${member} (image, labels[5], labels[6])`,
     ),
-    "replace api-1 (image, labels[5], labels[8], volumes)",
-    ...["cache-1", "db-1"].map(
-      (member) => `replace ${member} (image, labels[5], labels[7], volumes)`,
-    ),
+    `replace api-1 (image, labels[5], labels[8], ${runTmpfs}, volumes)`,
+    `replace cache-1 (image, labels[5], labels[7], ${runTmpfs}, volumes)`,
+    stopsLater("db-1", "envs[3], image, labels[5], labels[7]"),
     ...["api", "cache", "db"].flatMap((group) => [
       ...newWorkloadImage(group),
       `update ${group}-1-preparation (stdin)`,
