@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { hashOf } from "../../lib/cluster/containers/description.ts";
 import type { MemberEventsInput } from "../../lib/cluster/events/send.ts";
-import { describeCanaries, groupEventsOf } from "../../lib/cluster/events/declared.ts";
+import { describeCanaries, groupEventsOf } from "../../lib/cluster/plan/events.ts";
 import { storedEngines } from "../../lib/docker/storedEngines.ts";
 import { memberEventsType } from "../../lib/naming/resourceTypes.ts";
 import { runTimeOf } from "../../lib/settings/groupEvents.ts";

@@ -3,7 +3,6 @@ import { imageVolumePaths } from "../cluster/data/imageFolders.ts";
 import type { Engine } from "../docker/engine.ts";
 import type { App } from "../settings/apps/app.ts";
 import { isSameFolder } from "../docker/mounts.ts";
-import type { RecordedInstance } from "./recorded.ts";
 
 /** `auto`: the instance does if it shares a folder that its image declares with VOLUME, as a database's image does. */
 export type StopRule = true | "auto" | undefined;
@@ -36,7 +35,7 @@ export async function stopsFirst(
 export function recordedStopsFirst(
   rule: StopRule,
   engine: Engine,
-  { image, data }: Pick<RecordedInstance, "image" | "data">,
+  { image, data }: { readonly image: string; readonly data: readonly { readonly path: string }[] },
 ): Promise<boolean> {
   return stopsFirst(rule, engine, { image, dataFolders: data.map(({ path }) => path) });
 }

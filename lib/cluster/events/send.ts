@@ -16,7 +16,8 @@ import { agentContainersOn } from "../containers/lifecycle.ts";
 import { type ContainerView, membersSeenBy, withAgent } from "../membership/views.ts";
 import { foundMember } from "../results/addressees.ts";
 import type { Addressee } from "../results/relay.ts";
-import { type GroupEvents, withEvents } from "./declared.ts";
+import { withEvents } from "./declared.ts";
+import { type GroupEvents } from "../plan/events.ts";
 import {
   describeState,
   type EventMember,

@@ -6,7 +6,7 @@ import { eventHandlers } from "../../settings/handlers.ts";
 import type { AgentContainer } from "../containers/description.ts";
 import { planEdition } from "../editions/handlerFolder.ts";
 import { templatesConfigOf, workloadPortsOf } from "../templates/config.ts";
-import { declaredEventsOf, type EventSource } from "../events/declared.ts";
+import { declaredEventsOf, type EventSource } from "./events.ts";
 
 export interface JoinPlan {
   /**

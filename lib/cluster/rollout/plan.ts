@@ -35,7 +35,8 @@ import {
   settingOf,
 } from "./graph.ts";
 import { hasBudget } from "../../settings/maxUnavailable.ts";
-import { declaredEventsOf, type GroupEvents, isCanaryOf } from "../events/declared.ts";
+import { isCanaryOf } from "../events/declared.ts";
+import { declaredEventsOf, type GroupEvents } from "../plan/events.ts";
 import { rollableLimit } from "../../migrations/busyboxMembers.ts";
 import type { StackData } from "../data/stackData.ts";
 

@@ -9,7 +9,7 @@ import { agentOptionsOf, handlersOf, type JoinerGroup } from "../../settings/gro
 import { eventHandlers, type Handler } from "../../settings/handlers.ts";
 import type { MemberPlanInput } from "../plan/agents.ts";
 import type { ServiceExtension } from "../plan/extension.ts";
-import { declaredEventsOf } from "../events/declared.ts";
+import { declaredEventsOf } from "../plan/events.ts";
 
 /** A service, whose tasks are members of the cluster. */
 export interface PlannedService {

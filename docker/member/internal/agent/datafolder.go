@@ -19,6 +19,7 @@ func prepareDataFolder() {
 		os.Chmod(folder, 0o711)
 		return
 	}
+	// This fails for another user than its owner, who has opened it already.
 	os.Chmod(folder, container.OpenFolderMode)
 	if os.Getuid() != 0 {
 		adoptFiles(container.WorkloadFolder)

@@ -151,7 +151,7 @@ test("the URL leads to the first site, unless an app takes any host name", () =>
     shop: group({ host }),
     api: group({ host, path: "/api" }),
   });
-  const withDefault = { ...groups, other: group({ check: "/" }) };
+  const withDefault = { ...groups, other: group({ path: "/" }) };
   expect(reviewSettings({ groups: withDefault }, site).settings["groups"]).toEqual(withDefault);
 });
 

@@ -17,7 +17,7 @@ describe("events", () => {
   });
 
   test.each<[unknown, RegExp]>([
-    [1, /^events\[0\] must be a map with name, payload and coalesce, but is "1"/],
+    [1, /^events\[0\] must be a map with name, payload, canary and coalesce, but is "1"/],
     [{ payload: "x" }, /^events\[0\]\.name has no value; set one/],
     [
       { name: "a", payload: 1.1 },

@@ -29,7 +29,7 @@ import { listContainers } from "../../../../../lib/docker/inventory.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
 import { containerType } from "../../../../../lib/naming/resourceTypes.ts";
 import { parsePulumiArguments } from "../../../../../lib/pulumi/pulumiCommand.ts";
-import type { GroupEvents } from "../../../../../lib/cluster/events/declared.ts";
+import type { GroupEvents } from "../../../../../lib/cluster/plan/events.ts";
 import {
   interruptionVariable,
   requestInterruption,

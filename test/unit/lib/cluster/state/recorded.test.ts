@@ -123,7 +123,7 @@ test("a state has the generations and addresses of everything in a stack", () =>
     appImages: new Map(),
     releaseRecord: { checks: undefined, versions: [] },
     releasedContainers: new Map(),
-    routedGroups: [],
+    routes: { groups: [], routed: undefined, internal: [] },
     containerIds: new Map(
       members.map((name) => [name, name.endsWith("seed") ? "4f0c" : undefined]),
     ),

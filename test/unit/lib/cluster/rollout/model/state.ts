@@ -11,7 +11,7 @@ import {
   memberEventsType,
   type RecordedResource,
 } from "../../../../../../lib/naming/resourceTypes.ts";
-import type { GroupEvents } from "../../../../../../lib/cluster/events/declared.ts";
+import type { GroupEvents } from "../../../../../../lib/cluster/plan/events.ts";
 import { labels, type Version } from "./config.ts";
 
 export interface RecordedMember {
