@@ -64,7 +64,7 @@ export function checkUpgrade({ settings, recorded, agents }: DesiredStack): void
   if (isRefreshOrDestroy()) return;
   refuse([
     ...unrollableErrors(settings, recorded.resources, agents.seed.container.image),
-    ...undecidedPortErrors(settings, recorded),
+    ...undecidedPortErrors(settings, recorded.declared),
   ]);
 }
 

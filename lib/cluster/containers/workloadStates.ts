@@ -15,8 +15,7 @@ import {
   type NotReady,
   whyWorkloadIsNotReady,
 } from "./readiness.ts";
-import { dataAmong } from "../../docker/mounts.ts";
-import { dataMountsOf } from "../data/groupVolumes.ts";
+import { isAnonymous } from "../../docker/mounts.ts";
 
 export interface WorkloadState {
   readonly engine: Engine;
@@ -71,9 +70,9 @@ export async function readWorkload(
   const isRunning = container.isRunning && State.Status === "running";
   const isRestarting = State.Status === "restarting";
   const startedAt = Date.parse(State.StartedAt);
-  const volumes = hasWorkload(container)
-    ? dataAmong(dataMountsOf(container)).map(({ name }) => name)
-    : [];
+  // A folder that need not last has an unnamed volume.
+  const data = hasWorkload(container) ? (container.data ?? []) : [];
+  const volumes = data.map(({ name }) => name).filter((name) => !isAnonymous(name));
   const { kind, text } = (isRunning ? checked : notRunning) ?? {};
   return {
     engine,
