@@ -24,6 +24,7 @@ import { engineTime } from "../../lib/docker/engineInfo.ts";
 import { RateMeter } from "./rates.ts";
 import { type DriftRow, engineRow } from "./rows.ts";
 import type { DriftObservation } from "./inspect.ts";
+import { failedStart } from "../../lib/cluster/data/firstStarts.ts";
 
 /** An instance that Docker has restarted after it exited by itself. */
 export interface RestartedInstance {
@@ -71,14 +72,21 @@ export async function unhealthyInstances(
 /** The failure of a workload that has not answered. */
 export const uncheckable = "cannot be checked";
 
-/** The workloads that have exited, fail their checks, or have only just started. */
+/**
+ * The workloads that have exited, fail their checks, or have only just started.
+ *
+ * @param failedStarts as in an observation. Default: none.
+ */
 export async function unreadyWorkloads(
   containers: readonly FoundContainer[],
+  failedStarts: readonly string[] = [],
 ): Promise<UnhealthyInstance[]> {
   const members = agentsAmong(containers).filter(hasWorkload);
   const restarting = members.filter(({ state }) => state === "restarting");
   const running = members.filter(({ isRunning, state }) => isRunning && state !== "restarting");
   return await queryContainers([...restarting, ...running], async (container) => {
+    if (failedStarts.includes(container.name))
+      return { member: container.name, failure: failedStart };
     const failure = await readWorkload(container).then(
       (state) => failureOf(state, restarting.includes(container)),
       () => uncheckable,
@@ -167,10 +175,14 @@ export async function readBalancers(balancers: readonly FoundContainer[], meter 
   };
 }
 
-export async function healthRows({ containers, balancers }: DriftObservation): Promise<DriftRow[]> {
+export async function healthRows({
+  containers,
+  balancers,
+  failedStarts,
+}: DriftObservation): Promise<DriftRow[]> {
   const [unready, restarted, unhealthy, { silent, unconfigured, certificates = [] }] =
     await Promise.all([
-      unreadyWorkloads(containers),
+      unreadyWorkloads(containers, failedStarts),
       restartedInstances(containers),
       unhealthyInstances(containers),
       readBalancers(balancers),

@@ -59,6 +59,7 @@ import {
   swarmRows,
   unfinishedEventRows,
 } from "./rows.ts";
+import { findFailedStarts, unconfirmedStarts } from "../../lib/cluster/data/firstStarts.ts";
 
 /** The observed state of a cluster. */
 export interface DriftObservation {
@@ -76,6 +77,8 @@ export interface DriftObservation {
   readonly peers?: readonly PeerStatus[];
   /** The files of templates that are not up to date, or leave out members. Default: none. */
   readonly templateProblems?: readonly TemplateProblem[];
+  /** The members whose workload has exited during its first start, and runs again. Default: none. */
+  readonly failedStarts?: readonly string[];
   /** What the members say that they run. Default: they were not asked. */
   readonly reports?: readonly MemberReport[];
   /** The members that have not succeeded on the declared events. Default: none. */
@@ -142,6 +145,8 @@ export async function inspectContainers(
     peers: listed,
     paused: pausedByBackup,
   });
+  const unconfirmed = unconfirmedStarts(stateResources(target.resources), expected);
+  const failedStarts = (await findFailedStarts(containers, unconfirmed)).map(({ name }) => name);
   const { reports, eventProblems, rows } = await compareReports(containers, declared, members);
   return {
     expected,
@@ -149,6 +154,7 @@ export async function inspectContainers(
     others,
     peers,
     templateProblems: await findTemplateProblems(containers, declared.storage?.groupConfigs),
+    failedStarts,
     reports,
     eventProblems,
     containers,

@@ -123,7 +123,7 @@ async function statusOf(
     jobsOf(schedulers),
     restartedInstances(containers),
     unhealthyInstances(containers),
-    unreadyWorkloads(containers),
+    unreadyWorkloads(containers, observed.failedStarts),
     unboundContainers(containers),
     topology.readReleases(containers),
     staleKeyNote(observed),

@@ -28,7 +28,7 @@ import { withBaseDigests } from "./images/baseDigests.ts";
 import { chooseBaseImages } from "./images/baseImages.ts";
 import { Change } from "../rollout/change.ts";
 import type { Cluster } from "../runtime/cluster.ts";
-import { checkData } from "./checks/dataChecks.ts";
+import { checkData, checkFirstStarts } from "./checks/dataChecks.ts";
 import { chooseEngine } from "./engine/engineLink.ts";
 import { GroupContainers } from "./model/groupContainers.ts";
 import {
@@ -127,6 +127,7 @@ export async function planStack<Plan, Chosen extends Topology>(
   const plan = completePlan(wanted, observed, input.lastUses, lock);
   const withLayer = await layer.plan(plan, observed);
   await checkData(plan, layer.listInstanceData(withLayer), observed?.inventory.containers);
+  await checkFirstStarts(plan, observed?.inventory.containers);
   recordFacts(plan);
   return { plan: withLayer, topology };
 }

@@ -289,7 +289,7 @@ func TestEditedScriptsMakeAnEventRunAgain(t *testing.T) {
 	edited := deployEvents("deploy 1")
 	edited[0].Scripts = "edited"
 	m.write(container.ConfigFolder+"/seed.events", toJSON(edited), 0o444)
-	m.awaitEvents(results.Declared{Outdated: "deploy", Payload: "1"})
+	m.awaitEvents(results.Declared{Outdated: "deploy", Payload: "1", IsEdited: true})
 	m.request(results.Take)
 	m.awaitEvents(results.Declared{})
 	expect.Equal(t, "the versions", m.versions(), "1 1")

@@ -22,6 +22,15 @@ import { runError } from "../../runtime/inputError.ts";
 import { warn } from "./preflight.ts";
 import { isRefreshOrDestroy, isUnitTest } from "../../runtime/runMode.ts";
 import type { StackPlan } from "../model/stackPlan.ts";
+import {
+  adviceOnFailedStarts,
+  failedStart,
+  findFailedStarts,
+  unconfirmedStarts,
+} from "../../../lib/cluster/data/firstStarts.ts";
+import { type VolumeRecord } from "../../../lib/cluster/data/usedVolumes.ts";
+import { lastingVolumesOf } from "../../../lib/cluster/containers/workloadStates.ts";
+import { summarizeNames } from "../../../lib/serf/members.ts";
 
 /**
  * Refuses what follows from the settings alone, before any resource is declared. One error names the losses of workloads
@@ -77,4 +86,38 @@ export function checkedMounts(
 
 export function refuseLosses(losses: readonly string[]): void {
   if (losses.length > 0 && !isRefreshOrDestroy()) throw runError([...new Set(losses)].join("\n"));
+}
+
+/** What this `up` records about volumes for the next one. */
+export function volumeRecordOf({
+  agents,
+  data,
+  recorded,
+  settings,
+}: StackPlan): VolumeRecord | undefined {
+  const record = data.nextRecord(settings.groups);
+  const unconfirmed = unconfirmedStarts(recorded.resources, recorded.declared.expected);
+  const firstStarts = agents.joiners
+    .filter(({ container }) => container.workload?.joinFirst === false)
+    .map(({ name }) => name)
+    .filter((name) => unconfirmed.includes(name) || data.startsEmpty(name));
+  return record && { ...record, firstStarts };
+}
+
+/** Refuses to go on with a workload whose first start has failed, unless it is removed or gets `joinFirst`. */
+export async function checkFirstStarts(
+  plan: StackPlan,
+  containers: readonly FoundContainer[] = [],
+): Promise<void> {
+  if (isRefreshOrDestroy()) return;
+  const { recorded } = plan;
+  const unconfirmed = unconfirmedStarts(recorded.resources, recorded.declared.expected).filter(
+    (name) => volumeRecordOf(plan)?.firstStarts?.includes(name),
+  );
+  const failed = await findFailedStarts(containers, unconfirmed);
+  if (failed.length === 0) return;
+  const members = failed.map((found) => ({ name: found.name, volumes: lastingVolumesOf(found) }));
+  throw new pulumi.RunError(
+    `The workload of ${summarizeNames(failed.map(({ name }) => name))} ${failedStart}. ${adviceOnFailedStarts(members)}`,
+  );
 }

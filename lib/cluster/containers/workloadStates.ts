@@ -16,6 +16,7 @@ import {
   whyWorkloadIsNotReady,
 } from "./readiness.ts";
 import { isAnonymous } from "../../docker/mounts.ts";
+import { type Mount } from "../../docker/mounts.ts";
 
 export interface WorkloadState {
   readonly engine: Engine;
@@ -26,8 +27,8 @@ export interface WorkloadState {
   readonly isCrashLooping: boolean;
   /** When it last exited, in milliseconds by its engine's clock. Default: never. */
   readonly exitedAt?: number | undefined;
-  /** The names of the volumes with its data. Default: none. */
-  readonly volumes?: readonly string[];
+  /** Those with its data. Default: none. */
+  readonly volumes?: readonly Mount[];
 }
 
 export const notRunning: NotReady = { kind: "notRunning", text: "its container is not running" };
@@ -70,9 +71,7 @@ export async function readWorkload(
   const isRunning = container.isRunning && State.Status === "running";
   const isRestarting = State.Status === "restarting";
   const startedAt = Date.parse(State.StartedAt);
-  // A folder that need not last has an unnamed volume.
-  const data = hasWorkload(container) ? (container.data ?? []) : [];
-  const volumes = data.map(({ name }) => name).filter((name) => !isAnonymous(name));
+  const volumes = hasWorkload(container) ? lastingVolumesOf(container) : [];
   const { kind, text } = (isRunning ? checked : notRunning) ?? {};
   return {
     engine,
@@ -85,4 +84,9 @@ export async function readWorkload(
       restarts > 0 &&
       isCrashLooping({ isRestarting, restarts, startedAt }, await engineTime(engine)),
   };
+}
+
+/** A folder that need not last has an unnamed volume. */
+export function lastingVolumesOf({ data = [] }: FoundContainer): Mount[] {
+  return data.filter(({ name }) => !isAnonymous(name));
 }

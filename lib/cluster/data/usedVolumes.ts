@@ -82,6 +82,8 @@ export interface VolumeRecord {
   readonly surplus: readonly UsedVolume[];
   /** As those of a {@link PreparationRecord}, for these volumes. */
   readonly spentEntries: readonly string[];
+  /** The members that have started on empty volumes, and must not exit until an `up` has succeeded with them. Default: none. */
+  readonly firstStarts?: readonly string[];
   /** The names of the volumes that the user has created, and that therefore have no labels. */
   readonly unlabelled: readonly string[];
 }

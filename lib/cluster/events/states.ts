@@ -93,12 +93,19 @@ export function hasFailed(state: KnownState): boolean {
 export function describeState(state: KnownState): string {
   if (state === undefined) return "it does not say whether it has run the declared events";
   const { Outdated: outdated, Payload: payload = "", Due: due, Failure: failure } = state;
-  if (hasFailed(state)) return onOneLine(`for the event ${due}, its ${failure}`);
+  if (hasFailed(state)) {
+    const edit = state.IsEdited
+      ? ". All members have the edited handlerFolder, and would fail alike after a restart, so fix or revert it now"
+      : "";
+    return onOneLine(`for the event ${due}, its ${failure}`) + edit;
+  }
   if (outdated === "") return onOneLine(`it has not finished the event ${due}`);
   if (state.WasSent)
     return onOneLine(
       `a sent event ${outdated} with the payload "${payload}" has undone the declared one`,
     );
+  if (state.IsEdited)
+    return onOneLine(`it has not run the event ${outdated} since handlerFolder was edited`);
   const instead = payload ? `, and still has ${payload}` : "";
   return onOneLine(`it has not got the event ${outdated} of the last \`up\`${instead}`);
 }

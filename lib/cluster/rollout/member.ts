@@ -1,6 +1,7 @@
 /** One member's way through a change: it waits, Pulumi changes it or not, and it comes up or fails. Times are in seconds. */
 import { keepsExiting } from "../../docker/restarts.ts";
 import type { GraphGroup, GraphMember } from "./graph.ts";
+import { type Mount } from "../../docker/mounts.ts";
 
 /**
  * - `recovering`: ready, but Docker has restarted it too recently for it to count as stable.
@@ -24,8 +25,8 @@ export type Health =
 export interface MemberState {
   readonly health: Health;
   readonly restarts: number;
-  /** The names of its workload's volumes. Default: none. */
-  readonly volumes?: readonly string[];
+  /** Those of its workload. Default: none. */
+  readonly volumes?: readonly Mount[];
 }
 
 /**
@@ -207,7 +208,7 @@ export class ScheduledMember {
     if (this.isDown) this.#stall ??= { since: now, restarts };
     if (!this.isChanged) return;
     this.hasComeUp ||= health === "up";
-    // An entrypoint that finds data skips its initialisation, also if that had failed halfway.
+    // See lib/cluster/data/firstStarts.ts.
     this.isInitializing =
       this.outcome === "replaced" && this.planned.startsEmpty === true && volumes.length > 0;
     if (this.isInitializing) this.#acceptedRestarts = 0;

@@ -8,6 +8,7 @@ import type { ObservedMembers } from "./health.ts";
 import type { ScheduledMember } from "./member.ts";
 import type { Schedule } from "./schedule.ts";
 import { patience, type UserTasks } from "./userTasks.ts";
+import { adviceOnFailedStarts, failedStart } from "../data/firstStarts.ts";
 
 type Members = readonly ScheduledMember[];
 
@@ -168,13 +169,8 @@ function describeUninitialized(
   observed: ObservedMembers,
   details: string,
 ): string {
-  const names = members.map(({ name }) => name);
-  const volumes = names.flatMap((name) => observed.get(name)?.volumes ?? []);
-  return (
-    `${namesOf(members)} exited during the first start on empty volumes, so the data may be only half initialized.${details}\n` +
-    `To start afresh, fix the cause, run \`docker rm --force ${names.join(" ")} && docker volume rm ${volumes.join(" ")}\` on their ` +
-    `Docker engine, and add the entry of detachedVolumes that the next \`up\` names. To go on with this data, run ${upCommand()} again.`
-  );
+  const failed = members.map(({ name }) => ({ name, volumes: observed.get(name)?.volumes ?? [] }));
+  return `The workload of ${namesOf(members)} ${failedStart}.${details}\n${adviceOnFailedStarts(failed)}`;
 }
 
 /** For an `up` that succeeds although workloads have exited before they were ready; undefined if none has. */

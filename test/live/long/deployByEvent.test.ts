@@ -118,6 +118,7 @@ test("the up that breaks a handler fails at one member, which gets no traffic", 
       `${named("web-1")}: for the event deploy, its handler deploy has failed`,
     );
     expect(output).not.toContain(`${named("web-2")}: for the event`);
+    expect(output).toContain("All members have the edited handlerFolder");
     project.write("handlers/deploy", `${handler}\n`);
     await up();
   };

@@ -3,6 +3,7 @@
 package declared
 
 import (
+	"cmp"
 	"sync"
 	"time"
 
@@ -33,6 +34,8 @@ type Runner struct {
 	// Whether the workload leaves the traffic before the next attempt.
 	withdraws bool
 	hasBegun  bool
+	// Of each name, the events that have last succeeded, even if others have been taken since.
+	proven eventList
 	// Of the last attempt; empty once a deployment has asked for another.
 	failure string
 }
@@ -80,6 +83,9 @@ func (r *Runner) Answer(request results.Action, wanted []group.Event) (*results.
 	} else if undone := r.done.within(wanted).undone(); len(undone) > 0 {
 		state.Outdated = undone.firstName()
 		state.Payload, state.WasSent = results.SentInstead(undone.last(state.Outdated))
+	}
+	if name := cmp.Or(state.Outdated, state.Due); len(r.proven.named(name)) > 0 {
+		state.IsEdited = r.proven.last(name).Scripts != eventList(wanted).last(name).Scripts
 	}
 	return state, nil
 }
@@ -158,6 +164,7 @@ func (r *Runner) end(run, rest eventList, err error) {
 	switch name := run[len(run)-1].Name; {
 	case err == nil && len(rest.named(name)) == 0:
 		r.done, r.failure = append(r.done, run.named(name)...), ""
+		r.proven = append(r.proven.without(run.named(name)), run.named(name)...)
 		logs.Printf("INFO", "the declared event %s has succeeded", name)
 	// A deployment that has asked meanwhile waits for the next attempt.
 	case err != nil && len(r.requests) == 0:

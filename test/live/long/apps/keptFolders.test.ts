@@ -85,12 +85,21 @@ seq 30; ${idle}`;
       },
     });
   };
+  const failure = "db-1 has exited during its first start on empty volumes";
+  const follow = (output: string, command: string) =>
+    run("sh", ["-c", new RegExp(`\`(${command} [^\`]+)\``).exec(output)![1]!], { timeout: 60_000 });
   declare("creat table");
   const output = await site.refuse();
-  expect(output).toMatch(/db-1 exited during the first start on empty volumes[^]*creat: not found/);
-  await run("sh", ["-c", /`(docker rm [^`]+)`/.exec(output)![1]!], { timeout: 60_000 });
+  expect(output).toMatch(new RegExp(`${failure}[^]*creat: not found`));
+  expect(await project.exit(1, "status", ...inStack)).toContain(failure);
   declare("true");
-  expect(await site.refuse()).toContain("{ db@deleted: /db }");
+  expect(await site.refuse()).toContain(failure);
+
+  await follow(output, "docker restart");
+  await project.succeed("preview", ...inStack);
+
+  await follow(output, "docker rm");
+  expect(output).toContain("`detachedVolumes: { db@deleted: /db }`");
   declare("true", { "db@deleted": "/db" });
   await site.start();
   expect(await docker(["exec", `serf-${stack}-db-1`, "ls", "/db"])).toBe("complete\nversion\n");
