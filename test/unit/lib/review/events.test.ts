@@ -53,7 +53,7 @@ describe("with the default of maxUnavailable", () => {
     textReview(await previewOf(await deployed(before), after), { stack: "test" });
   const stepsIn = (review: string) =>
     [...review.matchAll(/serf-test-(\S+) +runs the events +(?:step (\d)|at once)/g)]
-      .map(([, name, step = "1"]) => `${step}:${name}`)
+      .map(([, name, step = "1"]) => `${step}:${name!}`)
       .join(" ");
 
   test("a payload reaches one member of a group, and then a quarter at a time", async () => {
