@@ -68,7 +68,7 @@ export function compareSwarm(
     const isRolledBack =
       update.startsWith("rollback_") && service.labels[specLabel] !== declaration.spec;
     const isRefused = update === "paused" || isRolledBack;
-    const failed = lastFailedTask(serviceTasks);
+    const failed = lastFailedTask(serviceTasks.map(withExitAsError));
     const withReason = (text: string): ServiceFailure =>
       failed === undefined
         ? { service: declaration.name, problem: text }
@@ -96,6 +96,11 @@ export function compareSwarm(
     pending,
     refused,
   };
+}
+
+/** An agent that Swarm stops for its health check leaves the cluster and exits with 0, which Swarm records without an error. */
+function withExitAsError(task: SwarmTask): SwarmTask {
+  return task.state === "complete" ? { ...task, error: "a task has ended" } : task;
 }
 
 /**

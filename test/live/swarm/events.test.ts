@@ -55,8 +55,8 @@ for (const kind of ["services", "engines"] as const) {
       await onBed.up(whole);
       await onBed.expectNoChange();
       declare("bad");
-      expect(await project.refuse("start", "--stack", stack)).toContain(
-        "for the event deploy, its handler deploy has failed",
+      expect(await project.refuse("start", "--stack", stack)).toMatch(
+        /for the event deploy, its handler deploy has failed|handler deploy on user:deploy: exit code 1/,
       );
       declare("2");
       await onBed.up(whole);

@@ -16,7 +16,7 @@ async function bringUp(blog: object): Promise<void> {
     joiners: 0,
     groups: {
       shop: { count: 2, app: { ...app, host: "shop.example", network: "shop" } },
-      blog: { count: 1, app: { ...app, check: "/", ...blog } },
+      blog: { count: 1, app: { ...app, check: "/", path: "/", ...blog } },
     },
     balancer: { port, stats: statsPort },
   });
