@@ -200,6 +200,12 @@ test.each(["rollback_started", "rollback_completed", "rollback_paused", "paused"
   },
 );
 
+test("a task that has ended without an error stands for the failure of a rollback", () => {
+  const ended = task("t9", { DesiredState: "shutdown", Status: { State: "complete" } });
+  const after = swarm([...both, ended], { update: { State: "rollback_completed" }, spec: "old" });
+  expect(compareSwarm([web], after).refused).toMatchObject([{ task: "t9" }]);
+});
+
 test("an earlier update that was refused does not count once that service is what is declared", () => {
   const update = { State: "rollback_completed", Message: "update rolled back due to failure" };
   expect(compareSwarm([web], swarm(both, { update }))).toMatchObject({
