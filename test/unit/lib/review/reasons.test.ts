@@ -156,6 +156,7 @@ const examples: Readonly<Record<string, readonly [value: unknown, stack?: Config
       build: ["examples/shop", { "groups.web.app": { build: "examples/web", port: 8000 } }],
       container: ["b", { "groups.web.app": { container: "a", port: 8000 } }],
       port: [8001],
+      stopFirst: [true],
       check: ["/health"],
       checkCommand: ["true"],
       host: ["a.example"],
