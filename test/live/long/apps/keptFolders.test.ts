@@ -104,3 +104,25 @@ seq 30; ${idle}`;
   await site.start();
   expect(await docker(["exec", `serf-${stack}-db-1`, "ls", "/db"])).toBe("complete\nversion\n");
 });
+
+test("an up that succeeds reports an app, and a workload with joinFirst, that have exited first", async () => {
+  const once = `[ -e /tmp/once ] || { touch /tmp/once; echo out of luck; exit 1; }; ${idle}`;
+  const volumes = { state: "/state" };
+  const workload = {
+    build: "./plain",
+    command: ["sh", "-c", once],
+    joinFirst: true,
+    volumes,
+    minUptime: 0,
+  };
+  site.declare({
+    peer: { count: 1, workload },
+    late: scriptedGroup(once, { minUptime: 2, startTimeout: 30 }),
+    other: scriptedGroup(idle, { minUptime: 0 }),
+  });
+  const output = await site.start();
+  expect(output).toMatch(
+    /have exited before that\.\s+\S+-peer-1: its container exited once[^]*out of luck/,
+  );
+  expect(output).toMatch(/late-1 is healthy now, but its first start has failed[^]*out of luck/);
+});
