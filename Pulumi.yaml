@@ -11,6 +11,9 @@ main: index.ts
 # None has a type: Pulumi would refuse another one by the key alone, also a map that is given as JSON,
 # while the program says what it received, what is allowed, and every other error at once.
 config:
+  extends:
+    description: "A file with settings that several stacks share, into which the stack's own are merged: the path of a file in the form of a stack's, for example ./common.yaml. Default: none."
+    default: ""
   joiners:
     description: "The number of joiners, in addition to those in groups: a whole number from 0 to 1000. Default: 3, or 0 if there are groups."
     default: ""

@@ -14,7 +14,7 @@ import { reviewSettings } from "../lib/review/reviewStack.ts";
 import {
   neededSecrets,
   readProjectConfig,
-  readWrittenConfig,
+  readStackConfig,
 } from "../lib/settings/writtenConfig.ts";
 import { readText } from "../lib/system/localFiles.ts";
 import { deployCommands } from "./commandLines/deploy.ts";
@@ -24,6 +24,7 @@ import { command } from "./stack/arguments.ts";
 import { defaultStack } from "./stack/selection.ts";
 import type { Stack } from "./stack/state.ts";
 import { startStack } from "./start/start.ts";
+import { asText } from "../lib/settings/values/reader.ts";
 
 const header = "# A review stack. The command `review` overwrites this file; do not commit it.\n";
 
@@ -47,8 +48,11 @@ await command(
       );
     }
     const file = stackFileOf(from);
-    const { settings, leftOut } = reviewSettings({ ...common, ...readWrittenConfig(file) }, site);
-    const origin = `The settings are from ${file}. Left out: ${leftOut.join(", ") || "nothing"}.`;
+    // The review stack gets a copy, since it must not have all of the shared settings.
+    const { extends: extended, ...source } = readStackConfig(from);
+    const { settings, leftOut } = reviewSettings(source, site);
+    const files = [file, ...(extended ? [asText(extended)] : [])].join(" and ");
+    const origin = `The settings are from ${files}. Left out: ${leftOut.join(", ") || "nothing"}.`;
     print(origin);
     await writeStackFile(
       target,

@@ -2,8 +2,7 @@
 import { UserError } from "../lib/system/errors.ts";
 import { parseJson } from "../lib/system/json.ts";
 import { print } from "../lib/output/printable.ts";
-import { stackFileOf } from "../lib/pulumi/projectFiles.ts";
-import { readProjectConfig, readWrittenConfig } from "../lib/settings/writtenConfig.ts";
+import { readStackConfig } from "../lib/settings/writtenConfig.ts";
 import { needed, program } from "./support/program.ts";
 
 const commandLine = {
@@ -20,7 +19,7 @@ await program(commandLine, ({ values }) => {
 });
 
 function waitsForApproval(stack: string): boolean {
-  const { deployOn } = { ...readProjectConfig(), ...readWrittenConfig(stackFileOf(stack)) };
+  const { deployOn } = readStackConfig(stack);
   // A misspelled value must not deploy. The preview that precedes the approval reports it.
   return Boolean(deployOn) && deployOn !== "merge";
 }

@@ -147,7 +147,7 @@ const topics: readonly Topic[] = [
   { title: "Monitoring", settings: [...named("metrics"), ...within("metrics", metricsSettings)] },
   {
     title: "The stack",
-    settings: named("protect", "retainData", "owner", "ttl", "deployOn", "importedFrom"),
+    settings: named("extends", "protect", "retainData", "owner", "ttl", "deployOn", "importedFrom"),
   },
   { title: "Docker engine", settings: named("dockerHost", "dockerCertPath") },
   {

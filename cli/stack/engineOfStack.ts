@@ -72,11 +72,11 @@ export function pulumiEnvironment(
  */
 const sshParallelism = 8;
 
-/** Whether a stack's files configure a Docker engine or base images. Reads the file directly: Pulumi may not be installed yet. */
+/** Whether a stack's files may configure a Docker engine or base images. Reads the file directly: Pulumi may not be installed yet. */
 export function namesEngineOrImages(stack: string): boolean {
   const texts = ["Pulumi.yaml", stackFileOf(stack)].filter(existsSync).map(decodedText);
   return new RegExp(
-    `^\\s*["']?(docker:(host|context)|${project}:(dockerHost|engines|builderImage|runtimeImage))\\b`,
+    `^\\s*["']?(docker:(host|context)|${project}:(extends|dockerHost|engines|builderImage|runtimeImage))\\b`,
     "m",
   ).test(texts.join("\n"));
 }

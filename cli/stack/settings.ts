@@ -18,6 +18,7 @@ import type { Configured } from "../../lib/settings/types.ts";
 import { replaceFile } from "../../lib/system/writtenFiles.ts";
 import { saltIn } from "../backend/salt.ts";
 import { failedWith, isNoStack, reasonIn, runPulumi } from "../backend/runPulumi.ts";
+import { withExtendedFile } from "../../lib/settings/writtenConfig.ts";
 
 /** The settings as the table reads them. An invalid one has its default, and the Pulumi program reports it. */
 export interface StackSettings extends Configured {
@@ -57,7 +58,14 @@ type ConfigValues = Readonly<
 >;
 
 /** The settings whose values the commands need, even when they are secrets. */
-const requiredKeys = ["dockerHost", "dockerCertPath", "protect", "retainData", "keyRotation"]
+const requiredKeys = [
+  "extends",
+  "dockerHost",
+  "dockerCertPath",
+  "protect",
+  "retainData",
+  "keyRotation",
+]
   .map((key) => `${project}:${key}`)
   .concat(providerEngineKeys, "docker:certPath");
 
@@ -67,7 +75,22 @@ export async function readSettings(stack: string, env: NodeJS.ProcessEnv): Promi
   if (errors.length > 0) throw new SettingsError(errors);
   const values = await readConfig(stack, env);
   const hasRequiredSecret = requiredKeys.some((key) => values[key]?.secret);
-  return stackSettings(hasRequiredSecret ? await readConfig(stack, env, "--show-secrets") : values);
+  const readable = hasRequiredSecret ? await readConfig(stack, env, "--show-secrets") : values;
+  return stackSettings(withExtendedValues(readable, stackFileOf(stack)));
+}
+
+/** A secret that was not decrypted stays unknown as a whole. */
+export function withExtendedValues(config: ConfigValues, stackFile: string): ConfigValues {
+  const prefix = `${project}:`;
+  const { readable = [], others = [] } = Object.groupBy(
+    Object.entries(config),
+    ([key, { value }]) => (key.startsWith(prefix) && value !== undefined ? "readable" : "others"),
+  );
+  const given = readable.map(([key, { value = "" }]) => [key.slice(prefix.length), value] as const);
+  const merged = Object.entries(withExtendedFile(Object.fromEntries(given), stackFile).values).map(
+    ([key, value]) => [prefix + key, { ...config[prefix + key], value }] as const,
+  );
+  return Object.fromEntries([...merged, ...others]);
 }
 
 /** Refuses a configuration with which Pulumi cannot start the program. */

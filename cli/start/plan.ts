@@ -23,6 +23,7 @@ import { interruptibleUp } from "../pulumi/interruptibleUp.ts";
 import { parallelism } from "../pulumi/deploy.ts";
 import type { Stack } from "../stack/state.ts";
 import { hasEmbeddedBackend } from "../backend/stateFiles.ts";
+import { expandHome } from "../../lib/system/localFiles.ts";
 
 /** The key of the origin in the plan file. Pulumi ignores this key. */
 const originKey = "serf";
@@ -109,8 +110,9 @@ const files = [
   "Pulumi.yaml",
 ];
 
-export function originOf({ stack, resources }: Stack): PlanOrigin {
-  const contents = [...files, stackFileOf(stack)].map((file) =>
+export function originOf({ stack, settings, resources }: Stack): PlanOrigin {
+  const extended = settings.extends === undefined ? [] : [expandHome(settings.extends)];
+  const contents = [...files, stackFileOf(stack), ...extended].map((file) =>
     existsSync(file) ? readFileSync(file, "utf8") : "",
   );
   const program = hash([folders.map((folder) => hashBuild(folder, {})), contents]);

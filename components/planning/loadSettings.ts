@@ -39,7 +39,7 @@ export async function loadSettings(
   cluster: Cluster,
   recorded: RecordedState,
 ): Promise<SettingsSource> {
-  const { values } = cluster.configuration;
+  const { values, locate = (error) => error } = cluster.configuration;
   const { isReachable, facts } = await readFacts(cluster, recorded);
   const { allocation } = recorded;
   const { autoPorts } = withAutoPorts(readConfigured(values), cluster.stack);
@@ -50,8 +50,9 @@ export async function loadSettings(
     try {
       return parseSettings(values, { ...facts, taken });
     } catch (error) {
+      if (!(error instanceof SettingsError)) throw error;
       // Pulumi prints a `RunError` without a stack trace.
-      throw error instanceof SettingsError ? new pulumi.RunError(error.message) : error;
+      throw new pulumi.RunError(new SettingsError(error.errors.map(locate)).message);
     }
   };
   const warningsAbout = (settings: Settings) => [

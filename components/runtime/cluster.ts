@@ -10,7 +10,8 @@ import { selectEngines } from "../../lib/settings/settings.ts";
 import { partlyEncryptedErrors, stackFileErrors } from "../../lib/settings/stackFile.ts";
 import { table } from "../../lib/settings/table.ts";
 import { secretConfigKeys } from "./pulumiInternals.ts";
-import { configFile, qualifiedStackName } from "./runMode.ts";
+import { configFile, configFileName, qualifiedStackName } from "./runMode.ts";
+import { withExtendedFile } from "../../lib/settings/writtenConfig.ts";
 
 /**
  * One cluster of a program. It alone determines names, labels, resources, settings, state and Docker engine, so that a
@@ -47,6 +48,8 @@ export interface Cluster {
     readonly values: Readonly<Record<string, string>>;
     /** The keys that a user has declared in `Pulumi.yaml`, in the same form. Default: none. */
     readonly ownValues?: Readonly<Record<string, string>>;
+    /** Adds to a validation error which file has the value. Default: there is only one place. */
+    readonly locate?: (error: string) => string;
     readonly isSecret: (key: string) => boolean;
     /** Validation errors about the configuration as a whole, as sentences. */
     readonly fileErrors: readonly string[];
@@ -69,7 +72,8 @@ export function stackCluster(): Cluster {
   const entries = Object.entries(pulumi.runtime.allConfig())
     .filter(([key]) => key.startsWith(namespace))
     .map(([key, value]) => [key.slice(namespace.length), value] as const);
-  const values = Object.fromEntries(entries.filter(([key]) => !isUsersOwn(key)));
+  const given = Object.fromEntries(entries.filter(([key]) => !isUsersOwn(key)));
+  const { values, locate } = withExtendedFile(given, configFile(), configFileName());
   const secretKeys = secretConfigKeys();
   return {
     project,
@@ -82,6 +86,7 @@ export function stackCluster(): Cluster {
     ownResources: (resources) => resources,
     configuration: {
       values,
+      locate,
       ownValues: Object.fromEntries(entries.filter(([key]) => isUsersOwn(key))),
       isSecret: (key) => secretKeys.includes(`${namespace}${key}`),
       fileErrors: [...stackFileErrors(configFile()), ...partlyEncryptedErrors(configFile())],

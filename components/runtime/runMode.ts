@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { readSavedPlan } from "../../lib/docker/images/savedPlan.ts";
 import { stackFileOf } from "../../lib/pulumi/projectFiles.ts";
 import { isUnitTest, pulumiCommand } from "./pulumiInternals.ts";
+import { commandStackVariable } from "../../lib/pulumi/organization.ts";
 
 export { isUnitTest };
 
@@ -14,6 +15,11 @@ export function qualifiedStackName(): string {
 /** The file from which Pulumi has read the stack's configuration. */
 export function configFile(): string {
   return pulumiCommand().configFile ?? stackFileOf(pulumi.getStack());
+}
+
+/** That file, as the user knows it. The npm scripts may give Pulumi a copy. */
+export function configFileName(): string {
+  return commandStackVariable in process.env ? stackFileOf(pulumi.getStack()) : configFile();
 }
 
 /** Whether the program must have no side effects, which is true for everything but an `up`. */

@@ -1,10 +1,10 @@
 /** Which stacks a change affects. */
 import { basename, dirname, relative, resolve } from "node:path";
 import { isStackName } from "../naming/names.ts";
-import { projectLocations, stackFileOf } from "../pulumi/projectFiles.ts";
+import { projectLocations } from "../pulumi/projectFiles.ts";
 import { sourcePaths } from "../settings/localSources.ts";
 import { readConfigured } from "../settings/settings.ts";
-import { readProjectConfig, readWrittenConfig } from "../settings/writtenConfig.ts";
+import { readStackConfig } from "../settings/writtenConfig.ts";
 import { isWithin } from "../system/localFiles.ts";
 import { packageManager } from "../system/packageManager.ts";
 import { run } from "../system/run.ts";
@@ -73,7 +73,7 @@ export function affectedStacks(files: readonly string[], changed: readonly strin
 function readsAny(stack: string, files: readonly string[]): boolean {
   if (files.length === 0) return false;
   try {
-    const config = { ...readProjectConfig(), ...readWrittenConfig(stackFileOf(stack)) };
+    const config = readStackConfig(stack);
     const sources = sourcePaths(readConfigured(config));
     return sources.some((source) => files.some((file) => isWithin(resolve(file), source)));
   } catch {

@@ -6,6 +6,7 @@ import { table } from "./table.ts";
 
 /** The settings that are not arguments, with the reason as the end of a sentence. */
 export const notArguments: Partial<Record<keyof typeof table, string>> = {
+  extends: "a program shares arguments in its own language",
   hostAgentIn: "the host agent runs in a container",
   requireGossipKey: "gossipKey can be set",
   protect: "Pulumi's option protect does that",

@@ -43,12 +43,13 @@ export interface LocalSource {
 
 /** The settings that read local files. */
 interface Reading {
+  readonly extends?: string | undefined;
   readonly handlerFolder?: string | undefined;
   readonly groups: readonly AppGroup[];
   readonly secrets?: Readonly<Record<string, string>>;
 }
 
-function localSources({ handlerFolder, groups }: Reading): LocalSource[] {
+function localSources({ extends: extended, handlerFolder, groups }: Reading): LocalSource[] {
   const ofPrograms = programsOf(groups).flatMap(({ setting, program }) => [
     ...sourcesOf(`${setting}.files`, "tree", Object.values(program.files)),
     ...sourcesOf(`${setting}.envFile`, "file", program.envFile),
@@ -59,6 +60,7 @@ function localSources({ handlerFolder, groups }: Reading): LocalSource[] {
     return sourcesOf(`groups.${name}.workload.templates`, "file", paths);
   });
   return [
+    ...sourcesOf("extends", "file", [extended]),
     ...sourcesOf("handlerFolder", "handlers", [handlerFolder]),
     ...ofPrograms,
     ...ofTemplates,

@@ -9,6 +9,7 @@ import { plainSecretsError } from "./secrets.ts";
 import { table } from "./table.ts";
 import { readAll } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";
+import { mergeConfigs, readExtendedFile } from "./extendedFile.ts";
 
 /**
  * @param overwritten a setting that is about to be set or removed, which is how a user corrects it.
@@ -97,9 +98,11 @@ export function respellingsIn(text: string): { setting: string; message: string 
 function readConfig(document: Document) {
   const { config } = document.toJS() as { readonly config?: unknown };
   const entries = Object.entries(isMap(config) ? config : {});
-  const reader = new SettingsReader(
-    Object.fromEntries(entries.map(([key, value]) => [key.replace(/^serf:/, ""), value])),
-  );
+  const own = Object.fromEntries(entries.map(([key, value]) => [key.replace(/^serf:/, ""), value]));
+  // The table does not read a part of a setting whose other parts are missing. The file's own errors are reported elsewhere.
+  const file = own["extends"];
+  const extended = typeof file === "string" && tryOrUndefined(() => readExtendedFile(file));
+  const reader = new SettingsReader(extended ? mergeConfigs(extended.config, own) : own);
   return { values: readAll(table, reader), errors: reader.errors };
 }
 

@@ -57,6 +57,15 @@ function orAuto<T>(
 }
 
 export const table = {
+  extends: optionalText({
+    description:
+      "A file with settings that several stacks share, into which the stack's own are merged",
+    meaning: "none",
+    allowed: "the path of a file in the form of a stack's, for example ./common.yaml",
+    parse: (received) => received,
+    change: "whatever the merged settings change",
+    sharing: "printOnly",
+  }),
   joiners: optionalText({
     ...wholeNumber(0, maxJoiners),
     description: "The number of joiners, in addition to those in groups",

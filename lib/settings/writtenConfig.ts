@@ -1,9 +1,10 @@
-/** Reads a stack's configuration without Pulumi, and so without a backend or a passphrase. */
+/** Reads a stack's configuration from its files, and so without a backend or a passphrase. */
 import { existsSync } from "node:fs";
-import { parseDocument } from "yaml";
+import { isDeepStrictEqual } from "node:util";
+import { type Document, parseDocument } from "yaml";
 import { UserError } from "../system/errors.ts";
-import { isMap } from "../system/json.ts";
-import { readYaml } from "../pulumi/projectFiles.ts";
+import { isMap, parseJson } from "../system/json.ts";
+import { readYaml, stackFileOf } from "../pulumi/projectFiles.ts";
 import { unknownString } from "../naming/resourceTypes.ts";
 import { imageSettings } from "./image.ts";
 import { programsOf } from "./program/program.ts";
@@ -12,6 +13,7 @@ import { readConfigured, SettingsError } from "./settings.ts";
 import { stackFileErrors } from "./stackFile.ts";
 import { table } from "./table.ts";
 import { asText, SettingsReader } from "./values/reader.ts";
+import { locateError, mergeConfigs, readExtendedFile } from "./extendedFile.ts";
 
 /** By key, without the project's namespace. Each encrypted value is {@link unknownString}. */
 export type WrittenConfig = Readonly<Record<string, unknown>>;
@@ -24,6 +26,10 @@ export function readWrittenConfig(file: string): WrittenConfig {
     ...stackFileErrors(file),
   ];
   if (errors.length > 0) throw new SettingsError(errors);
+  return configIn(document);
+}
+
+function configIn(document: Document): WrittenConfig {
   const reviver = (_: unknown, value: unknown) =>
     isMap(value) && Object.keys(value).join() === "secure" ? unknownString : value;
   const content = document.toJS({ reviver }) as { readonly config?: WrittenConfig } | null;
@@ -42,6 +48,59 @@ export function readProjectConfig(): WrittenConfig {
     return ["", setting.default].includes(asText(value)) ? [] : [[key, value] as const];
   });
   return Object.fromEntries(entries);
+}
+
+/** A stack's settings: those of its file, of the file that it extends, and of Pulumi.yaml. */
+export function readStackConfig(stack: string): WrittenConfig {
+  const [ofProject, own] = [readProjectConfig(), readWrittenConfig(stackFileOf(stack))];
+  const file = asText(own["extends"] ?? ofProject["extends"] ?? "");
+  if (file === "") return { ...ofProject, ...own };
+  const inherited = Object.entries(ofProject).filter(([key]) => !Object.hasOwn(own, key));
+  return mergeConfigs({ ...Object.fromEntries(inherited), ...readExtendedFile(file).config }, own);
+}
+
+export interface MergedValues {
+  readonly values: Readonly<Record<string, string>>;
+  /** Adds to a validation error which file has the value, if there is more than one. */
+  readonly locate: (error: string) => string;
+}
+
+/**
+ * As {@link readStackConfig}, for the values that Pulumi has read, which may also be decrypted or come from an environment.
+ *
+ * @param stackFile from which Pulumi has read them.
+ * @param shownAs that file's name in errors, if it is a copy. Default: it is not.
+ */
+export function withExtendedFile(
+  values: Readonly<Record<string, string>>,
+  stackFile: string,
+  shownAs = stackFile,
+): MergedValues {
+  if (!values["extends"]) return { values, locate: (error) => error };
+  const extended = readExtendedFile(values["extends"]);
+  const text = existsSync(stackFile) ? readYaml(stackFile) : "";
+  const written = configIn(parseDocument(text, { merge: true }));
+  // Pulumi does not say which values it has filled in from Pulumi.yaml.
+  const defaults = projectValues();
+  const { own = [], inherited = [] } = Object.groupBy(Object.entries(values), ([key, value]) =>
+    !Object.hasOwn(written, key) && isSameValue(value, defaults[key]) ? "inherited" : "own",
+  );
+  const config = Object.fromEntries(own);
+  const merged = mergeConfigs({ ...Object.fromEntries(inherited), ...extended.config }, config);
+  return {
+    values: Object.fromEntries(Object.entries(merged).map(([key, value]) => [key, asText(value)])),
+    locate: (error) => locateError(error, extended, { file: shownAs, config }),
+  };
+}
+
+function projectValues(): WrittenConfig {
+  const defaults = Object.entries(table).map(([key, setting]) => [key, setting.default] as const);
+  return { ...Object.fromEntries(defaults), ...readProjectConfig() };
+}
+
+/** Pulumi sorts the keys of a map. */
+function isSameValue(text: string, value: unknown): boolean {
+  return text === asText(value) || isDeepStrictEqual(parseJson(text), value ?? "");
 }
 
 /** The entries of `secrets` that apps, workloads and their builds use. */

@@ -9,7 +9,7 @@ import { deployedEngine } from "../../lib/cluster/state/recorded.ts";
 import { providerEngine } from "../../lib/settings/providerEngine.ts";
 import { writeContext } from "./support/dockerContext.ts";
 import { declare, ofType, stateOf, types } from "./support/mocks.ts";
-import { deploy } from "./support/program.ts";
+import { deploy, joinersIn } from "./support/program.ts";
 import { settingsErrorsOf } from "./support/settings.ts";
 import { temporaryFolder } from "./support/temporaryFolder.ts";
 
@@ -30,6 +30,17 @@ test("a key that Pulumi.yaml declares is the user's own, and any other gets advi
     expect.stringMatching(/^colour is not a setting; .* below `config:` in Pulumi.yaml/),
     "max_unavailable is not a setting; did you mean maxUnavailable?",
   ]);
+});
+
+test("the program reads the extended file, and names it in an error", async () => {
+  const file = `${temporaryFolder()}/common.yaml`;
+  writeFileSync(file, "config:\n  serf:joiners: 5\n");
+  const { declared } = await deploy({ config: { extends: file } });
+  expect(joinersIn(declared)).toHaveLength(5);
+  writeFileSync(file, "config:\n  serf:joiners: -1\n");
+  await expect(deploy({ config: { extends: file } })).rejects.toThrow(
+    `in ${file}, joiners must be`,
+  );
 });
 
 describe("docker:host and docker:context", () => {

@@ -3,7 +3,6 @@ import { randomBytes } from "node:crypto";
 import { clientEngine } from "../../../lib/docker/engine.ts";
 import { removeImage } from "../../../lib/docker/images/build.ts";
 import { print } from "../../../lib/output/printable.ts";
-import { stackFileOf } from "../../../lib/pulumi/projectFiles.ts";
 import { labelsOf } from "../../../lib/naming/labels.ts";
 import { imageName, namesOf, project } from "../../../lib/naming/names.ts";
 import { unknownString } from "../../../lib/naming/resourceTypes.ts";
@@ -13,8 +12,7 @@ import type { Settings } from "../../../lib/settings/types.ts";
 import {
   imageConfig,
   neededSecrets,
-  readProjectConfig,
-  readWrittenConfig,
+  readStackConfig,
 } from "../../../lib/settings/writtenConfig.ts";
 import { dockerTools } from "../../setup/toolchain.ts";
 import { parseStack } from "../../import/importedStack.ts";
@@ -46,10 +44,7 @@ export async function runBuildCheck(stack: string, markdown: string | undefined)
 }
 
 function readWithoutSecrets(stack: string): Settings {
-  const settings = imageConfig({
-    ...readProjectConfig(),
-    ...readWrittenConfig(stackFileOf(stack)),
-  });
+  const settings = imageConfig(readStackConfig(stack));
   const secrets = new Map(neededSecrets(settings).map((name) => [name, unknownString]));
   return parseStack(stack, { settings, secrets });
 }

@@ -16,7 +16,11 @@ const providerKeys: Readonly<Record<string, string>> = {
 export async function withProviderEngine(cluster: Cluster): Promise<Cluster> {
   const { configuration, project } = cluster;
   const readDeployed = async () => deployedEngine(await readResources());
-  const chosen = await providerEngine(pulumi.runtime.getConfig, readDeployed, project);
+  const configured = (key: string) =>
+    key.startsWith(`${project}:`)
+      ? configuration.values[key.slice(project.length + 1)]
+      : pulumi.runtime.getConfig(key);
+  const chosen = await providerEngine(configured, readDeployed, project);
   if (chosen.warning !== undefined) void pulumi.log.warn(chosen.warning);
   if (!("dockerHost" in chosen.values)) return cluster;
   const values = { ...configuration.values, ...chosen.values };

@@ -144,6 +144,7 @@ function clusterExamples(place: Place): Examples {
     ttl: set("ttl", "8h"),
     deployOn: set("deployOn", "approval"),
     importedFrom: set("importedFrom", "shop"),
+    extends: "it only gives other settings their values",
     dockerHost: needsDestroy,
     dockerCertPath: needsDestroy,
     swarm: needsDestroy,

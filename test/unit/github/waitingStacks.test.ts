@@ -27,6 +27,14 @@ test("Pulumi.yaml can make all stacks wait", async () => {
   expect(out).toBe('["prod"]\n');
 });
 
+test("so can the file that a stack extends", async () => {
+  const shared = join(temporaryFolder(), "common.yaml");
+  writeFileSync(shared, "config:\n  serf:deployOn: approval\n");
+  const project = `config:\n  extends:\n    default: ${shared}\n`;
+  const { out } = await waiting('["dev","prod"]', { dev: "merge", prod: "" }, project);
+  expect(out).toBe('["prod"]\n');
+});
+
 test.each([
   ['["pord"]', "error: There is no Pulumi.pord.yaml; name a stack that has a file."],
   ["prod", 'error: --stacks must be a list such as ["prod"], but is prod.'],

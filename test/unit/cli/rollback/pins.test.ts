@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
 import { withImages } from "../../../../cli/rollback/pins.ts";
+import { parse } from "yaml";
+import { mergeConfigs } from "../../../../lib/settings/extendedFile.ts";
 
 test("an image replaces the build, which stays as a comment, and the rest of the file is kept", () => {
   const text = `# The shop
@@ -35,3 +37,23 @@ test.each([
     withImages(`config:\n  groups:\n    ${groups}\n`, { [group]: "old" }, "FILE"),
   ).toThrow("--write cannot change FILE");
 });
+
+test.each(["", "  serf:groups:\n    web: 6\n", "  serf:groups:\n    web: { app: { port: 81 } }\n"])(
+  "an app of the extended file gets its image in the stack's own, after %j",
+  (groups) => {
+    const extended = { groups: { web: { count: 2, app: { build: "./web", port: 80 } } } };
+    const text = `config:\n  serf:extends: ./common.yaml\n${groups}`;
+    const own = (yaml: string) => ({
+      groups: (parse(yaml) as { config: Record<string, object> }).config["serf:groups"] ?? {},
+    });
+    const changed = withImages(text, { web: "web:1" }, "FILE", extended);
+    expect(mergeConfigs(extended, own(changed))).toEqual({
+      groups: {
+        web: {
+          count: groups.includes("6") ? 6 : 2,
+          app: { image: "web:1", port: groups.includes("81") ? 81 : 80 },
+        },
+      },
+    });
+  },
+);

@@ -97,6 +97,7 @@ const examples: Readonly<Record<string, readonly [value: unknown, stack?: Config
     registryInsecure: [true, services],
     startAfterPowerLoss: [true, onEngines],
     secrets: [{ ...containers.secrets, password: "third-marker" }],
+    extends: ["test/unit/support/common.yaml"],
     owner: ["anna"],
     ttl: ["8h"],
     deployOn: ["approval"],

@@ -15,6 +15,7 @@ test("an empty configuration has the documented defaults", () => {
     rpcPort: 24129,
     owner: undefined,
     ttl: undefined,
+    extends: undefined,
     importedFrom: undefined,
     convergenceTimeout: 60,
     profile: "lan",

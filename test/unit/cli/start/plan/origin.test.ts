@@ -7,7 +7,7 @@ import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
 function origin(stack = "dev", id = "1") {
   const resources = [{ urn: "urn:pulumi:dev::serf::t::seed", type: "t", id }];
-  return originOf({ stack, resources } as unknown as Stack);
+  return originOf({ stack, resources, settings: { extends: "common.yaml" } } as unknown as Stack);
 }
 
 const root = process.cwd();
@@ -28,6 +28,7 @@ const other = "was saved with another program or configuration";
 test.each([
   ["Pulumi.dev.yaml", "config:\n  serf:joiners: 4\n", other],
   ["programs/converge.ts", "// another one\n", other],
+  ["common.yaml", "config:\n  serf:joiners: 4\n", other],
   ["package-lock.json", "{}", other],
   ["Pulumi.prod.yaml", "config:\n  serf:joiners: 5\n", undefined],
 ])("a plan no longer matches after one of its inputs changes: %s", (file, text, error) => {

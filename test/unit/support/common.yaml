@@ -1,0 +1,3 @@
+# For the tests that need some file to extend.
+config:
+  serf:owner: platform team
