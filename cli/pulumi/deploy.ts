@@ -1,5 +1,6 @@
 /** The updates that the commands run, without a prompt. */
-import { pulumi } from "./run.ts";
+import { withDiagnosticsLast } from "./diagnosticsLast.ts";
+import { defaultOutput, pulumi } from "./run.ts";
 
 export async function deploy(
   command: "up" | "destroy" | "refresh",
@@ -7,7 +8,8 @@ export async function deploy(
   env: NodeJS.ProcessEnv,
   ...options: readonly string[]
 ): Promise<number> {
-  return await pulumi(deployArguments(command, stack, env, options), env);
+  const args = deployArguments(command, stack, env, options);
+  return await withDiagnosticsLast((write) => pulumi(args, env, defaultOutput(write)));
 }
 
 export function deployArguments(

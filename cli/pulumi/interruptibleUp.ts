@@ -1,20 +1,21 @@
+import type { ChildProcess } from "node:child_process";
 import { interruptionVariable, requestInterruption } from "../../lib/system/interruption.ts";
 import { printNote } from "../../lib/output/printable.ts";
 import { summarizeNames } from "../../lib/serf/members.ts";
 import { withTemporaryFolder } from "../../lib/system/writtenFiles.ts";
-import { defaultOutput, type PulumiOutput, pulumi } from "./run.ts";
+import { pulumi } from "./run.ts";
 
 /**
  * Runs an `up` in which the first signal finishes the members that are under way. Pulumi must not read from the terminal
  * then, where it would take Ctrl-C itself. So it prints a line for each change instead of its tree.
+ *
+ * @param started reads Pulumi's output.
  */
 export async function interruptibleUp(
   args: readonly string[],
   env: NodeJS.ProcessEnv,
-  { stdio, ...output }: PulumiOutput = defaultOutput(),
+  started: (child: ChildProcess) => void,
 ): Promise<number> {
-  const [, stdout = "inherit", stderr = "inherit"] = Array.isArray(stdio) ? stdio : [];
-  const hasColors = stdout === "inherit" && process.stdout.isTTY && process.stdout.hasColors();
   return await withTemporaryFolder((folder) => {
     let isFirst = true;
     const signalled = () => {
@@ -27,9 +28,9 @@ export async function interruptibleUp(
       return true;
     };
     return pulumi(
-      [...args, ...(hasColors ? ["--color", "always"] : [])],
+      args,
       { ...env, [interruptionVariable]: folder },
-      { ...output, stdio: ["ignore", stdout, stderr], signalled },
+      { stdio: ["ignore", "pipe", "pipe"], started, signalled },
     );
   });
 }

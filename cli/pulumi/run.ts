@@ -10,6 +10,7 @@ import { findEndedRun, recordKilledRun, releaseLeftLock } from "../stack/recover
 import { withConfigCopy } from "../backend/salt.ts";
 import { forBackend } from "../backend/runPulumi.ts";
 import { parseArguments } from "./arguments.ts";
+import type { Write } from "./diagnosticsLast.ts";
 
 export type PulumiOutput = Pick<
   NonNullable<Parameters<typeof foreground>[2]>,
@@ -118,14 +119,22 @@ async function runOnce(
 /**
  * Without a terminal, the output passes through this process. The reader, for example `head`, may close the pipe early,
  * which would kill Pulumi in the middle of a change and leave its child processes running. Errors always do, to be read.
+ *
+ * @param write gets what passes through. Default: standard output does.
  */
-export function defaultOutput(): PulumiOutput {
+export function defaultOutput(write?: Write): PulumiOutput {
   return {
     stdio: ["inherit", process.stdout.isTTY ? "inherit" : "pipe", "pipe"],
-    started: ({ stdout, stderr }) => {
-      stdout?.on("data", (text: Buffer) => process.stdout.write(text));
-      stderr?.on("data", (text: Buffer) => process.stderr.write(text));
-    },
+    started: passingOn(write),
+  };
+}
+
+/** Reads those of Pulumi's output streams that are piped. */
+export function passingOn(write?: Write): (child: ChildProcess) => void {
+  return ({ stdout, stderr }) => {
+    if (write) stdout?.setEncoding("utf8").on("data", write);
+    else stdout?.on("data", (text: Buffer) => process.stdout.write(text));
+    stderr?.on("data", (text: Buffer) => process.stderr.write(text));
   };
 }
 

@@ -24,6 +24,7 @@ import { parallelism } from "../pulumi/deploy.ts";
 import type { Stack } from "../stack/state.ts";
 import { hasEmbeddedBackend } from "../backend/stateFiles.ts";
 import { expandHome } from "../../lib/system/localFiles.ts";
+import { withDiagnosticsLast, type Write } from "../pulumi/diagnosticsLast.ts";
 
 /** The key of the origin in the plan file. Pulumi ignores this key. */
 const originKey = "serf";
@@ -201,23 +202,23 @@ export async function applyPlan(
 ): Promise<number> {
   let output = new PlanOutput();
   const forwarding: Promise<void>[] = [];
-  const started = ({ stdout, stderr }: ChildProcess) => {
+  const started = ({ stdout, stderr }: ChildProcess, write: Write) => {
     // Only the last attempt counts: an earlier one has failed on a lock.
     output = new PlanOutput();
     forwarding.push(
-      forwardLines(stdout!, process.stdout, output),
-      forwardLines(stderr!, process.stderr, output),
+      forwardLines(stdout!, write, output),
+      forwardLines(stderr!, (text) => process.stderr.write(text), output),
     );
   };
   const flags = ["--yes", "--suppress-outputs", "--non-interactive", "--plan", file];
   // The program needs the plan as well, and cannot read Pulumi's arguments on every system.
   const variables = { ...env, [planVariable]: file };
   const args = ["up", ...flags, ...options, ...parallelism(env), "--stack", stack];
-  const code = await interruptibleUp(args, variables, {
-    stdio: ["ignore", "pipe", "pipe"],
-    started,
-  });
-  await Promise.all(forwarding);
+  const code = await withDiagnosticsLast((write) =>
+    interruptibleUp(args, variables, (child) => started(child, write)).finally(() =>
+      Promise.all(forwarding),
+    ),
+  );
   if (output.violation === undefined) return code;
   const note = output.isBuildViolated
     ? " A plan or a review in a build context changes that image, so save them elsewhere."
@@ -225,12 +226,8 @@ export async function applyPlan(
   throw new UserError(`${output.violation}; ${previewAgainHint(stack, file)}${note}`);
 }
 
-async function forwardLines(
-  from: Readable,
-  to: NodeJS.WritableStream,
-  output: PlanOutput,
-): Promise<void> {
+async function forwardLines(from: Readable, write: Write, output: PlanOutput): Promise<void> {
   for await (const line of createInterface(from)) {
-    if (output.accepts(line)) to.write(`${line}\n`);
+    if (output.accepts(line)) write(`${line}\n`);
   }
 }

@@ -19,6 +19,8 @@ import { applyPlan } from "./plan.ts";
 import { interruptibleUp } from "../pulumi/interruptibleUp.ts";
 import { deploy, deployArguments } from "../pulumi/deploy.ts";
 import { editDeployment, type Stack } from "../stack/state.ts";
+import { withDiagnosticsLast } from "../pulumi/diagnosticsLast.ts";
+import { passingOn } from "../pulumi/run.ts";
 
 /** @param plan the file of a saved plan that constrains the update. */
 export async function bringUp(target: Stack, plan?: string, onUp?: UpListener): Promise<number> {
@@ -43,7 +45,9 @@ async function deployUp(target: Stack): Promise<number> {
     if (await hasMoved(engine, resources)) await recordCurrentEngine(target);
     // A new stack has no member to lose.
     if (!readRecordedState(resources).hasResources) return await deploy("up", stack, env);
-    return await interruptibleUp(deployArguments("up", stack, env, []), env);
+    const hasColors = process.stdout.isTTY && process.stdout.hasColors();
+    const args = deployArguments("up", stack, env, hasColors ? ["--color", "always"] : []);
+    return await withDiagnosticsLast((write) => interruptibleUp(args, env, passingOn(write)));
   }
   const present = await findExistingInSwarm(engine, resources);
   if (isManagerChanged(engine, resources)) {

@@ -14,8 +14,15 @@ import { isKnown, partlyKnownValue, pulumiCommand } from "../runtime/pulumiInter
 import { isRefreshOrDestroy, isUnitTest } from "../runtime/runMode.ts";
 import type { StackPlan } from "./model/stackPlan.ts";
 
+type Declared = Map<pulumi.Resource, pulumi.ResourceTransformationArgs>;
+
+/** All resources of a preview. They are collected from the import on, since `index.ts` may declare some at its top. */
+const ofStack: Declared = new Map();
+if (pulumi.runtime.isDryRun() && pulumi.runtime.getStackResource() !== undefined)
+  pulumi.runtime.registerStackTransformation((args) => void ofStack.set(args.resource, args));
+
 export class PlainReview {
-  readonly #declared = new Map<pulumi.Resource, pulumi.ResourceTransformationArgs>();
+  readonly #declared: Declared = new Map();
 
   /** @returns the cluster, whose resources this review covers. */
   watch(cluster: Cluster): Cluster {
@@ -31,8 +38,15 @@ export class PlainReview {
     // One by one, since resources may be declared meanwhile.
     for (const declared of this.#declared.values())
       previewed.push(await answerFor(declared, identities));
+    // Another program may have any number of resources, which are not about this cluster.
+    const isWholeStack = cluster.resourcePrefix === "";
+    for (const declared of isWholeStack ? ofStack.values() : []) {
+      if (!this.#declared.has(declared.resource))
+        previewed.push(await answerFor(declared, identities));
+    }
     const facts = recordedFacts(recorded);
     const steps = observedSteps(previewed, {
+      isWholeStack,
       recorded: recorded.resources,
       settings: changedSettings({ facts }),
       retainData: settings.retainData,
@@ -65,7 +79,7 @@ async function answerFor(
   declared: pulumi.ResourceTransformationArgs,
   identities: Identities,
 ): Promise<PreviewedResource> {
-  const { resource, type, name, props } = declared;
+  const { resource, type, name, props, opts } = declared;
   const urn = (await knownValue(resource.urn))!;
   const text = JSON.stringify(await partlyKnownValue(pulumi.output(props)), (_, value: unknown) =>
     pulumi.isUnknown(value) ? unknownString : value,
@@ -73,5 +87,7 @@ async function answerFor(
   const inputs = JSON.parse(text) as Outputs;
   const isNew = pulumi.CustomResource.isInstance(resource) && !(await isKnown(resource.id));
   const runs = local.Command.isInstance(resource) && !(await isKnown(resource.stdout));
-  return { urn, type, name, identity: identities[urn], inputs, outputs: inputs, isNew, runs };
+  const hasAliases = Boolean(opts.aliases?.length);
+  const identity = identities[urn];
+  return { urn, type, name, identity, inputs, outputs: inputs, isNew, runs, hasAliases };
 }

@@ -50,12 +50,14 @@ import {
   checkUpgrade,
 } from "./checks/preflight.ts";
 import { reconcile, reserveAddresses, settleKilledRestore } from "./reconcile.ts";
-import { recordFacts } from "./review.ts";
-import { isUnitTest, savedPlan } from "../runtime/runMode.ts";
+import { changedSettingsOf, recordFacts } from "./review.ts";
+import { isReadOnlyRun, isUnitTest, savedPlan } from "../runtime/runMode.ts";
 import type { StackPlan, WantedStack } from "./model/stackPlan.ts";
 import type { Topology } from "./model/topology.ts";
 import type { UpLock } from "../rollout/upLock.ts";
 import { planWorkloadImages } from "./images/workloadImages.ts";
+import { describeSettingChanges } from "../../lib/review/settings.ts";
+import { showStatus } from "../runtime/scriptNotes.ts";
 
 /**
  * Reads the state, loads the settings, observes the engines, and plans from these three. If the Docker engine is
@@ -194,6 +196,8 @@ function completePlan(
     observed?.inventory,
     lastUses,
   );
+  const changedSettings = describeSettingChanges(changedSettingsOf(wanted) ?? []);
+  if (changedSettings !== undefined && !isReadOnlyRun()) showStatus(changedSettings);
   return {
     ...wanted,
     labels: owner.labels,
@@ -207,7 +211,7 @@ function completePlan(
       ...(Object.keys(settings.autoPorts).length > 0 && { autoPorts: settings.autoPorts }),
     },
     recordedCommands: recorded.commands,
-    change: new Change({ ...wanted, generations, data }, lock, cluster.userTasks),
+    change: new Change({ ...wanted, generations, data, changedSettings }, lock, cluster.userTasks),
     groupContainers: new GroupContainers(),
   };
 }

@@ -15,8 +15,10 @@ import { noKey } from "../../lib/serf/keyring.ts";
 import { isPartialRun, isRefreshOrDestroy } from "../runtime/runMode.ts";
 import type { StackPlan } from "./model/stackPlan.ts";
 
+type PlannedStack = Pick<StackPlan, "cluster" | "recorded">;
+
 /** Undefined for a cluster in another program: it has no review, and Pulumi shows how its arguments change. */
-export function settingsToRecord({ cluster, recorded }: StackPlan): SettingsRecord | undefined {
+export function settingsToRecord({ cluster, recorded }: PlannedStack): SettingsRecord | undefined {
   if (cluster.resourcePrefix !== "") return undefined;
   const { values, ownValues, isSecret } = cluster.configuration;
   // Such a run does not apply all settings, but Pulumi records the outputs of every component.
@@ -25,11 +27,16 @@ export function settingsToRecord({ cluster, recorded }: StackPlan): SettingsReco
     : settingsRecord(values, isSecret, ownValues);
 }
 
+/** Since the last `up` that has completed; undefined if that is not known. */
+export function changedSettingsOf(plan: PlannedStack): SettingChange[] | undefined {
+  const [before, after] = [recordedSettings(plan.recorded.resources), settingsToRecord(plan)];
+  return before && after && settingChanges(before, after);
+}
+
 export function recordFacts(plan: StackPlan): void {
   if (!pulumi.runtime.isDryRun() || isRefreshOrDestroy()) return;
   const { recorded, settings, generations } = plan;
-  const [before, after] = [recordedSettings(recorded.resources), settingsToRecord(plan)];
-  const changes = before && after && settingChanges(before, after);
+  const changes = changedSettingsOf(plan);
   if (recorded.hasResources) recordFact(recorded, { kind: "settings", changes });
 
   const [keys] = commandInputs(recorded.resources, storageType);

@@ -18,6 +18,7 @@ import {
   describeInterruption,
   describeLeftDown,
   describeProgress,
+  reasonsToWait,
   waitExplainer,
 } from "../../lib/cluster/rollout/report.ts";
 import { Schedule } from "../../lib/cluster/rollout/schedule.ts";
@@ -43,6 +44,16 @@ import {
   qualifiedStackName,
 } from "../runtime/runMode.ts";
 import type { UpLock } from "./upLock.ts";
+import { explainingWait, type Say } from "../../lib/output/waits.ts";
+import { describePreStop } from "../../lib/cluster/rollout/handover.ts";
+import { type ObservedMembers } from "../../lib/cluster/rollout/health.ts";
+import { showStatus } from "../runtime/scriptNotes.ts";
+
+type Input = ChangeInput &
+  DesiredStack & {
+    /** A sentence with which an error begins. Default: none have changed, or that is not known. */
+    readonly changedSettings?: string | undefined;
+  };
 
 const abandoned = Symbol("abandoned");
 
@@ -76,7 +87,7 @@ class Slot {
 
 /** Collects members and tasks while they are declared, and then lets each go when the schedule says so. */
 export class Change {
-  readonly #input: ChangeInput & DesiredStack;
+  readonly #input: Input;
   readonly #members = new Map<string, PlannedMember>();
   readonly #tasks: GraphTask[] = [];
   readonly #slots = new Map<string, Slot>();
@@ -98,7 +109,13 @@ export class Change {
    */
   readonly layerImages = this.#layerImages.promise;
 
-  constructor(input: ChangeInput & DesiredStack, lock: UpLock, userTasks = new UserTasks()) {
+  /** In a terminal, Pulumi has room for a few words. */
+  readonly #explain: Say = (line) =>
+    showStatus(
+      line.replaceAll(`${this.#input.names.prefix}-`, "").replace(": its workload ", ": it "),
+    );
+
+  constructor(input: Input, lock: UpLock, userTasks = new UserTasks()) {
     this.#input = input;
     this.#lock = lock;
     this.#userTasks = userTasks;
@@ -188,10 +205,12 @@ export class Change {
     const explainWait = waitExplainer(schedule, this.#userTasks);
     // If `drive` throws, the warning stays for the program's exit.
     const cancelWarning = warnIfEndedEarly(() => describeLeftDown(schedule));
-    const observed = await drive(schedule, {
+    const observe = observerOf(watchedCluster(this.#input), checks, updates.events);
+    let latest: ObservedMembers = new Map();
+    const driven = drive(schedule, {
       prepared,
       userTasks: this.#userTasks,
-      observe: observerOf(watchedCluster(this.#input), checks, updates.events),
+      observe: async (members) => (latest = await observe(members)),
       change: (member) => this.#changeMember(member, updates),
       run: ({ name }) => this.#runTask(name),
       announce: (members) => inform(describeProgress(schedule, members)),
@@ -201,6 +220,11 @@ export class Change {
       },
       isInterrupted: isInterruptionRequested,
     }).finally(() => updates.close());
+    const observed = await explainingWait(
+      driven,
+      () => reasonsToWait(schedule, latest),
+      this.#explain,
+    );
     cancelWarning();
     await Promise.all(this.#limits);
     const earlyExits = schedule.hasSucceeded && (await describeEarlyExits(schedule, observed));
@@ -208,7 +232,7 @@ export class Change {
     if (schedule.hasSucceeded && this.#errors.size === 0) return;
     const interruption = isInterruptionRequested() ? [describeInterruption(schedule)] : [];
     const failures = await describeFailures(schedule, observed, Date.now() / 1000);
-    const lines = [...interruption, ...this.#errors, ...failures];
+    const lines = [this.#input.changedSettings, ...interruption, ...this.#errors, ...failures];
     throw new pulumi.RunError(lines.filter(Boolean).join("\n"));
   }
 
@@ -218,6 +242,7 @@ export class Change {
       containerOf: (name) => this.#input.generations.container(name),
       track: recordUnderWay,
       announce: inform,
+      explain: this.#explain,
       isInterrupted: isInterruptionRequested,
     }).catch(throwInputError);
   }
@@ -242,7 +267,7 @@ export class Change {
       return "replaced";
     }
     if (isSkipped || scheduled.events === "deferred") return "unchanged";
-    return await updates.applyEdits(scheduled, member).catch(reject);
+    return await updates.applyEdits(scheduled, member, this.#explain).catch(reject);
   }
 
   async #warnOfKill(name: string): Promise<void> {
@@ -267,7 +292,12 @@ export class Change {
     const { name } = scheduled;
     const run = async () => {
       try {
-        await runPreStopCommand(this.#input, scheduled, this.#members.get(name)!);
+        const hasRun = await explainingWait(
+          runPreStopCommand(this.#input, scheduled, this.#members.get(name)!),
+          () => [[name, "its preStopCommand is running"]],
+          this.#explain,
+        );
+        if (hasRun) inform(describePreStop(name));
         return true;
       } catch (error) {
         this.#errors.add((error as Error).message);

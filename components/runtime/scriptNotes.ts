@@ -7,6 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { isDeepStrictEqual } from "node:util";
 import type { StateResource } from "../../lib/cluster/state/resources.ts";
 import { commandType, type Outputs } from "../../lib/naming/resourceTypes.ts";
+import { withoutWaits } from "../../lib/output/waits.ts";
 
 /** The outputs of the commands before this `up`, by the names of their resources. */
 const previousRuns = new Map<string, Outputs>();
@@ -22,6 +23,11 @@ export function previousInputOf(name: string): unknown {
   return previousRuns.get(name)?.["stdin"];
 }
 
+/** Shows a line as those of a running helper script are: in a log and beside the stack, but not in the summary. */
+export function showStatus(line: string): void {
+  void pulumi.log.info(line, undefined, undefined, true);
+}
+
 /** Logs a command's notes, unless it is unchanged: it then still has those of an earlier `up`. */
 export function showNotes(name: string, command: local.Command): void {
   if (pulumi.runtime.isDryRun()) return;
@@ -30,6 +36,7 @@ export function showNotes(name: string, command: local.Command): void {
   pulumi.output({ stderr, create, stdin, environment, triggers }).apply((run) => {
     const keys = ["stderr", "create", "stdin", "environment", "triggers"] as const;
     const hasRun = keys.some((key) => !isDeepStrictEqual(run[key], previous?.[key]));
-    if (run.stderr && hasRun) void pulumi.log.info(run.stderr, command);
+    const notes = withoutWaits(run.stderr || "");
+    if (notes !== "" && hasRun) void pulumi.log.info(notes, command);
   });
 }

@@ -19,6 +19,7 @@ import {
   instanceState,
 } from "./instances.ts";
 import type { AppRelease } from "./release/input.ts";
+import { pollAloud } from "../output/waits.ts";
 
 /** An instance and its health check. */
 export interface CheckedInstance extends InstanceContainer {
@@ -78,6 +79,7 @@ export async function awaitHealthy(
   /** The first of the passes in a row, and when the run began that had it. */
   let streak: { readonly since: number; readonly startedAt: number } | undefined;
   let hasPassed = false;
+  let reason = "";
   /** Returns the outcome, or else the milliseconds until the next check. */
   const check = async (): Promise<HealthFailure | undefined | number> => {
     const state = await instanceState(engine, container);
@@ -96,6 +98,7 @@ export async function awaitHealthy(
       const { advice } = failure;
       return { what: hasPassed ? afterPass(what) : what, hasExited: false, advice };
     }
+    reason = failure?.what ?? (isRestarting ? "is restarting" : "has to stay healthy for a while");
     if (failure !== undefined || isRestarting) {
       streak = undefined;
       return pollInterval;
@@ -106,9 +109,10 @@ export async function awaitHealthy(
     if (remaining > 0) return Math.min(remaining, watchInterval);
     return (await isStable(engine, state, requiredUptime(instance))) ? undefined : pollInterval;
   };
-  const outcome = await poll(check, {
+  const outcome = await pollAloud(check, {
     until: (result) => typeof result !== "number",
     interval: Number,
+    waitsFor: () => [[instance.id, `it ${reason}`]],
   });
   return outcome as HealthFailure | undefined;
 }

@@ -1,6 +1,6 @@
 /** Completes a verdict with what a preview does besides changing members. With several stacks, a reviewer sees only that line. */
 import { summarizeNames } from "../serf/members.ts";
-import { rollingEvents } from "./events.ts";
+import { payloadChange, rollingEvents } from "./events.ts";
 import { changedSettings, factsOf } from "./facts.ts";
 import { changedScripts } from "./members.ts";
 import { isUsersResource, nameOf, type Preview, type PreviewStep, typeOf } from "./preview.ts";
@@ -29,7 +29,7 @@ const plurals = {
 type Predicate = keyof typeof plurals;
 
 /** For example "The app", "web" and "is added". The balancer has no name. */
-type Effect = readonly [noun: string, name: string, predicate: Predicate];
+type Effect = readonly [noun: string, name: string, predicate: Predicate, detail?: string];
 
 /** A comment cuts a verdict after 300 characters, and the members need the rest. */
 const maxLength = 160;
@@ -56,6 +56,7 @@ export function verdictOf(
       "The event",
       name,
       "rolls out",
+      eventDetail(payloadChange(changed, name), members.eventSteps),
     ]),
     ...restored.map((name): Effect => ["The file", name, "is restored"]),
     ...changed.filter(isUsersResource).flatMap(resourceEffect),
@@ -72,6 +73,15 @@ export function verdictOf(
   );
   const more = shown.length < sentences.length ? ["There are more changes."] : [];
   return [...shown, ...more, members.verdict].join(" ");
+}
+
+/** For example `: 1.2.3 → 1.2.4, in 3 steps, web-1 first`. */
+function eventDetail(payloads: readonly string[] = [], steps: Summary["eventSteps"] = []): string {
+  const parts = [
+    payloads.map((payload) => plainName(payload) || '""').join(" → "),
+    steps.length > 1 ? `in ${steps.length} steps, ${summarizeNames(steps[0]!, 2)} first` : "",
+  ].filter(Boolean);
+  return parts.length === 0 ? "" : `: ${parts.join(", ")}`;
 }
 
 /** Every preview repeats a read, and an offline one gives the providers another address. */
@@ -113,10 +123,12 @@ function resourceEffect(step: PreviewStep): Effect[] {
 function sentencesOf(effects: readonly Effect[]): string[] {
   return Object.entries(plurals).flatMap(([singular, plural]) => {
     const matching = effects.filter(([, , predicate]) => predicate === singular);
-    return [...Map.groupBy(matching, ([noun]) => noun)].map(([noun, same]) => {
+    const alike = Map.groupBy(matching, ([noun, , , detail = ""]) => noun + detail);
+    return [...alike.values()].map((same) => {
+      const [noun, , , detail = ""] = same[0]!;
       const names = [...new Set(same.map(([, name]) => name))].map(plainName);
-      if (names.length > 1) return `${noun}s ${summarizeNames(names, 3)} ${plural}.`;
-      return `${[noun, ...names].join(" ").trim()} ${singular}.`;
+      if (names.length > 1) return `${noun}s ${summarizeNames(names, 3)} ${plural}${detail}.`;
+      return `${[noun, ...names].join(" ").trim()} ${singular}${detail}.`;
     });
   });
 }

@@ -29,6 +29,27 @@ export function rollingEvents(steps: readonly PreviewStep[]): string[] {
   return [...new Set([...changedEvents(steps), ...reverted])];
 }
 
+/**
+ * An event's payload before and after the `up`; undefined if it is new, or keeps its payload. The groups' configurations
+ * come first, since they have that of an `up` which has failed.
+ */
+export function payloadChange(steps: readonly PreviewStep[], name: string): string[] | undefined {
+  const updated = steps.filter((step) => actionOf(step) === "update");
+  const ofGroups = (inputs?: Outputs) => [...groupEventsIn(inputs).values()].flat();
+  const declared = (inputs?: Outputs) => (inputs?.["events"] ?? []) as NamedPayload[];
+  const sources = [
+    ...updated.map((step) => [step.oldState?.inputs, inputsOf(step)].map(ofGroups)),
+    ...updated
+      .filter((step) => typeOf(step) === memberEventsType)
+      .map((step) => [step.oldState?.inputs, inputsOf(step)].map(declared)),
+  ];
+  return sources
+    .map((sides) =>
+      sides.flatMap((events) => events.findLast((event) => event.name === name)?.payload ?? []),
+    )
+    .find(([before, after]) => after !== undefined && before !== after);
+}
+
 /** The events that a command writes into the groups' configurations, by group. A group without any is left out. */
 function groupEventsIn(inputs: Outputs = {}): ReadonlyMap<string, readonly NamedPayload[]> {
   const groupConfigs = configurationsIn(inputs["environment"])?.groupConfigs ?? [];

@@ -13,6 +13,8 @@ export interface PreviewedResource extends StateResource {
   readonly isNew: boolean;
   /** Whether it is a command whose output the preview does not know. */
   readonly runs: boolean;
+  /** Default: false. */
+  readonly hasAliases?: boolean;
 }
 
 interface Stack {
@@ -20,6 +22,8 @@ interface Stack {
   readonly recorded: readonly StateResource[];
   readonly settings: readonly SettingChange[];
   readonly retainData: boolean;
+  /** Whether the previewed resources are all that the program declares, with the user's own. Default: false. */
+  readonly isWholeStack?: boolean;
 }
 
 export function observedSteps(
@@ -28,8 +32,12 @@ export function observedSteps(
 ): PreviewStep[] {
   // Without the parents, which an alias may change.
   const keyOf = ({ type, name }: StateResource) => `${type} ${name}`;
-  const isOfCluster = ({ identity }: StateResource) => identity !== undefined;
-  const [before, after] = [stack.recorded.filter(isOfCluster), previewed.filter(isOfCluster)];
+  // Only Pulumi knows which resource in the state an alias of the user's stands for.
+  const aliased = previewed.filter(({ hasAliases }) => hasAliases).map(({ type }) => type);
+  const isKnown = ({ identity, type }: StateResource) =>
+    identity !== undefined ||
+    (stack.isWholeStack === true && !/^(pulumi|serf):/.test(type) && !aliased.includes(type));
+  const [before, after] = [stack.recorded.filter(isKnown), previewed.filter(isKnown)];
   const recorded = new Map(before.map((resource) => [keyOf(resource), resource]));
   const declared = new Set(after.map(keyOf));
   const deleted = before
@@ -59,7 +67,9 @@ export function observedSteps(
 
 function oldStateOf(resource: StateResource, wanted: Outputs, stack: Stack) {
   const { identity, type, outputs } = resource;
-  const retainOnDelete = stack.retainData || identity?.role === "dataVolume";
+  // A program cannot read that option in the state, so no loss of a user's volume is claimed.
+  const retainOnDelete =
+    stack.retainData || identity === undefined || identity.role === "dataVolume";
   const [input = outputs] = isScripted(type) ? commandInputs(stack.recorded, type) : [];
   const inputs: Record<string, unknown> = { ...input };
   // The host agent's command gets the keys besides.

@@ -67,6 +67,23 @@ export function rolloutCautions(graph: Graph): string[] {
   return [...ports, ...handovers];
 }
 
+/** Where a `preStopCommand` runs: in the members that serve, and are replaced or leave. */
+export function preStopNotes(changes: readonly MemberChange[], graph: Graph): string[] {
+  const replaced = changes.filter(
+    ({ name, outcome, isSilent }) =>
+      (outcome === "restarts" || isSilent) &&
+      membersOf(graph).some((member) => member.name === name && member.hasPreStopCommand),
+  );
+  const leaving = (graph.leaving?.flat() ?? []).filter(
+    ({ isGone, handover }) => !isGone && handover?.preStopCommand?.length,
+  );
+  return [...Map.groupBy([...replaced, ...leaving], ({ group }) => group)].map(
+    ([group, members]) =>
+      `groups.${group}.workload.preStopCommand runs in each ready member before it stops: ` +
+      `${summarizeNames(members.map(({ name }) => name))}.`,
+  );
+}
+
 /** Warns of each group of several members in which a payload or a template reaches all of them in one step. */
 export function editCautions(
   changes: readonly MemberChange[],

@@ -11,6 +11,7 @@ import { table } from "../settings/table.ts";
 import type { Setting } from "../settings/values/kinds.ts";
 import { asText } from "../settings/values/reader.ts";
 import { mayPrint, partOf, type Shared, withParts } from "../settings/values/sharing.ts";
+import { onOneLine, shortened } from "../output/printable.ts";
 
 /** The values by path, such as `groups.web.count`. Of a value that no review may show, only a hash. */
 export type SettingsRecord = Readonly<Record<string, string | { readonly hash: string }>>;
@@ -90,6 +91,19 @@ export function settingChanges(before: SettingsRecord, after: SettingsRecord): S
     .sort(compareNames)
     .map((path) => ({ setting: path, before: shown(before, path), after: shown(after, path) }));
 }
+
+/** For the log of an `up`; undefined if there are none. */
+export function describeSettingChanges(changes: readonly SettingChange[]): string | undefined {
+  if (changes.length === 0) return undefined;
+  const described = changes.slice(0, maxDescribed).map(({ setting, before, after }) => {
+    const values = [before, after].map((value) => shortened(value, 60)).join(" → ");
+    return after === hiddenValue || before === hiddenValue ? setting : `${setting} (${values})`;
+  });
+  const more = changes.length > maxDescribed ? ` and ${changes.length - maxDescribed} more` : "";
+  return onOneLine(`This \`up\` changes ${described.join(", ")}${more}.`);
+}
+
+const maxDescribed = 4;
 
 function shown(record: SettingsRecord, path: string): string {
   const value = record[path];

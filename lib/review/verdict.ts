@@ -3,7 +3,7 @@ import type { Role } from "../naming/identity.ts";
 import { commandType, networkType, storageType, volumeType } from "../naming/resourceTypes.ts";
 import { changedSettings, factsOf } from "./facts.ts";
 import { type MemberChange, memberChanges } from "./members.ts";
-import { editCautions, rolloutCautions, rolloutSteps } from "./rollout.ts";
+import { editCautions, preStopNotes, rolloutCautions, rolloutSteps } from "./rollout.ts";
 import {
   actionOf,
   changedProperties,
@@ -24,6 +24,8 @@ export interface Summary {
   readonly hasChanges: boolean;
   /** The group of each member whose templates change while it runs. Default: none. */
   readonly editedTemplates?: readonly string[];
+  /** The names of the members that run declared events, in each step that has any. Default: that is not known. */
+  readonly eventSteps?: readonly (readonly string[])[];
   readonly warnings: string[];
   readonly notes: string[];
   readonly table: string[][];
@@ -94,6 +96,9 @@ export function memberSummary(preview: Preview): Summary {
     editedTemplates: changes
       .filter((change) => change.hasEditedTemplates)
       .map(({ group }) => group),
+    eventSteps: rollout
+      .map((step) => step.filter(({ runsEvents }) => runsEvents).map(({ name }) => name))
+      .filter(({ length }) => length > 0),
     hasChanges: rotates || changes.some(({ outcome }) => outcome !== "stays"),
     warnings: [
       ...downtimeWarnings(steps, changes, downtime, graph),
@@ -103,6 +108,7 @@ export function memberSummary(preview: Preview): Summary {
     ],
     notes: [
       ...workloads.notes,
+      ...(graph ? preStopNotes(changes, graph) : []),
       ...(rotates ? ["The gossip key rotates; no member leaves for that."] : []),
     ],
     table: withHeading(["member", "what happens", "when", "why"], rows),

@@ -59,7 +59,9 @@ export function workloadSummary(
     const loss = `loses its files there${hasVolumes ? `, except those in ${kept}` : ""}`;
     if (removed.length > 0)
       notes.push(
-        `The workload of ${group} is removed with ${removed.length} of ${members.length} members if all else succeeds, and ${loss}.`,
+        removed.length < members.length
+          ? `The workload of ${group} shrinks from ${members.length} members to ${members.length - removed.length} if all else succeeds. Each that leaves ${loss}.`
+          : `The workload of ${group} is removed with its members if all else succeeds, and ${loss}.`,
         ...unusedDataNote(group, removed, steps),
       );
     if (replaced.length === 0) continue;

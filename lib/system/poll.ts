@@ -8,7 +8,7 @@ interface Limits {
   readonly attempts?: number;
 }
 
-interface PollOptions<Result> extends Limits {
+export interface PollOptions<Result> extends Limits {
   readonly until: (result: Result) => boolean | Promise<boolean>;
   /** Milliseconds between two attempts. The function gets the number of attempts so far. Default: 300. */
   readonly interval?: number | ((result: Result, attempt: number) => number);

@@ -18,6 +18,7 @@ import {
   restoreReplacedFiles,
   stagedFilesOf,
 } from "../volumeFiles.ts";
+import { explainingWait } from "../../output/waits.ts";
 
 /** How many lines of the command's output are shown. */
 const shownLines = 40;
@@ -46,7 +47,9 @@ export async function runMigration(
     await startAppContainer(engine, container, `groups.${group}.app`);
     return await waitForExit(engine, container, timeout, stopTimeout);
   };
-  const state = await run().finally(() => restoreReplacedFiles(engine, container, labels));
+  const state = await explainingWait(run(), () => [[setting, "the command is running"]]).finally(
+    () => restoreReplacedFiles(engine, container, labels),
+  );
   if (state.isRunning || state.exitCode !== 0) {
     const log = await describeLogTail(engine, container, shownLines, since);
     throw new Error(`${setting}: the command ${describeEnding(state, timeout)}. ${log}`);

@@ -8,7 +8,6 @@ import { stateOf } from "../../docker/requests.ts";
 import { keepsExiting } from "../../docker/restarts.ts";
 import { containerMask } from "../../docker/secrets.ts";
 import { isMap, parseJson } from "../../system/json.ts";
-import { poll } from "../../system/poll.ts";
 import { onOneLine, quoted } from "../../output/printable.ts";
 import { mapParallel } from "../../system/run.ts";
 import { groupLabel, workloadLabel } from "../../naming/labels.ts";
@@ -16,6 +15,7 @@ import { memberProgram } from "../../naming/names.ts";
 import { type EventSettings, eventsOf, runTimeOf } from "../../settings/groupEvents.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import { memberLog } from "./lifecycle.ts";
+import { pollAloud } from "../../output/waits.ts";
 
 type Container = Pick<FoundContainer, "name" | "engine">;
 
@@ -75,8 +75,12 @@ function parseReason(output: string): NotReady {
   return { kind: memberKinds.find((known) => known === kind) ?? "opaque", text };
 }
 
-export const adviceOnExits =
-  "A workload keeps exiting. Fix it or restore the previous configuration, and run `up` again.";
+export const adviceOnFailure = "Fix it or restore the previous configuration, and run `up` again.";
+
+/** @param details as from {@link describeWorkloads}. */
+export function describeExits(details: string): string {
+  return `A workload keeps exiting.${details}\n${adviceOnFailure}`;
+}
 
 export const maxParallelChecks = 8;
 
@@ -131,18 +135,22 @@ export async function awaitWorkloads(
       if (keepsExiting(restarts, initialRestarts.get(name)))
         crashing.set(container, `its container exited ${restarts} times`);
     });
-    if (crashing.size > 0) throw new Error(`${adviceOnExits}${await describeWorkloads(crashing)}`);
+    if (crashing.size > 0) throw new Error(describeExits(await describeWorkloads(crashing)));
     waiting = waiting.filter((container) => failures.has(container));
     const late = waiting.find(({ labels }) => seconds > (timeouts[labels[groupLabel]!] ?? 0));
-    if (late === undefined) return;
+    if (late === undefined) return failures;
     const group = late.labels[groupLabel]!;
     const advice = await adviceOnLateWorkload(group, late, failures.get(late)!.kind);
     const texts = new Map([...failures].map(([member, { text }]) => [member, text]));
     throw new Error(
-      `A workload is not ready after ${timeouts[group] ?? 0} s. ${advice}${await describeWorkloads(texts)}`,
+      `A workload is not ready after ${timeouts[group] ?? 0} s.${await describeWorkloads(texts)}\n${advice}`,
     );
   };
-  await poll(check, { until: () => waiting.length === 0, interval: pollInterval });
+  await pollAloud(check, {
+    until: () => waiting.length === 0,
+    interval: pollInterval,
+    waitsFor: (failures) => [...failures].map(([{ name }, { text }]) => [name, text]),
+  });
 }
 
 /** @param kind why that member of the group is not ready; undefined if it is down for another reason. */

@@ -9,7 +9,6 @@ import { rpcPort } from "../../serf/config.ts";
 import { withoutGuests } from "../../serf/guests.ts";
 import { summarizeNames } from "../../serf/members.ts";
 import type { DeclaredEvent } from "../../settings/events.ts";
-import { poll } from "../../system/poll.ts";
 import { mapParallel } from "../../system/run.ts";
 import { hashOf } from "../containers/description.ts";
 import { agentContainersOn } from "../containers/lifecycle.ts";
@@ -27,6 +26,7 @@ import {
   type KnownState,
 } from "./states.ts";
 import { budgetOf, type MaxUnavailable, quarterOf } from "../../settings/maxUnavailable.ts";
+import { pollAloud } from "../../output/waits.ts";
 
 export interface MemberEventsInput {
   readonly events: readonly DeclaredEvent[];
@@ -141,7 +141,11 @@ async function awaitSuccess(
   // A handler of a new member may have failed only because the rest of the stack was not there yet.
   await states.read(members, { action: "repeat" });
   const isOver = (state: KnownState) => hasFailed(state) || Boolean(state?.Outdated);
-  const found = await poll(() => states.read(members), {
+  const found = await pollAloud(() => states.read(members), {
+    waitsFor: (all) =>
+      members.flatMap(({ name }, index) =>
+        hasSucceeded(all[index]) ? [] : [[name, describeState(all[index])] as const],
+      ),
     until: (all) => all.every((state) => hasSucceeded(state) || isOver(state)),
     timeout: timeout * 1000,
     interval: 100,

@@ -184,3 +184,15 @@ export function adviceOnWrongTags(differences: readonly Difference[]): string {
     "says if they do not. Then declare fewer, or remove one in its container with `serf tags -delete KEY`, and run `up` again."
   );
 }
+
+/** Why the cluster has not formed yet, with one reason for each member. */
+export function reasonsIn(states: readonly ViewState[]): Map<string, string> {
+  const reasons = states
+    .toReversed()
+    .flatMap(({ view, differences, error }): [string, string][] =>
+      error === undefined
+        ? differences.map(({ name, problem }) => [name, `${problem}, as seen by ${view.name}`])
+        : [[view.name, "its agent does not answer"]],
+    );
+  return new Map(reasons);
+}

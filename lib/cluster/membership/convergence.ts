@@ -26,6 +26,7 @@ import {
   forgetFailedMembers,
   hasFormed,
   joinMissing,
+  reasonsIn,
   type ViewState,
   viewStateOf,
 } from "./compare.ts";
@@ -42,6 +43,7 @@ import {
   viewFrom,
   withAgent,
 } from "./views.ts";
+import { pollAloud } from "../../output/waits.ts";
 
 export interface ConvergenceInput {
   readonly expected: readonly ExpectedMember[];
@@ -133,10 +135,11 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
   };
   let isSynchronized = await synchronizeSeed("all", workloads.length === 0 ? agents : undefined);
   const isDone = (states: readonly ViewState[]) => hasFormed(states) && isSynchronized;
-  const states = await poll(
+  const states = await pollAloud(
     () => Promise.all(views.map((view) => viewStateOf(view, expected, viewTimeout, guests))),
     {
       until: isDone,
+      waitsFor: reasonsIn,
       timeout: deadline - Date.now(),
       interval: (states) => (hasFormed(states) ? 0 : pollInterval),
       between: async (states) => {

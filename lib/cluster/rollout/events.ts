@@ -5,6 +5,7 @@ import { poll } from "../../system/poll.ts";
 import type { ScheduledMember } from "./member.ts";
 import { type ContainerMember, foundMember } from "../results/addressees.ts";
 import { describeState, type EventStates, hasFailed, hasSucceeded } from "../events/states.ts";
+import { pollAloud, type Say } from "../../output/waits.ts";
 
 export interface HandlingMember extends ContainerMember {
   /** Seconds in which its handlers must have run. */
@@ -28,7 +29,7 @@ export class EventRollout {
    * last step of the `up` reports that.
    * @throws UserError with the handler's own words if it fails.
    */
-  async apply({ name, hasSubstitutes }: ScheduledMember): Promise<boolean> {
+  async apply({ name, hasSubstitutes }: ScheduledMember, say?: Say): Promise<boolean> {
     const member = this.#members.get(name);
     if (member === undefined) return false;
     const action = hasSubstitutes ? "withdraw and take" : "take";
@@ -38,7 +39,9 @@ export class EventRollout {
     });
     if (!taken?.Due) return false;
     // A workload that has not started may be waiting for other members, and one that has exited for Docker.
-    const [state] = await poll(() => this.#states.read([member]), {
+    const [state] = await pollAloud(() => this.#states.read([member]), {
+      waitsFor: ([state]) => [[name, describeState(state)]],
+      say,
       until: ([state]) => !state?.HasBegun || state.Due === "" || hasFailed(state),
       timeout: member.timeout * 1000,
       interval: (_, attempt) => Math.min(25 * attempt, 250),

@@ -17,6 +17,8 @@ export interface GraphMember {
   readonly isCanary?: boolean;
   /** Whether any volumes that its workload gets are empty, and it does not wait for peers. It must not exit then. Default: false. */
   readonly startsEmpty?: boolean;
+  /** Whether its workload has that setting. Default: false. */
+  readonly hasPreStopCommand?: boolean;
   /** When its container was created, by its engine's clock. Default: it has none. */
   readonly createdAt?: number | undefined;
   /** Whether it was paused before this `up`, which repairs that. Default: false. */

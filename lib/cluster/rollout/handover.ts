@@ -50,6 +50,10 @@ export async function runInMember(
   }
 }
 
+export function describePreStop(name: string): string {
+  return `${name} has run its preStopCommand.`;
+}
+
 /** Whether no container of the member has been ready since it was added. Without its folder, that is unknown. */
 export async function wasNeverReady({ id, name, engine }: FoundContainer): Promise<boolean> {
   const stat = (path: string) =>

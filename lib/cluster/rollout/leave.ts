@@ -8,7 +8,7 @@ import type { FoundContainer } from "../../docker/found.ts";
 import { upCommand } from "../../output/advice.ts";
 import { UserError } from "../../system/errors.ts";
 import { withLock } from "../../system/lock.mjs";
-import { poll, retry } from "../../system/poll.ts";
+import { retry } from "../../system/poll.ts";
 import { pause } from "../../system/run.ts";
 import { type Labels, workloadLabel } from "../../naming/labels.ts";
 import { lockPath } from "../../naming/locks.ts";
@@ -16,8 +16,9 @@ import { agentContainers, removeContainers } from "../containers/lifecycle.ts";
 import { describeWorkloads } from "../containers/readiness.ts";
 import { readWorkloads, type WorkloadStates } from "../containers/workloadStates.ts";
 import { type Graph, type Handover, type LeavingMember, settingOf } from "./graph.ts";
-import { runInMember, wasNeverReady } from "./handover.ts";
+import { describePreStop, runInMember, wasNeverReady } from "./handover.ts";
 import type { LeaveInput } from "./leaveOrder.ts";
+import { explainingWait, pollAloud, type Say } from "../../output/waits.ts";
 
 export interface LeaveContext {
   readonly engines: Engines;
@@ -27,6 +28,8 @@ export interface LeaveContext {
   /** Called with the members of each step before it begins. */
   track(names: readonly string[]): void;
   announce(message: string): void;
+  /** Says what a long wait is for. Default: on standard error. */
+  readonly explain?: Say;
   isInterrupted(): boolean;
 }
 
@@ -75,10 +78,16 @@ async function remove(
   const staying = namesOf(groups.find(({ name }) => name === group)?.members ?? []);
   const leaving = namesOf([...remaining].filter((other) => other.group === group));
   const ready = await awaitReady(staying, leaving, 0, handover, context);
-  const notStopped = ready.includes(name)
-    ? await runInMember(container, group, "preStopCommand", handover)
-    : undefined;
-  const problem = notStopped ?? (await runInMember(container, group, "leaveCommand", handover));
+  const run = (setting: "preStopCommand" | "leaveCommand") =>
+    explainingWait(
+      runInMember(container, group, setting, handover),
+      () => [[name, `its ${setting} is running`]],
+      context.explain,
+    );
+  const isStopPrepared = ready.includes(name) && Boolean(handover.preStopCommand?.length);
+  const notStopped = isStopPrepared ? await run("preStopCommand") : undefined;
+  if (isStopPrepared && notStopped === undefined) context.announce(describePreStop(name));
+  const problem = notStopped ?? (await run("leaveCommand"));
   const setting = notStopped === undefined ? settingOf(handover) : "preStopCommand";
   if (problem !== undefined && (ready.includes(name) || !(await wasNeverReady(container)))) {
     const broken = leaving.filter((other) => other === name || !ready.includes(other));
@@ -121,19 +130,24 @@ async function awaitReady(
   const isReadyIn = (states: WorkloadStates) => (name: string) =>
     states.has(name) && states.get(name)!.reason === undefined;
   const read = () => readWorkloads(context, [...staying, ...leavingLater]);
-  const states = await poll(() => retry(read, engineRetries), {
+  const unreadyIn = (states: WorkloadStates, names: readonly string[]) =>
+    names
+      .filter((name) => !isReadyIn(states)(name))
+      .map((name) => [name, states.get(name)?.reason ?? "it has no container"] as const);
+  const states = await pollAloud(() => retry(read, engineRetries), {
+    waitsFor: (states) => unreadyIn(states, [...staying, ...leavingLater]),
+    say: context.explain,
     until: (states) =>
       staying.every(isReadyIn(states)) &&
       (leavingLater.every(isReadyIn(states)) || Date.now() - start >= patience * 1000),
     timeout: (timeout + minUptime) * 1000,
     interval: 700,
   });
-  const unready = staying.filter((name) => !isReadyIn(states)(name));
+  const unready = unreadyIn(states, staying);
   if (unready.length === 0) return leavingLater.filter(isReadyIn(states));
-  const reasons = unready.map((name) => {
-    const { engine, reason = "it has no container" } = states.get(name) ?? {};
-    return [{ name, engine }, reason] as const;
-  });
+  const reasons = unready.map(
+    ([name, reason]) => [{ name, engine: states.get(name)?.engine }, reason] as const,
+  );
   throw new UserError(
     `The members that stay are not ready after ${timeout + minUptime} s, so no further one leaves.` +
       (await describeWorkloads(new Map(reasons))),

@@ -276,6 +276,7 @@ function planMember(
     isBehind: generations.runs(name) && !generations.hasReportedSettings(name),
     isCanary: declaredEventsOf(input, group).some((event) => isCanaryOf(name, event)),
     startsEmpty: container.workload?.joinFirst === false && input.data?.startsEmpty(name) === true,
+    hasPreStopCommand: Boolean(container.workload?.preStopCommand.length),
     createdAt: found?.created,
     wasPaused: found?.state === "paused",
     wasStopped: found !== undefined && !found.isRunning,

@@ -12,18 +12,22 @@ export function hasPreStopCommand({ container }: PlannedMember): boolean {
   return Boolean(container.workload?.preStopCommand.length);
 }
 
-/** @throws UserError if it fails. */
+/**
+ * @returns whether it was due.
+ * @throws UserError if it fails.
+ */
 export async function runPreStopCommand(
   { generations, settings }: ChangeInput,
   { isServing }: ScheduledMember,
   { name, group, container }: PlannedMember,
-): Promise<void> {
+): Promise<boolean> {
   const handover = handoverOf(container.workload, settings);
   const found = generations.container(name);
   // A group that is getting its first workload still has plain agents.
-  if (!isServing || !handover || !found || !hasWorkload(found)) return;
+  if (!isServing || !handover?.preStopCommand?.length || !found || !hasWorkload(found))
+    return false;
   const problem = await runInMember(found, group, "preStopCommand", handover);
-  if (problem === undefined) return;
+  if (problem === undefined) return true;
   throw new UserError(
     `${name} stays, because groups.${group}.workload.preStopCommand ${problem}\n${upCommand()} runs it again. To ` +
       `replace the member without it, first run \`docker stop ${name}\` on its Docker engine.`,

@@ -2,13 +2,19 @@
 import { howOften } from "../../docker/restarts.ts";
 import { byUsage, upCommand } from "../../output/advice.ts";
 import { summarizeNames } from "../../serf/members.ts";
-import { adviceOnExits, adviceOnLateWorkload, describeWorkloads } from "../containers/readiness.ts";
+import {
+  adviceOnFailure,
+  adviceOnLateWorkload,
+  describeExits,
+  describeWorkloads,
+} from "../containers/readiness.ts";
 import { adviceOnUnanswered } from "../observe/unanswered.ts";
 import type { ObservedMembers } from "./health.ts";
-import type { ScheduledMember } from "./member.ts";
+import type { Outcome, ScheduledMember } from "./member.ts";
 import type { Schedule } from "./schedule.ts";
 import { patience, type UserTasks } from "./userTasks.ts";
 import { adviceOnFailedStarts, failedStart } from "../data/firstStarts.ts";
+import { type Reasons } from "../../output/waits.ts";
 
 type Members = readonly ScheduledMember[];
 
@@ -32,6 +38,16 @@ export function describeProgress(schedule: Schedule, cameUp: Members): string {
   if (!cameUp.some(({ planned }) => planned.isExpected)) return `${namesOf(cameUp)} came up.`;
   const { wanted, done } = progressOf(schedule);
   return `${namesOf(cameUp)} came up; ${done} of ${wanted} members have been replaced.`;
+}
+
+/** Why the members that are down are so. Pulumi shows by itself which ones it works on. */
+export function reasonsToWait({ members }: Schedule, observed: ObservedMembers): Reasons {
+  return members
+    .filter(({ isDown, phase }) => isDown && phase !== "changing")
+    .flatMap(({ name }) => {
+      const reason = observed.get(name)?.reason;
+      return reason === undefined ? [] : [[name, reason] as const];
+    });
 }
 
 /** Seconds after which a wait for the user's tasks is explained. */
@@ -146,22 +162,29 @@ async function describeStop(
   const hasSplit = lost.length > 0 && oldPeers.length === lost.length && culprits.length === 0;
   if (hasSplit && group.hasWorkload && failed.every(({ outcome }) => outcome === "replaced"))
     if (lost.every(({ health }) => health === "unready"))
-      return describeSplit(failed, lost) + details;
+      return describeSplit(failed, lost, details);
   const { wanted, done } = progressOf(schedule);
   const progress = failed.some(({ planned }) => planned.isExpected)
     ? `: ${done} of ${wanted} ${wanted === 1 ? "member was" : "members were"} replaced successfully`
-    : ` at ${namesOf(failed)}`;
+    : ` at ${namesOf(failed)}${describeEdit(failed)}`;
   // A workload that was running has not been slow to start.
   const late = culprits.find(
     ({ failure, outcome }) => group.hasWorkload && failure === "late" && outcome === "replaced",
   );
   const lines = [
     ...(lost.length > 0 ? [`${namesOf(lost)} went down in the meantime.`] : []),
-    `The change has stopped${progress}, and no further member was touched. The next \`up\` repairs the cluster, with this ` +
-      "configuration or the previous one.",
-    ...(late ? [await describeLateWorkload(late, observed)] : []),
+    `The change has stopped${progress}, and no further member was touched.${details}`,
+    "The next `up` repairs the cluster, with this configuration or the previous one.",
+    ...(late ? [`${describeLateness(late)} ${await adviceOnLateStart(late, observed)}`] : []),
   ];
-  return lines.join("\n") + details;
+  return lines.join("\n");
+}
+
+/** What members that have kept their containers have got instead, as a clause; empty if they have got nothing. */
+function describeEdit(members: Members): string {
+  const has = (wanted: Outcome) => members.some(({ outcome }) => outcome === wanted);
+  if (has("updated")) return " after the declared events";
+  return has("reloaded") ? " after the edited templates" : "";
 }
 
 function describeUninitialized(
@@ -186,14 +209,14 @@ export async function describeEarlyExits(
 }
 
 /** The new version is ready, and the old one no longer is. A changed password between a primary and its replicas does that. */
-function describeSplit(replaced: Members, lost: Members): string {
+function describeSplit(replaced: Members, lost: Members, details: string): string {
   const [was, has] = [
     replaced.length === 1 ? "was replaced and is" : "were replaced and are",
     lost.length === 1 ? "has" : "have",
   ];
   return (
     `The change has stopped: ${namesOf(replaced)} ${was} ready, but ${namesOf(lost)}, still with the previous configuration, ` +
-    `${has} not been ready since. If the members cannot work with two configurations, as with a new password, run ` +
+    `${has} not been ready since.${details}\nIf the members cannot work with two configurations, as with a new password, run ` +
     `${upCommand()} again: it replaces the rest. To go back, restore the previous configuration first.`
   );
 }
@@ -215,25 +238,33 @@ async function describeDown(
   const { group } = down[0]!;
   const details = await describeMembers(down, observed);
   if (group.hasWorkload) {
-    const isExiting = down.some(({ keepsExiting }) => keepsExiting);
-    return (isExiting ? adviceOnExits : await describeLateWorkload(down[0]!, observed)) + details;
+    const [first] = down as [ScheduledMember];
+    if (down.some(({ keepsExiting }) => keepsExiting)) return describeExits(details);
+    // Only a new container can have been slow to start, or wait for its peers.
+    const isRunning = first.outcome === "updated" || first.outcome === "reloaded";
+    const advice = isRunning ? adviceOnFailure : await adviceOnLateStart(first, observed);
+    return `${describeLateness(first, describeEdit(down))}${details}\n${advice}`;
   }
   const [stay, them] = down.length === 1 ? ["stays", "it"] : ["stay", "them"];
   const pace =
     budget === Infinity ? "its group changes only while all are up" : `maxUnavailable is ${budget}`;
   const limit = group.isSerial ? "nobody else would take requests" : pace;
   return (
-    `${namesOf(down)} ${stay} down, and ${limit}. Bring ${them} up first, for example with \`up\` and the previous ` +
-    `configuration.${details}`
+    `${namesOf(down)} ${stay} down, and ${limit}.${details}\nBring ${them} up first, for example with \`up\` and the ` +
+    "previous configuration."
   );
 }
 
-async function describeLateWorkload(
+function describeLateness({ group }: ScheduledMember, edit = ""): string {
+  return `A workload is not ready ${edit === "" ? `after ${group.timeout} s` : `${group.timeout} s${edit}`}.`;
+}
+
+function adviceOnLateStart(
   { name, group }: ScheduledMember,
   observed: ObservedMembers,
 ): Promise<string> {
   const { engine, kind } = observed.get(name) ?? {};
-  return `A workload is not ready after ${group.timeout} s. ${await adviceOnLateWorkload(group.name, { name, engine }, kind)}`;
+  return adviceOnLateWorkload(group.name, { name, engine }, kind);
 }
 
 function describeMembers(

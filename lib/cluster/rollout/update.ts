@@ -12,6 +12,7 @@ import type { PlannedMember } from "../plan/agents.ts";
 import { applyTemplates } from "../templates/apply.ts";
 import type { Outcome, ScheduledMember } from "./member.ts";
 import type { ChangeInput } from "./plan.ts";
+import { explainingWait, type Say } from "../../output/waits.ts";
 
 export class MemberUpdates {
   readonly events: EventRollout;
@@ -38,19 +39,24 @@ export class MemberUpdates {
   /**
    * For a member that has kept its container.
    *
+   * @param say gets what a long wait is for.
    * @throws Error if an edited template or a handler fails.
    */
-  async applyEdits(scheduled: ScheduledMember, member: PlannedMember): Promise<Outcome> {
+  async applyEdits(scheduled: ScheduledMember, member: PlannedMember, say: Say): Promise<Outcome> {
     const { agents, engines } = this.#input;
     const { name, group, engine } = member;
     const templates = agents.joinerGroups.find((config) => config.group === group)?.templates;
     const isReloaded =
       templates !== undefined &&
-      (await applyTemplates(
-        { name, engine: engineNamed(engines, engine) },
-        { setting: `groups.${group}.workload`, group, ...templates },
+      (await explainingWait(
+        applyTemplates(
+          { name, engine: engineNamed(engines, engine) },
+          { setting: `groups.${group}.workload`, group, ...templates },
+        ),
+        () => [[name, "it has not applied the edited templates yet"]],
+        say,
       ));
-    if (await this.events.apply(scheduled)) return "updated";
+    if (await this.events.apply(scheduled, say)) return "updated";
     return isReloaded ? "reloaded" : "unchanged";
   }
 

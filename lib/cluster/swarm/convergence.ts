@@ -15,6 +15,7 @@ import {
   joinMissing,
   viewStateOf,
   missingFrom,
+  reasonsIn,
   type ViewState,
 } from "../membership/compare.ts";
 import {
@@ -33,6 +34,7 @@ import {
   localViews,
   type ServiceFailure,
 } from "./members.ts";
+import { pollAloud, type Reasons } from "../../output/waits.ts";
 
 /** Milliseconds until an agent must answer. */
 const viewTimeout = 10_000;
@@ -106,6 +108,13 @@ function isRefused({ pending, refused }: SwarmObservation): boolean {
   return refused.length > 0 && pending.length === 0;
 }
 
+function waitsFor({ pending, views, error }: SwarmObservation): Reasons {
+  if (error !== undefined) return [["the Swarm's manager", error]];
+  // The members are those of the tasks.
+  if (pending.length === 0) return reasonsIn(views);
+  return pending.map(({ service, problem }) => [service, problem]);
+}
+
 export interface SwarmFormationInput extends SwarmTasksInput {
   readonly profile: Profile;
   /** Not read; a change makes Pulumi run the check again. */
@@ -150,7 +159,8 @@ export async function waitForFormation(
     return isComplete || Date.now() > rollbackDeadline;
   };
   // Pulumi deletes what is no longer declared at the end.
-  const observation = await poll(() => observeSwarm(engine, input, localViews, true), {
+  const observation = await pollAloud(() => observeSwarm(engine, input, localViews, true), {
+    waitsFor,
     until: (observation) => hasConverged(observation) || hasRolledBack(observation),
     timeout: input.timeout * 1000,
     interval: pollInterval,
@@ -171,10 +181,14 @@ export async function waitForTasks(
   input: SwarmTasksInput,
 ): Promise<SwarmObservation> {
   const isDecided = (current: SwarmObservation) => isSettled(current) || isRefused(current);
-  const observation = await poll(() => observeSwarm(engine, input, () => Promise.resolve([])), {
-    until: isDecided,
-    timeout: input.timeout * 1000,
-  });
+  const observation = await pollAloud(
+    () => observeSwarm(engine, input, () => Promise.resolve([])),
+    {
+      waitsFor,
+      until: isDecided,
+      timeout: input.timeout * 1000,
+    },
+  );
   return isSettled(observation) ? observation : await throwNotConverged(engine, input, observation);
 }
 

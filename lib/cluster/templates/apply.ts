@@ -18,6 +18,7 @@ import {
   type TemplateProblem,
   type TemplateReport,
 } from "./report.ts";
+import { explainingWait } from "../../output/waits.ts";
 
 export interface TemplatesInput extends Pick<TemplatesConfig, "revision" | "startTimeout"> {
   /** The workload's key, for example `groups.lb.workload`. */
@@ -48,8 +49,10 @@ export async function awaitTemplates(only: Engine, input: TemplatesInput): Promi
   const engines = enginesFrom(input.engines, only);
   const agents = await agentContainersOn(engines, labels);
   const containers = agents.filter(({ name }) => members.includes(name));
-  for (const sentence of describeTemplateProblems(await awaitRevision(containers, input)))
-    printNote(sentence);
+  const problems = await explainingWait(awaitRevision(containers, input), () => [
+    [`${input.setting}.templates`, "not all members have rendered them"],
+  ]);
+  for (const sentence of describeTemplateProblems(problems)) printNote(sentence);
 }
 
 /**

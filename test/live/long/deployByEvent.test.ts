@@ -149,7 +149,7 @@ echo "$version" >> "$SERF_DATA/runs"
   await up();
   await declare("latest");
   const reviewed = await review();
-  expect(reviewed).toContain("The event deploy rolls out.");
+  expect(reviewed).toContain("The event deploy rolls out");
   expect(reviewed).toMatch(/events +deploy 1\.2\.4 +deploy latest/);
   expect(reviewed).toMatch(/web-2 +runs the events +step \d/);
   const failure =
@@ -171,7 +171,7 @@ echo "$version" >> "$SERF_DATA/runs"
 test("the review of its revert names the event", async () => {
   await declare("1.2.4");
   const reviewed = await review();
-  expect(reviewed).toContain("The event deploy rolls out.");
+  expect(reviewed).toContain("The event deploy rolls out");
   expect(reviewed).toMatch(/web-2 +runs the events +step \d +if it has another payload/);
 });
 

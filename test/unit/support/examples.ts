@@ -20,6 +20,8 @@ const database = { count: 1, app: { image: "postgres:18", port: 5432 } };
 const site = { count: 1, app: { image: "nginx:1.29", port: 80, host: "shop.example" } };
 
 /** The secrets that the examples refer to. */
+const stacksPage = readFileSync("docs/teams/stacks.md", "utf8");
+
 export const exampleSecrets = {
   password: "hunter2",
   database: "hunter3",
@@ -97,6 +99,8 @@ export function writeExampleFiles(folder: string, { config }: Example): void {
     writeFileSync(join(folder, path), text, { mode });
   };
   for (const file of ["site.conf", ".env", ".env.production"]) write(file, "# An example.\n");
+  const shared = /```yaml\n(# common\.yaml\n[^`]+)```/.exec(stacksPage)![1]!;
+  if ("serf:extends" in config) write("common.yaml", shared);
   write("handlers/deploy", "#!/bin/sh\n", 0o755);
   for (const { context, dockerfile = "Dockerfile", target = "site" } of buildsIn(config)) {
     if (context?.startsWith("./"))

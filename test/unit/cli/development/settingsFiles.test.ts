@@ -20,7 +20,7 @@ test.each(Object.entries(settingsFiles))(
 test("generated text is replaced, and the rest is kept", () => {
   const yaml = settingsFiles["Pulumi.yaml"]!;
   const text = yaml("name: serf\nconfig:\n  joiners:\n    default: gone\n  own: 1\n");
-  expect(text).toMatch(/^name: serf\nconfig:\n {2}joiners:\n {4}description: /);
+  expect(text).toMatch(/^name: serf\nconfig:\n {2}extends:\n {4}description: /);
   expect(text).not.toContain("gone");
   expect(text).toContain("\n  own: 1\n");
   const edited = text.replace("config:\n", "config:\n  # Mine.\n  other: { default: a }\n");

@@ -29,7 +29,7 @@ async function signalWhile(...moments: readonly (readonly string[])[]) {
     }
     return Promise.resolve(1);
   });
-  expect(await interruptibleUp(["up"], {}, {})).toBe(1);
+  expect(await interruptibleUp(["up"], {}, vi.fn())).toBe(1);
   expect(existsSync(process.env[interruptionVariable]!)).toBe(false);
   return { reachesPulumi, notes: printed.mock.calls.flat() };
 }

@@ -121,7 +121,7 @@ test("a plain preview warns when a workload loses its files, and a review says t
     "CAUTION: The workload of web restarts in 2 of 2 members, and loses its files there. It is down meanwhile.",
   ]);
   expect(await sentencesOf(groups("workload", {}, 1))).toEqual([
-    "The workload of web is removed with 1 of 2 members if all else succeeds, and loses its files there.",
+    "The workload of web shrinks from 2 members to 1 if all else succeeds. Each that leaves loses its files there.",
   ]);
   expect(await sentencesOf({ groups: { web: 2 } })).toEqual([
     "The workload of web stops in 2 of 2 members, and loses its files there.",

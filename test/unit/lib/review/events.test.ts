@@ -15,7 +15,7 @@ const steps = /web-1 +runs the events +step 1.*\n.*web-2 +runs the events +step 
 test("a review shows a changed payload, and the members that run it in their order", async () => {
   const preview = await previewOf(await deployed(declaring("1")), declaring("2"));
   const review = textReview(preview, { stack: "test" });
-  expect(review).toContain("The event deploy rolls out.");
+  expect(review).toContain("The event deploy rolls out: 1 → 2, in 2 steps, serf-test-web-1 first.");
   expect(review).toMatch(/events +deploy 1 +deploy 2/);
   expect(review).toMatch(steps);
   expect(review).not.toMatch(/seed +runs the events/);
@@ -35,7 +35,7 @@ test("a revert after a stopped rollout names the event, which only members with 
   const declared = stopped.declared.map((one) => (one.type === memberEventsType ? confirmed : one));
   const preview = await previewOf({ ...before, declared }, declaring("1"));
   const review = textReview(preview, { stack: "test" });
-  expect(review).toContain("The event deploy rolls out.");
+  expect(review).toContain("The event deploy rolls out: 2 → 1, in 2 steps");
   expect(review).toMatch(/web-2 +runs the events +step 2 +if it has another payload/);
 });
 

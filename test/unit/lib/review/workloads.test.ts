@@ -41,7 +41,7 @@ test("a review warns if all of a workload is down at once, and names its ports",
   ).toEqual({ warnings: [lb], notes: [web] });
   expect(workloadSummary([member("same", "web"), member("delete", "web")], [])).toEqual({
     warnings: [],
-    notes: [expect.stringContaining("removed with 1 of 2 members")],
+    notes: [expect.stringContaining("shrinks from 2 members to 1")],
   });
 });
 
@@ -74,7 +74,7 @@ test("a review says which data of a workload is kept, and which is left behind",
   expect(
     workloadSummary([replacedBy("data", "logs"), withVolumes("delete", "old")], []).notes,
   ).toEqual([
-    "The workload of db is removed with 1 of 2 members if all else succeeds, and loses its files there, except those in its volumes.",
+    "The workload of db shrinks from 2 members to 1 if all else succeeds. Each that leaves loses its files there, except those in its volumes.",
     "The data of db stays on the engine, in old.",
     "The workload of db restarts in 1 of 2 members, and loses its files there, except those in its volumes.",
   ]);
@@ -113,4 +113,17 @@ test("the upgrade is announced only when an image of an earlier version is repla
   expect(notes({ ref: "a", layout: 2 }, "replace")).toHaveLength(1);
   expect(notes({ ref: "a", layout: imageLayout }, "replace")).toEqual([]);
   expect(notes({ ref: "a" }, "same")).toEqual([]);
+});
+
+test("a review says in which members a preStopCommand runs", async () => {
+  const config = (count: number, image: string) => ({
+    groups: { db: { count, workload: { image, preStopCommand: ["hand-over"] } } },
+  });
+  const before = await deployed(config(3, "db:1"));
+  const reviewOf = async (wanted: Config) =>
+    textReview(await previewOf(before, wanted), { stack: "test" });
+  const sentence = "groups.db.workload.preStopCommand runs in each ready member before it stops: ";
+  expect(await reviewOf(config(2, "db:1"))).toContain(`${sentence}serf-test-db-3.`);
+  expect(await reviewOf(config(3, "db:2"))).toContain(`${sentence}serf-test-db-1, serf-test-db-2,`);
+  expect(await reviewOf(config(4, "db:1"))).not.toContain(sentence);
 });

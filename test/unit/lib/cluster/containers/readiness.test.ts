@@ -99,7 +99,9 @@ test("at the deadline, the error names every workload that is not ready, with th
   addWorkload("ready", 0);
   for (const index of [1, 2, 3, 4]) addWorkload(`web-${index}`, Infinity, { log: "no database\n" });
   const { message } = (await wait().catch((error: unknown) => error)) as Error;
-  expect(message).toMatch(/^A workload is not ready after 20 s.*groups.web.workload.startTimeout/);
+  expect(message).toMatch(
+    /^A workload is not ready after 20 s\.\nweb-1: .*\nIf it needs longer, raise groups.web.workload.startTimeout/s,
+  );
   expect(message.match(/^\S+(?=: its workload)/gm)).toEqual(["web-1", "web-2", "web-3", "web-4"]);
   expect(message.match(/no database/g)).toHaveLength(3);
 });
@@ -110,7 +112,7 @@ test("each group has its own deadline", async () => {
   engine.containers = [];
   addWorkload("slow", 60);
   addWorkload("web", 60);
-  await expect(wait({ web: 5, slow: 300 })).rejects.toThrow(/after 5 s.*groups.web/);
+  await expect(wait({ web: 5, slow: 300 })).rejects.toThrow(/after 5 s.*groups.web/s);
 });
 
 test("a group gets its startTimeout and minUptime to become ready", () => {
@@ -127,7 +129,7 @@ test("a group gets its startTimeout and minUptime to become ready", () => {
 test("the log in an error has none of the workload's secrets", async () => {
   addWorkload("web", Infinity, { log: "password hunter2-2\n", volumes: { "/run/secrets": "own" } });
   engine.addVolume("own").files.set("password", { content: "hunter2-2" });
-  await expect(wait()).rejects.toThrow(/password \[secret\]$/);
+  await expect(wait()).rejects.toThrow(/password \[secret\]\n/);
 });
 
 test("a workload that keeps exiting fails the wait before the deadline", async () => {
@@ -137,7 +139,7 @@ test("a workload that keeps exiting fails the wait before the deadline", async (
     return closedPort;
   };
   await expect(wait()).rejects.toThrow(
-    /^A workload keeps exiting\. Fix it .* again\.\nweb: its container exited 3 times\. Its log ends:\n.*panic/,
+    /^A workload keeps exiting\.\nweb: its container exited 3 times\. Its log ends:\n.*panic\nFix it .* again\.$/,
   );
 });
 
@@ -239,5 +241,5 @@ test("the log in an error has the agent's errors, except those about a probe or 
     "unknown field",
   ].join("\n");
   addWorkload("web", Infinity, { log });
-  await expect(wait()).rejects.toThrow(/ends:\n.*Error joining\n {2}unknown field$/);
+  await expect(wait()).rejects.toThrow(/ends:\n.*Error joining\n {2}unknown field\nIf it/);
 });

@@ -58,7 +58,7 @@ test("stops at a member that does not come up, and shows its log", async () => {
   model().onTake = (name) =>
     name === "a-2" && Object.assign(version, { exitsAfter: 0, only: name });
   expect(await up(version)).toMatch(
-    /^The change has stopped: 1 of 5 members were replaced .*\na-2: its container exited 3 times\. Its log ends:\n {2}log of a-2\na-3, a-4, a-5 were not replaced\.$/s,
+    /^The change has stopped: 1 of 5 members were replaced .*\na-2: its container exited 3 times\. Its log ends:\n {2}log of a-2\nThe next `up` repairs .*\na-3, a-4, a-5 were not replaced\.$/s,
   );
   expect(steps()).toBe("a-1 a-2");
 });
@@ -78,7 +78,7 @@ test("does not start when other members stay down for too long, and takes one le
   await up(first, 1, groups(first));
   cutOff("b-1");
   expect(await up(second, 1, groups(second))).toMatch(
-    /^b-1 stays down, and maxUnavailable is 1\. Bring it up.*\na-1, a-2 were not replaced\.$/s,
+    /^b-1 stays down, and maxUnavailable is 1\.\nb-1: seed sees it as failed\.\nBring it up.*\na-1, a-2 were not replaced\.$/s,
   );
   expect(steps()).toBe("");
   await up(second, 2, groups(second));

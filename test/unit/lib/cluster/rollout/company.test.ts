@@ -127,7 +127,7 @@ test("a change with which old and new members cannot work together names both wa
   const password = { poisons: true };
   const error = await up({ db: db(password) });
   expect(error).toMatch(
-    /^The change has stopped: db-1 was replaced and is ready, but db-2, db-3, .* run `npm start` again: .* restore the previous/,
+    /^The change has stopped: db-1 was replaced and is ready, but db-2, db-3, .* run `npm start` again: .* restore the previous/s,
   );
   expect(error).not.toContain("0 of 3");
   expect(await up({ db: db(password) })).toBeUndefined();

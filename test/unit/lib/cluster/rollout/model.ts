@@ -102,7 +102,10 @@ vi.mock("node:timers/promises", () => ({
 /** Gives each test of a file a new model. */
 export function useModel(): () => Model {
   beforeEach(() => {
-    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "Date"], now: 1e12 });
+    vi.useFakeTimers({
+      toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "Date"],
+      now: 1e12,
+    });
     model = new Model();
   });
   afterEach(() => void vi.useRealTimers());

@@ -1,3 +1,4 @@
+import * as pulumi from "@pulumi/pulumi";
 import { describe, expect, test, vi } from "vitest";
 import { randomNumbers } from "../../../../support/random.ts";
 import { type Config, type Group, useModel, type Version } from "./model.ts";
@@ -16,6 +17,18 @@ const up = (groups: Config["groups"], maxUnavailable = Infinity, seedVersion = 0
 
 const taken = () => [...model().taken.keys()];
 const steps = () => new Set(model().taken.values()).size;
+
+test("a member that does not come up is named within 15 s, and only once for one reason", async () => {
+  await up({ db: db(first) });
+  const said: [string, number][] = [];
+  const info = vi.spyOn(pulumi.log, "info").mockImplementation((line) => {
+    said.push([line, Date.now() / 1000]);
+    return Promise.resolve();
+  });
+  await up({ db: db(neverReady) }).finally(() => info.mockRestore());
+  expect(said.map(([line]) => line)).toEqual(["db-1: it is not ready; waiting."]);
+  expect(said[0]![1] - model().taken.get("db-1")!).toBeLessThan(15);
+});
 
 describe("a change that succeeds", () => {
   test("replaces members with volumes one at a time, however long they need, and the others at once", async () => {
@@ -49,7 +62,7 @@ describe("a restart", () => {
   test("within minUptime stops the change, and is reported with the log", async () => {
     await up({ db: db(first), web: web(first) }, 1);
     expect(await up({ db: db(exitsOnce(3)), web: web(second) }, 1)).toMatch(
-      /^The change has stopped: 0 of 5 .*\ndb-1: its container exited once\. Its log ends:\n {2}log of db-1\ndb-2, db-3, web-1, web-2 were not replaced/s,
+      /^The change has stopped: 0 of 5 .*\ndb-1: its container exited once\. Its log ends:\n {2}log of db-1\nThe next .*\ndb-2, db-3, web-1, web-2 were not replaced/s,
     );
     expect(taken()).toEqual(["db-1"]);
   });
@@ -68,7 +81,7 @@ describe("a restart", () => {
     while (model().isReady("web-1")) await vi.advanceTimersByTimeAsync(1000);
     while (!model().isReady("web-1")) await vi.advanceTimersByTimeAsync(1000);
     expect(await up(groups)).toMatch(
-      /keeps exiting\. Fix it .* again\.\nweb-1: .*exited \d times.*log of web-1/s,
+      /keeps exiting\.\nweb-1: .*exited \d times.*log of web-1\nFix it/s,
     );
   });
 
@@ -90,7 +103,7 @@ describe("after a failed change", () => {
   test("the same version reaches no further member, and holds up other groups only for a while", async () => {
     await up({ db: db(first), web: web(first) }, 2);
     expect(await up({ db: db(neverReady), web: web(first) }, 2)).toMatch(
-      /not ready after 55 s.*groups.db.workload.startTimeout.*\ndb-1: its workload is not ready/s,
+      /\ndb-1: its workload is not ready.*not ready after 55 s.*groups.db.workload.startTimeout/s,
     );
     expect(await up({ db: db(neverReady), web: web(second) }, 2, 1)).toMatch(
       /\ndb-1: its workload is not ready.*\ndb-2, db-3 were not replaced/s,
