@@ -12,6 +12,7 @@ import { appCommands } from "./commandLines/deploy.ts";
 import { commandList, commandsByTopic } from "./commandLines/help.ts";
 import { main } from "./setup/main.ts";
 import { requireInstallation } from "./init/installation.ts";
+import { scriptLine } from "../lib/output/advice.ts";
 
 /** These also work on the clusters of another program. The others need a project that `init` has written. */
 const clusterCommands: readonly string[] = [
@@ -46,7 +47,7 @@ await main(async () => {
   if (name !== "init") process.chdir(projectFolder(process.cwd()) ?? ".");
   if (name !== "init" && !clusterCommands.includes(name) && isInOtherProgram()) {
     throw new UserError(
-      `${name} needs a project that \`npx serf-cluster init\` has written, and this folder is not in one. A program of your ` +
+      `${name} needs a project that \`${scriptLine("init")}\` has written, and this folder is not in one. A program of your ` +
         "own is deployed with `pulumi` itself.",
     );
   }

@@ -34,8 +34,10 @@ import { listContainers, readInventories } from "../../lib/docker/inventory.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { poll } from "../../lib/system/poll.ts";
 import {
+  appRole,
   groupLabel,
   jobRole,
+  memberLabel,
   type Labelled,
   labelsOf,
   roleLabel,
@@ -60,6 +62,7 @@ import {
   unfinishedEventRows,
 } from "./rows.ts";
 import { findFailedStarts, unconfirmedStarts } from "../../lib/cluster/data/firstStarts.ts";
+import { labelIn } from "../../lib/naming/resourceTypes.ts";
 
 /** The observed state of a cluster. */
 export interface DriftObservation {
@@ -85,6 +88,8 @@ export interface DriftObservation {
   readonly eventProblems?: readonly EventProblem[];
   /** The containers; for Swarm services, the tasks that should be running on any node. */
   readonly containers: readonly FoundContainer[];
+  /** The members beside which the state has an app's instance. Default: that is not known. */
+  readonly withApps?: readonly string[];
   /** The reachable agents. */
   readonly views: readonly View[];
   /** The reachable balancers. */
@@ -158,6 +163,7 @@ export async function inspectContainers(
     reports,
     eventProblems,
     containers,
+    withApps: membersWithApps(target),
     pausedByBackup,
     views,
     balancers: runningAgentContainers(containers).filter(
@@ -170,6 +176,12 @@ export async function inspectContainers(
       ...(hasKeys ? keyRows(declared, snapshot, keys) : []),
     ],
   };
+}
+
+function membersWithApps({ resources }: Stack): string[] {
+  return resources.flatMap(({ outputs = {} }) =>
+    labelIn(outputs, roleLabel) === appRole ? (labelIn(outputs, memberLabel) ?? []) : [],
+  );
 }
 
 /** What the members report in place of what the last `up` has declared. */

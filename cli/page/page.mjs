@@ -175,6 +175,10 @@ function showGroup(element, members, group) {
   renderList(find("ul", element), "member", items, showMember);
 }
 
+/** @param {NonNullable<MemberStatus["app"]>} app */
+const describeApp = ({ status, image = "your own" }) =>
+  status === "removed" ? status : `${status}, ${image}`;
+
 function showDetail() {
   const member = state.status.members.find(({ name }) => name === selected);
   find("#detail").hidden = member === undefined;
@@ -186,9 +190,7 @@ function showDetail() {
   setText("#detail h2", memberName);
   renderRows(find("#detail ul"), [
     ["member", `${status} at ${address}${port === undefined ? "" : `:${port}`}`],
-    workload
-      ? ["workload", workload.failure ?? "ready"]
-      : ["app", app ? `${app.status}, ${app.image ?? "your own"}` : "none"],
+    workload ? ["workload", workload.failure ?? "ready"] : ["app", app ? describeApp(app) : "none"],
     ...(app?.failed === undefined
       ? []
       : [/** @type {const} */ (["failed", `${app.failed} requests`])]),
@@ -256,7 +258,8 @@ function show() {
   renderRows(
     find("#events"),
     events.map(({ time, type, names, fingerprint }) => {
-      const subject = names.slice(0, 3).map(shortName).join(", ") + (names.length > 3 ? ", …" : "");
+      const shown = ["user", "query"].includes(type) ? names : names.slice(0, 3).map(shortName);
+      const subject = shown.join(", ") + (names.length > 3 ? ", …" : "");
       const text = (eventTexts[type] ?? `${type} %`).replace("%", () => subject);
       const payload = fingerprint ? `, with a hidden payload (fingerprint ${fingerprint})` : "";
       return [new Date(time).toLocaleTimeString("en-GB"), text + payload];
@@ -266,8 +269,14 @@ function show() {
 
 /** @param {string} name */
 function select(name) {
+  // The button that closes the details disappears with them.
+  const hadFocus = find("#detail").contains(document.activeElement);
+  const chosen = /** @type {HTMLElement | null} */ (
+    document.querySelector('main [aria-pressed="true"]')
+  );
   selected = name;
   show();
+  if (hadFocus) chosen?.focus();
 }
 
 find("#close").onclick = () => select("");

@@ -37,7 +37,7 @@ interface MemberWorkload {
 interface MemberApp {
   /** Undefined if the user manages the container. */
   readonly image: string | undefined;
-  /** Docker's state if the container is stopped, `down` if it fails its health command, or else the balancer's status. */
+  /** Docker's state if the container is stopped or `removed`, `down` if it fails its health command, or else the balancer's status. */
   readonly status: string;
   /** Requests a second; undefined if the app is not behind a balancer. */
   readonly rate: number | undefined;
@@ -48,7 +48,7 @@ interface MemberApp {
 /** The observed state of a cluster. */
 export interface ObservedMembers extends Pick<
   DriftObservation,
-  "expected" | "members" | "containers"
+  "expected" | "members" | "containers" | "withApps"
 > {
   /** The balancer's servers; undefined if there is no balancer, or it does not respond. */
   readonly servers: readonly BalancedServer[] | undefined;
@@ -81,9 +81,11 @@ export function membersOf(observed: ObservedMembers, reachability: Reachability)
           )
         : undefined;
     const isUnhealthy = unhealthy.some(({ member }) => member === name);
+    const isRemoved = instance === undefined && observed.withApps?.includes(name) === true;
+    const ownStatus = isRemoved ? "removed" : stoppedState(instance);
     const app = {
       image: instance?.labels[appLabel],
-      status: stoppedState(instance) ?? (isUnhealthy ? "down" : (server?.status ?? "running")),
+      status: ownStatus ?? (isUnhealthy ? "down" : (server?.status ?? "running")),
       rate: server?.rate,
       failed: server?.failed,
     };
@@ -95,7 +97,7 @@ export function membersOf(observed: ObservedMembers, reachability: Reachability)
       address,
       status: stoppedState(agentContainer) ?? seen.get(name)?.status ?? unseen,
       tags: seen.get(name)?.tags ?? tags,
-      app: instance || server ? app : undefined,
+      app: instance || server || isRemoved ? app : undefined,
       workload: workloadOf(observed, name),
       seenBy: reachability.get(name) ?? {},
     };

@@ -85,8 +85,10 @@ async function answerFor(
     pulumi.isUnknown(value) ? unknownString : value,
   );
   const inputs = JSON.parse(text) as Outputs;
-  const isNew = pulumi.CustomResource.isInstance(resource) && !(await isKnown(resource.id));
   const runs = local.Command.isInstance(resource) && !(await isKnown(resource.stdout));
+  const isForced = runs && pulumiCommand().replaced.some((pattern) => matchesUrn(pattern, urn));
+  const isNew =
+    isForced || (pulumi.CustomResource.isInstance(resource) && !(await isKnown(resource.id)));
   const hasAliases = Boolean(opts.aliases?.length);
   const identity = identities[urn];
   return { urn, type, name, identity, inputs, outputs: inputs, isNew, runs, hasAliases };

@@ -60,12 +60,21 @@ export async function pingEngine({ client }: Engine, timeout = 30_000): Promise<
   return (response as { readonly Version: string }).Version;
 }
 
-/** Timeout in milliseconds for pinging one of a stack's engines. */
-export const answerTime = 8000;
+/** Milliseconds in which Docker Desktop starts its virtual machine, which it stops when idle. Docker documents up to 10 s. */
+const wakeTime = 15_000;
+
+/**
+ * The timeout of the first request to an engine, in milliseconds. A socket on which nothing listens fails at once.
+ *
+ * @param remote that for an engine on another machine.
+ */
+export function answerTimeOf({ address }: Engine, remote = 8000): number {
+  return address.host.startsWith("unix:") ? wakeTime : remote;
+}
 
 /** Names the engine, since the error of a request does not say which of several has failed. */
 export async function requireEngine(engine: Engine): Promise<void> {
-  await pingEngine(engine, answerTime).catch((error: unknown) => {
+  await pingEngine(engine, answerTimeOf(engine)).catch((error: unknown) => {
     throw new UserError(noAnswerMessage(engine, error));
   });
 }

@@ -3,7 +3,7 @@ import { UserError } from "../system/errors.ts";
 import { realPath } from "../system/localFiles.ts";
 import { netTable } from "../system/procNet.ts";
 import { type EngineClient, EngineError, query } from "./api.ts";
-import type { Engine } from "./engine.ts";
+import { answerTimeOf, type Engine } from "./engine.ts";
 import { parseEngineHost } from "./host.ts";
 
 export interface EngineInfo {
@@ -54,14 +54,23 @@ export async function engineInfo(engine: Engine): Promise<EngineInfo> {
   return (await cachedDetails(engine)).facts;
 }
 
+/** Milliseconds by which an engine's clock is ahead of this machine's, and when that was measured. */
+const clockOffsets = new WeakMap<EngineClient, { readonly offset: number; readonly at: number }>();
+
+/** Milliseconds for which a measurement serves. Docker Desktop answers from a cache while its virtual machine is stopped. */
+const maxOffsetAge = 5000;
+
 /** The time on the engine's host in milliseconds. Its clock may differ from this machine's. */
 export async function engineTime(engine: Engine): Promise<number> {
-  const { clockOffset } = await cachedDetails(engine).catch((error: unknown) => {
-    // A rollout retries after a brief outage, which a cached failure would outlast.
-    detailsByClient.delete(engine.client);
-    throw error;
-  });
-  return Date.now() + clockOffset;
+  const known = clockOffsets.get(engine.client);
+  if (known && Date.now() - known.at < maxOffsetAge) return Date.now() + known.offset;
+  const time = Date.parse(((await get(engine, "/info")) as Info).SystemTime);
+  clockOffsets.set(engine.client, { offset: time - Date.now(), at: Date.now() });
+  return time;
+}
+
+function get(engine: Engine, path: string): Promise<unknown> {
+  return engine.client.request({ method: "GET", path, timeout: answerTimeOf(engine, 6000) });
 }
 
 /**
@@ -82,11 +91,8 @@ function cachedDetails(engine: Engine) {
 async function fetchDetails(engine: Engine) {
   const interfacesBefore = readInterfaces();
   const filters = query({ filters: { driver: ["bridge"] } });
-  const get = (path: string) => engine.client.request({ method: "GET", path, timeout: 6000 });
-  const [info, networks] = (await Promise.all([get("/info"), get(`/networks?${filters}`)])) as [
-    Info,
-    readonly Network[],
-  ];
+  const requests = ["/info", `/networks?${filters}`].map((path) => get(engine, path));
+  const [info, networks] = (await Promise.all(requests)) as [Info, readonly Network[]];
   const options = (info.SecurityOptions ?? []).map((option) => option.split(",")[0]);
   const isSnap = info.DockerRootDir?.startsWith("/var/snap/docker/") ?? false;
   const facts: EngineInfo = {
@@ -101,10 +107,8 @@ async function fetchDetails(engine: Engine) {
       ({ Id, Options }) => Options?.["com.docker.network.bridge.name"] ?? `br-${Id.slice(0, 12)}`,
     ),
   };
-  // Milliseconds by which the engine's clock is ahead of this machine's.
-  const clockOffset = Date.parse(info.SystemTime) - Date.now();
   // Networks can be created or removed during the requests.
-  return { facts, info, clockOffset, interfaces: [...interfacesBefore, ...readInterfaces()] };
+  return { facts, info, interfaces: [...interfacesBefore, ...readInterfaces()] };
 }
 
 interface Info extends Readonly<Record<string, unknown>> {

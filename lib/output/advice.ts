@@ -5,6 +5,7 @@
 import { commandStackVariable, inOrganization, runningStack } from "../pulumi/organization.ts";
 import { isInstalled } from "../pulumi/packageFolder.ts";
 import { isInOtherProgram } from "../pulumi/usage.ts";
+import { packageRunner } from "../system/packageManager.ts";
 
 /**
  * Each step names its stack: pasted without it, the command would change the default or the selected stack.
@@ -62,9 +63,9 @@ function pathOption(key: string): string {
   return key.includes(".") ? "--path " : "";
 }
 
-/** What the user types to run one of this project's commands: an npm script in a clone, otherwise through `npx`. */
+/** What the user types to run one of this project's commands: an npm script in a clone, otherwise through the package manager. */
 export function scriptLine(name: string, args?: string): string {
-  if (isInstalled) return words("npx serf-cluster", name, args);
+  if (isInstalled) return words(packageRunner(), "serf-cluster", name, args);
   const script = ["start", "stop"].includes(name) ? `npm ${name}` : `npm run ${name}`;
   return args === undefined ? script : words(script, "--", args);
 }

@@ -9,7 +9,7 @@ import type { SettingChange } from "./settings.ts";
 
 export interface PreviewedResource extends StateResource {
   readonly inputs: Outputs;
-  /** The preview knows no ID for a resource that is created or replaced. */
+  /** The preview knows no ID for a resource that is created or replaced, unless it is a command. */
   readonly isNew: boolean;
   /** Whether it is a command whose output the preview does not know. */
   readonly runs: boolean;
@@ -59,8 +59,17 @@ export function observedSteps(
     const isUpdated =
       runs ||
       (isScripted(type) && after.some((child) => child.identity?.role === type && child.runs));
-    if (!isNew && !isUpdated) return { op: "same", urn, identity, oldState, newState };
-    return { op: isNew ? "replace" : "update", urn, identity, oldState, newState, diffReasons };
+    const isReplaced =
+      isNew || (runs && !isDeepStrictEqual(inputs["triggers"], old.outputs["triggers"]));
+    if (!isReplaced && !isUpdated) return { op: "same", urn, identity, oldState, newState };
+    return {
+      op: isReplaced ? "replace" : "update",
+      urn,
+      identity,
+      oldState,
+      newState,
+      diffReasons,
+    };
   });
   return [...others, ...deleted];
 }

@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { readFileSync, readlinkSync } from "node:fs";
+import { existsSync, readFileSync, readlinkSync } from "node:fs";
 import { basename } from "node:path";
 
 interface Ancestor {
@@ -31,11 +31,27 @@ function readFromProc(pid: number): Ancestor | undefined {
   }
 }
 
-/** `ps` joins the arguments with spaces, so an argument that has one is split. */
 function readFromPs(pid: number): Ancestor | undefined {
-  const options = ["-ww", "-o", "ppid=", "-o", "args=", "-p", String(pid)];
-  const { status, stdout } = spawnSync("ps", options, { encoding: "utf8" });
-  if (status !== 0) return undefined;
-  const [parent, program = "", ...args] = stdout.trim().split(/\s+/);
-  return { parent: Number(parent), program, args };
+  const read = (column: string) => {
+    const options = ["-ww", "-o", `${column}=`, "-p", String(pid)];
+    const { status, stdout } = spawnSync("ps", options, { encoding: "utf8" });
+    return status === 0 ? stdout.trim() : undefined;
+  };
+  const [parent, program, line] = ["ppid", "comm", "args"].map(read);
+  if (parent === undefined || program === undefined || line === undefined) return undefined;
+  return { parent: Number(parent), program, args: argumentsIn(line, program) };
+}
+
+/** `ps` joins the program and its arguments with spaces. Words are joined again where they name a file together. */
+function argumentsIn(line: string, program: string): string[] {
+  const words = line.split(" ");
+  const rest = words.slice(words.findIndex((word) => basename(word) === basename(program)) + 1);
+  const args: string[] = [];
+  while (rest.length > 0) {
+    const joined = (count: number) => rest.slice(0, count).join(" ");
+    const isFile = (count: number) => existsSync(joined(count).replace(/^--[\w-]+=/, ""));
+    const last = rest.findLastIndex((_, index) => index === 0 || isFile(index + 1));
+    args.push(rest.splice(0, last + 1).join(" "));
+  }
+  return args;
 }

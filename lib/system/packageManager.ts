@@ -32,3 +32,8 @@ export function packageManager(): PackageManager {
   const pin = isClassic ? "yarn@1[.]" : "yarn@([2-9]|1[0-9])";
   return { name: "yarn", lockFile, installArgs, pin };
 }
+
+/** What runs a program of an installed package. npx refuses a project whose `devEngines` name another package manager. */
+export function packageRunner(): string {
+  return { npm: "npx", pnpm: "pnpm exec", yarn: "yarn" }[packageManager().name];
+}

@@ -24,6 +24,11 @@ const documents = [
 ];
 
 describe.each(documents)("%s", (file) => {
+  test("has no comment in a command, which zsh would pass on as arguments", () => {
+    const outsideFences = read(file).replaceAll(/```[^]*?```/g, "");
+    expect(outsideFences.match(/^ {4,}\S.* # .*/gm)).toBeNull();
+  });
+
   test("has no broken links", () => {
     expect(linkErrors(file, read(file))).toEqual([]);
   });

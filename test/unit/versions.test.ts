@@ -65,6 +65,14 @@ describe("plugins", () => {
     expect(versions.plugins).toEqual(Object.fromEntries(sdks));
   });
 
+  test("are pinned, since a newer package would ask for a plugin that setup has not installed", () => {
+    const { docker, command } = versions.plugins;
+    expect(packages[""]!.dependencies).toMatchObject({
+      "@pulumi/docker": docker,
+      "@pulumi/command": command,
+    });
+  });
+
   test("are built with the same libraries as the command line, which are then compiled once", () => {
     const ofCli = requiredBy(cliGoMod);
     const different = [...requiredBy(pluginsGoMod)].filter(

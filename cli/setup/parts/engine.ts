@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, existsSync, openSync } from "node:fs";
-import { type Engine, pingEngine } from "../../../lib/docker/engine.ts";
+import { answerTimeOf, type Engine, pingEngine } from "../../../lib/docker/engine.ts";
 import { defaultHost } from "../../../lib/docker/host.ts";
 import { refuseUnsupported, refusePodmanClient } from "../../../lib/docker/unsupported.ts";
 import { UserError } from "../../../lib/system/errors.ts";
@@ -49,7 +49,7 @@ async function findRunningEngine(engine: Engine, source: string): Promise<Part |
     const version = await localVersion(engine).catch(() => undefined);
     return version === undefined ? undefined : { tools: [{ name, version, source }] };
   }
-  const version = await pingEngine(engine, 6000).catch((error: unknown) => {
+  const version = await pingEngine(engine, answerTimeOf(engine, 6000)).catch((error: unknown) => {
     const { message } = error as Error;
     const advice = isDenied(message) ? accessAdvice : "Start that engine, or choose another.";
     throw new UserError(
@@ -59,7 +59,7 @@ async function findRunningEngine(engine: Engine, source: string): Promise<Part |
   return { tools: [{ name, version, source: `${choice}, ${host}` }] };
 }
 
-const localVersion = (engine: Engine) => pingEngine(engine, 5000);
+const localVersion = (engine: Engine) => pingEngine(engine, answerTimeOf(engine));
 
 async function provideEngine(engine: Engine): Promise<Part> {
   const reason = await whyNotInstallable(engine);

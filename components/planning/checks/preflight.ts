@@ -11,7 +11,7 @@ import type { DesiredStack } from "../../../lib/cluster/desiredStack.ts";
 import { providerOf, type RecordedState } from "../../../lib/cluster/state/recorded.ts";
 import { select } from "../../../lib/cluster/state/resources.ts";
 import { clientError } from "../../../lib/docker/client.ts";
-import { answerTime, type Engine, pingEngine } from "../../../lib/docker/engine.ts";
+import { answerTimeOf, type Engine, pingEngine } from "../../../lib/docker/engine.ts";
 import { removedEngines, storedEngine } from "../../../lib/docker/storedEngines.ts";
 import { byUsage, scriptLine } from "../../../lib/output/advice.ts";
 import { emptyPassphraseError } from "../../../lib/pulumi/emptyPassphrase.ts";
@@ -131,7 +131,7 @@ async function engineRemovalErrors(
   { resources }: RecordedState,
 ): Promise<string[]> {
   try {
-    await pingEngine(engine, answerTime);
+    await pingEngine(engine, answerTimeOf(engine));
     return [];
   } catch (error) {
     const { name, host } = storedEngine(engine)!;

@@ -51,7 +51,10 @@ export function healthOf(
   const found = new Map(present.map((member) => [member.name, member]));
   const readyViews = views.filter(({ viewer }) => containers.get(viewer)?.reason === undefined);
   const trusted = readyViews.filter(
-    ({ viewer }) => established.includes(viewer) && !isCutOff(viewer, readyViews),
+    ({ viewer }) =>
+      established.includes(viewer) &&
+      !isCutOff(viewer, readyViews) &&
+      !isLeftBehind(viewer, readyViews),
   );
   const isUnanswered = views.length > 0 && views.every(({ seen }) => seen === undefined);
   const judge = (member: PresentMember, mustSee: readonly string[]) => {
@@ -117,4 +120,14 @@ function isCutOff(name: string, views: readonly MembersView[]): boolean {
     .filter(({ viewer }) => viewer !== name)
     .flatMap(({ seen }) => seen?.get(name)?.status ?? []);
   return statuses.length > 0 && !statuses.includes("alive");
+}
+
+/** Whether an agent sees none of the others alive, while those see each other. All who knew it may have been replaced. */
+function isLeftBehind(name: string, views: readonly MembersView[]): boolean {
+  const seesAnother = ({ viewer, seen }: MembersView) =>
+    views.some((other) => other.viewer !== viewer && seen?.get(other.viewer)?.status === "alive");
+  const own = views.find(({ viewer }) => viewer === name)!;
+  const others = views.filter((view) => view !== own);
+  const isKnown = others.some(({ seen }) => seen?.has(name));
+  return !isKnown && !seesAnother(own) && others.some(seesAnother);
 }

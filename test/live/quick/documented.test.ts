@@ -2,7 +2,7 @@ import { readFileSync, rmSync } from "node:fs";
 import { beforeAll, beforeEach, expect, test } from "vitest";
 import { skipFor } from "../support/describeUnless.ts";
 import { whyPortsAreUnreachable } from "../support/enginePlace.ts";
-import { runIn } from "../support/installedProgram.ts";
+import { paste } from "../support/interactiveShell.ts";
 import { containersOf, remainsOf } from "../support/inspect.ts";
 import { projectWith } from "../support/stack.ts";
 
@@ -46,8 +46,7 @@ async function type(
   return await shell(commands);
 }
 
-const shell = (commands: string) =>
-  runIn(project.dir, ["sh", "-euc", commands], { env, timeout: 480_000 });
+const shell = (commands: string) => paste(project.dir, commands, { env, timeout: 480_000 });
 
 test("the example on the front page works", async () => {
   const output = await type("README.md", "npm start -- --stack example", {

@@ -214,7 +214,7 @@ test("on a phone with a large font, the page fits and details open on the screen
   const { server } = await serveGroup(12, {
     notes: [{ text: "Run `npm start -- --stack a-stack-with-a-long-name` again.", details: [] }],
     events: [
-      { time: new Date().toISOString(), type: "user", names: ["deploy"], fingerprint: "3fa1" },
+      { time: new Date().toISOString(), type: "user", names: ["serf-deploy"], fingerprint: "3fa1" },
     ],
   });
   const page = await open(context, server.url, { viewport: { width: 360, height: 640 } });
@@ -227,7 +227,21 @@ test("on a phone with a large font, the page fits and details open on the screen
     .toBeGreaterThan(height * 1.25);
   expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(360);
   expect(await page.locator("code").textContent()).toMatch(/^npm start .*-name$/);
-  await page.getByText("Event deploy was sent, with a hidden payload (fingerprint 3fa1)").waitFor();
+  const event = page.getByText(
+    "Event serf-deploy was sent, with a hidden payload (fingerprint 3fa1)",
+  );
+  await event.waitFor();
+  await browser.send("Page.setFontSizes", { fontSizes: { standard: 32 } });
+  // A word that is broken has a box on each of its lines.
+  const boxesOfLongestWord = `(() => {
+    const text = document.querySelector("#events span").firstChild;
+    const range = new Range();
+    range.setStart(text, text.data.indexOf("fingerprint"));
+    range.setEnd(text, range.startOffset + "fingerprint".length);
+    return range.getClientRects().length;
+  })()`;
+  await expect.poll(async () => (await member.boundingBox())!.height).toBeGreaterThan(height * 1.6);
+  expect(await page.evaluate(boxesOfLongestWord)).toBe(1);
 
   await member.click();
   const detail = page.getByRole("region", { name: "The chosen member" });
@@ -238,6 +252,7 @@ test("on a phone with a large font, the page fits and details open on the screen
   expect(Math.round(box.y + box.height)).toBeLessThanOrEqual(640);
   await page.getByRole("button", { name: "Close" }).click();
   await detail.waitFor({ state: "hidden" });
+  expect(await page.locator(":focus b").textContent()).toBe("web-2");
 });
 
 test("a hundred members fit, are navigable by keyboard, and their data is never rendered as markup", async (context) => {

@@ -64,8 +64,11 @@ export async function plainMessages(
 ): Promise<string[]> {
   const outputsOf = ({ type, name }: Declared) => {
     const { op } = steps.find(({ urn }) => urn.endsWith(`${type}::${name}`)) ?? {};
-    if (op === "replace") return { id: "" };
-    return op === "update" ? ({ stdout: pulumi.runtime.unknownValue } as object) : undefined;
+    // The command plugin gives a new resource an ID, also in a preview.
+    if (op === "replace" && type !== types.command) return { id: "" };
+    return op === "update" || op === "replace"
+      ? ({ stdout: pulumi.runtime.unknownValue } as object)
+      : undefined;
   };
   const log = vi.spyOn(console, "log").mockReturnValue();
   const warn = vi.spyOn(console, "warn").mockReturnValue();
@@ -119,7 +122,9 @@ function stepsOf(before: readonly Declared[], after: readonly Declared[]): Previ
     const newState = { type, inputs: withNewIds(next.inputs) };
     if (old === undefined) return { op: "create", urn, newState };
     const paths = differingPaths(oldState.inputs, newState.inputs);
-    const change = type === types.container ? "replace" : "update";
+    const isReplaced =
+      type === types.container || (type === types.command && paths.includes("triggers"));
+    const change = isReplaced ? "replace" : "update";
     const detailedDiff = Object.fromEntries(paths.map((path) => [path, {}]));
     return { op: paths.length > 0 ? change : "same", urn, oldState, newState, detailedDiff };
   });

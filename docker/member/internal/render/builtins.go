@@ -30,6 +30,9 @@ func (r *rendering) guardedBuiltins() template.FuncMap {
 	for _, name := range []string{"len", "lt", "le", "gt", "ge"} {
 		call := builtin(name)
 		functions[name] = func(values ...any) (any, error) {
+			if len(values) == 2 && r.comparesNoIndex(values[0], values[1]) {
+				return false, nil
+			}
 			for index, value := range values {
 				values[index] = r.unguarded(value)
 			}

@@ -55,6 +55,8 @@ type placeholders struct {
 	// Random, so that no member can imitate a placeholder. Like the index after it, it survives any escaping.
 	prefix string
 	hidden []hiddenValue
+	// The placeholders that stand for the index of a member that has none.
+	noIndexes []string
 }
 
 const indexDigits = 7
@@ -126,6 +128,24 @@ func (p *placeholders) guard(owner, what, value string) any {
 	return p.hide(hiddenValue{owner, fmt.Sprintf("its %s is %.60q, and %s", what, value, whyUnsafe(value)), value, true})
 }
 
+// noIndex returns the index of a member without a host name. It differs from every number, and is neither less nor greater.
+func (p *placeholders) noIndex(hostname absent) absent {
+	p.noIndexes = append(p.noIndexes, hostname.String())
+	return hostname
+}
+
+func (p *placeholders) isNoIndex(value any) bool {
+	missing, isAbsent := value.(absent)
+	return isAbsent && slices.Contains(p.noIndexes, missing.String())
+}
+
+// comparesNoIndex reports whether one value is a number, and the other the index of a member that has none.
+func (p *placeholders) comparesNoIndex(a, b any) bool {
+	_, isANumber := a.(int)
+	_, isBNumber := b.(int)
+	return isANumber && p.isNoIndex(b) || isBNumber && p.isNoIndex(a)
+}
+
 type templateTags map[string]any
 
 // A templateMember has no unguarded text, not even in private fields, which printf would show.
@@ -173,7 +193,7 @@ func (p *placeholders) describe(source serfrpc.Member, hostname string, groupPor
 	}
 	m.Hostname = p.guard(name, "host name in this stack", hostname)
 	if m.Index = group.IndexOf(hostname); hostname == "" {
-		m.Index = m.Hostname
+		m.Index = p.noIndex(m.Hostname.(absent))
 	}
 	m.Group = m.tag(group.RoleTag)
 	// In order, because a template visits the keys in the order of their placeholders.
@@ -277,9 +297,11 @@ func (p *placeholders) unguarded(value any) any {
 
 // equal replaces the built-in eq, which would compare placeholders.
 func (p *placeholders) equal(value any, candidates ...any) (bool, error) {
-	value = p.unguarded(value)
 	for _, candidate := range candidates {
-		candidate = p.unguarded(candidate)
+		if p.comparesNoIndex(value, candidate) {
+			continue
+		}
+		value, candidate := p.unguarded(value), p.unguarded(candidate)
 		if fmt.Sprintf("%T", value) != fmt.Sprintf("%T", candidate) {
 			return false, fmt.Errorf("%T and %T cannot be compared", value, candidate)
 		}

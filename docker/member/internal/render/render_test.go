@@ -275,6 +275,14 @@ func TestOnlyTheJoinersOfThisStackHaveAHostNameAndAnIndex(t *testing.T) {
 	}
 }
 
+func TestAGuestStaysWhenItsIndexIsCompared(t *testing.T) {
+	members := []serfrpc.Member{listed("serf-a-web-1", "web", 1), listed("guest", "web", 2)}
+	text := `{{ range members }}{{ .Name }} {{ ne .Index 1 }} {{ eq self.Index .Index }} {{ lt .Index 2 }},{{ end }}`
+	result := Execute(Request{Text: text, Members: members, Self: "serf-a-web-1", Hostname: "web-1"})
+	expect.Equal(t, "content", result.Error+result.Content, "serf-a-web-1 false true true,guest true false false,")
+	expect.Equal(t, "left out", len(result.LeftOut), 0)
+}
+
 func TestOnlyAMemberOfTheOwnStackIsReachedOnTheOwnNetwork(t *testing.T) {
 	members := []serfrpc.Member{
 		listed("serf-a-lb-1.s1", "lb", 1),

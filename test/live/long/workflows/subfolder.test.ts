@@ -67,9 +67,7 @@ beforeAll(async () => {
 
 test("`init` names what pnpm has left out", async () => {
   await type("pnpm add --ignore-scripts ./serf-cluster.tgz");
-  await expect(type("npx --no-install serf-cluster init")).rejects.toThrow(
-    "`pnpm add @pulumi/pulumi`",
-  );
+  await expect(type("pnpm exec serf-cluster init")).rejects.toThrow("`pnpm add @pulumi/pulumi`");
 });
 
 test("the first pull request is reviewed, and its merge creates the stack", async () => {
@@ -167,7 +165,7 @@ test("the nightly runs find no drift, and take down a review stack that was left
 
 test("a job releases neither the lock of anybody else, nor that of a process that has outlived its job", async () => {
   const group = `GITHUB_REPOSITORY=${github.name} SERF_CONCURRENCY_GROUP=deploy-${stack}`;
-  const start = () => type(`${group} npx serf-cluster start --stack ${stack}`);
+  const start = () => type(`${group} pnpm exec serf-cluster start --stack ${stack}`);
   const lock = (holder: object) => writeFileSync(join(locks, "a.json"), JSON.stringify(holder));
   mkdirSync(locks, { recursive: true });
   lock({ hostname: "laptop", pid: 1 });
@@ -177,7 +175,7 @@ test("a job releases neither the lock of anybody else, nor that of a process tha
   onTestFinished(() => void process.kill(pid!));
   lock({ hostname: hostname(), pid });
   const job = `${github.name}/deploy-${stack} 1 ${hostname()} ${pid!}`;
-  await type(`npx serf-cluster pulumi stack tag set serf:job "${job}" --stack ${stack}`);
+  await type(`pnpm exec serf-cluster pulumi stack tag set serf:job "${job}" --stack ${stack}`);
   await expect(start()).rejects.toThrow(`Another run (process ${pid!})`);
   expect(lockFiles()).toEqual(["a.json"]);
 
@@ -190,8 +188,8 @@ test("after an upgrade, one command names the files that it would overwrite, and
   const file = "../.github/workflows/deploy.yml";
   writeFileSync(join(infra, file), "name: deploy\n");
   await origin.commit({});
-  const message = await type("npx serf-cluster init --github").catch(String);
+  const message = await type("pnpm exec serf-cluster init --github").catch(String);
   expect(message.match(/\S+\.yml/g)).toEqual([file]);
-  await type(/`(npx .*?)`/.exec(message)![1]!);
+  await type(/`(pnpm exec .*?)`/.exec(message)![1]!);
   expect(await origin.git("diff", "HEAD~", "--name-only")).toBe("");
 });

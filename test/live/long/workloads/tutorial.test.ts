@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { runIn } from "../../support/installedProgram.ts";
+import { paste } from "../../support/interactiveShell.ts";
 import { remainsOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { useLocalBaseImages, withLocalHaproxy } from "./exampleImages.ts";
@@ -36,7 +36,7 @@ test("the tutorial's commands work in one shell, and print what it shows", async
   const env = Object.fromEntries(
     Object.entries(process.env).filter(([name]) => !name.startsWith("PULUMI_")),
   );
-  const output = await runIn(project.dir, ["sh", "-euc", script], { env, timeout: 850_000 });
+  const output = await paste(project.dir, script, { env, timeout: 850_000 });
 
   for (const [index, printed] of output.split(separator).entries()) {
     // A log's lines begin with the time.

@@ -5,6 +5,10 @@ import { CommandStack, type Deployment, type Recorded, type Step } from "./stack
 
 /** What the official plugin did with the program in the folder `golden`. */
 interface Official {
+  readonly previews: {
+    readonly knownIdsBeforeV1: number;
+    readonly triggersHasNewIdBeforeV2: boolean;
+  };
   readonly cases: Readonly<
     Record<
       string,
@@ -33,6 +37,7 @@ const names = Object.keys((JSON.parse(text) as Official).cases);
 let stack: CommandStack;
 let official: Official;
 const deployments: Deployment[] = [];
+const previews: string[] = [];
 const states: Record<string, Recorded>[] = [];
 let afterDestroy: Record<string, Recorded>;
 let logAfter: string[];
@@ -45,6 +50,7 @@ beforeAll(async () => {
   logAfter = [];
   for (const v of ["1", "2", "fail"]) {
     await stack.pulumi("config", "set", "v", v);
+    if (v !== "fail") previews.push(await stack.pulumi("preview"));
     deployments.push(await stack.deploy("up", "--continue-on-error"));
     states.push(await stack.recorded());
     logAfter.push(stack.read("log"));
@@ -86,6 +92,15 @@ describe("as with the official plugin", () => {
     expect(steps[0]!.detailedDiff).toEqual(v2.detailedDiff);
     expect(plain(after.outputs)).toEqual(v2.outputs ?? plain(before.outputs));
     expect(after.id === before.id).toBe(v2.sameId ?? true);
+  });
+
+  test("a preview knows the ID of a command that is created or replaced", () => {
+    const [created, changed] = previews.map((text) => text.match(/(?<=^ {4})id of .*/gm) ?? []);
+    const replaced = changed!.find((line) => line.startsWith("id of triggers: "));
+    expect({
+      knownIdsBeforeV1: created!.length,
+      triggersHasNewIdBeforeV2: replaced?.endsWith(states[0]!["triggers"]!.id) === false,
+    }).toEqual({ ...official.previews, about: undefined });
   });
 
   test("delete runs once for each removed resource, with its recorded command", () => {

@@ -72,3 +72,14 @@ test("a running member is unknown if no agent answers", () => {
   const [running, stopped] = membersOf({ ...found, members: undefined }, new Map());
   expect([running!.status, stopped!.status]).toEqual(["unknown", "exited"]);
 });
+
+test("an app that was removed is so also without a balancer that misses it", () => {
+  const withApps = ["serf-dev-web-1", "serf-dev-web-2"];
+  const members = membersOf({ ...found, withApps, servers: undefined }, new Map());
+  expect(members.map(({ app }) => app?.status)).toEqual([
+    "running",
+    undefined,
+    "removed",
+    undefined,
+  ]);
+});

@@ -43,6 +43,7 @@ test.each([
   [{ joiners: 3 }, /^info: .*2 members join, no other member is touched\.$/],
   [{ tags: { zone: "east" } }, /^info: .*4 members reload their configuration\.$/],
   [withEvent("2"), /^info: .*The event deploy rolls out: 1 → 2\./],
+  [{ keyRotation: 1 }, /^info: .*The gossip key rotates\./],
   [{ profile: "wan" }, /^warning: .*4 members are replaced.*\nCAUTION: All 4 members are down/],
   [{ groups: {} }, /^warning: .*\nCAUTION: The app db is removed, and its data goes offline/],
 ])("with %j it prints the beginning of the review, in one message", async (change, expected) => {

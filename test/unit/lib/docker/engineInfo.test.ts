@@ -1,11 +1,13 @@
 import { expect, test } from "vitest";
 import {
   type EngineInfo,
+  engineInfo,
   engineTime,
   remoteEngineReason,
 } from "../../../../lib/docker/engineInfo.ts";
 import { FakeEngine, refusal } from "../../support/fakeEngine.ts";
 import { facts } from "../../support/inventory.ts";
+import { engineAt } from "../../../../lib/docker/engine.ts";
 
 const engine: EngineInfo = { ...facts, bridges: ["docker0", "br-0123456789ab"] };
 const host = { ...facts, interfaces: ["lo", ...engine.bridges] };
@@ -51,4 +53,21 @@ test("the engine's time is requested again after a failure, so that a retry can 
   await expect(engineTime(busy)).rejects.toThrow("busy");
   delete busy.answers["GET /info"];
   expect(await engineTime(busy)).toBeGreaterThan(0);
+});
+
+test("an engine that wakes up gets ten seconds, and the time that it has cached does not last", async () => {
+  const asleep = new FakeEngine();
+  const timeouts: (number | undefined)[] = [];
+  const client = {
+    ...asleep.client,
+    async request(request: Parameters<typeof asleep.client.request>[0]) {
+      const answer = await asleep.client.request(request);
+      const isCached = timeouts.push(request.timeout) <= 2 && request.path === "/info";
+      return isCached ? { ...(answer as object), SystemTime: "2020-01-01T00:00:00Z" } : answer;
+    },
+  };
+  const desktop = { ...engineAt({ host: "unix:///desktop.sock" }, "The context"), client };
+  await engineInfo(desktop);
+  expect(Math.min(...timeouts.map(Number))).toBeGreaterThan(10_000);
+  expect(Date.now() - (await engineTime(desktop))).toBeLessThan(1000);
 });

@@ -1,7 +1,9 @@
-import { afterEach, describe, expect, test, vi } from "vitest";
+import { writeFileSync } from "node:fs";
+import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import * as advice from "../../../../lib/output/advice.ts";
 import { commandStackVariable } from "../../../../lib/pulumi/organization.ts";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
+import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 const usage = vi.hoisted(() => ({ isInstalled: false }));
 
@@ -132,4 +134,17 @@ test("advice keeps the organization of the running command's stack", () => {
   expect(advice.scriptLine("start", "--stack prod")).toBe(
     "npx serf-cluster start --stack acme/prod",
   );
+});
+
+test.each([
+  ["package-lock.json", "npx"],
+  ["pnpm-lock.yaml", "pnpm exec"],
+  ["yarn.lock", "yarn"],
+])("beside %s, the package's commands begin with %s", (lockFile, runner) => {
+  const before = process.cwd();
+  onTestFinished(() => process.chdir(before));
+  process.chdir(temporaryFolder());
+  writeFileSync(lockFile, "");
+  usage.isInstalled = true;
+  expect(advice.scriptLine("status", "--json")).toBe(`${runner} serf-cluster status --json`);
 });

@@ -7,6 +7,8 @@ import { upgradeNotes, workloadSummary } from "../../../../lib/review/workloads.
 import { configFolder } from "../../../../lib/serf/config.ts";
 import { imageLayout } from "../../../../lib/serf/image.ts";
 import { withGraph } from "./graph.ts";
+import { textReview } from "../../../../lib/review/markdown.ts";
+import { type Config, deployed, previewOf } from "../../support/review.ts";
 
 function member(op: string, group: string, inputs: object = {}, name = group) {
   const labels = labelList({

@@ -3,7 +3,7 @@ import { local } from "@pulumi/command";
 const v = new pulumi.Config().get("v") ?? "1";
 const two = v !== "1";
 const L = (n: string, a: local.CommandArgs, o?: pulumi.CustomResourceOptions) =>
-  new local.Command(n, a, o);
+  new local.Command(n, a, o).id.apply((id) => console.log(`id of ${n}: ${id}`));
 L("plain", { create: two ? "echo two" : "echo one; echo err >&2" });
 L("create-and-update", {
   create: two ? "echo c2" : "echo c1",

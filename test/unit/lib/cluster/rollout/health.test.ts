@@ -107,3 +107,9 @@ test("summarizeNames lists the first of many, ordered by index", () => {
   expect(summarizeNames(many)).toBe("joiner-1, joiner-2, joiner-3, joiner-4 and 1 more");
   expect(summarizeNames(many.slice(0, 2))).toBe("joiner-2, joiner-10");
 });
+
+test("a member that is cut off does not count against new ones, which have never heard of it", () => {
+  const views = [look("seed", unknown), alone, look("b", unknown)];
+  const members = present().filter(({ name }) => name !== "c");
+  expect(problems(views, members, ["b"])).toEqual(["a disputed: seed sees it as missing"]);
+});

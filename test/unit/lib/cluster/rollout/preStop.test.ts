@@ -1,6 +1,5 @@
 // A preStopCommand runs only in a member that then stops, and no member that serves is replaced without it.
-import * as pulumi from "@pulumi/pulumi";
-import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import { type Config, type Group, useModel } from "./model.ts";
 import { labels, prefix } from "./model/config.ts";
 
@@ -26,10 +25,8 @@ test.each<[Partial<Config>, string]>([
   await up({ db: db() });
   const ran: string[] = [];
   model().onPreStop = (name) => ran.push(name);
-  const info = vi.spyOn(pulumi.log, "info").mockResolvedValue();
-  onTestFinished(() => info.mockRestore());
   expect(await up({ db: db() }, options)).toBeUndefined();
-  const lines = info.mock.calls.map(([line]) => line).join("\n");
+  const lines = model().announced.join("\n");
   expect(lines.match(/db-\d(?= has run its preStopCommand)/g) ?? []).toEqual(ran);
   expect([ran.join(" "), model().steps]).toEqual([replaced, replaced]);
 });

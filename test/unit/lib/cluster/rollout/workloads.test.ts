@@ -1,4 +1,3 @@
-import * as pulumi from "@pulumi/pulumi";
 import { describe, expect, test, vi } from "vitest";
 import { randomNumbers } from "../../../../support/random.ts";
 import { type Config, type Group, useModel, type Version } from "./model.ts";
@@ -20,14 +19,13 @@ const steps = () => new Set(model().taken.values()).size;
 
 test("a member that does not come up is named within 15 s, and only once for one reason", async () => {
   await up({ db: db(first) });
-  const said: [string, number][] = [];
-  const info = vi.spyOn(pulumi.log, "info").mockImplementation((line) => {
-    said.push([line, Date.now() / 1000]);
-    return Promise.resolve();
+  const failure = up({ db: db(neverReady) });
+  const inFifteenSeconds = new Promise((resolve) => {
+    model().onTake = () => setTimeout(() => resolve([...model().announced]), 15_000);
   });
-  await up({ db: db(neverReady) }).finally(() => info.mockRestore());
-  expect(said.map(([line]) => line)).toEqual(["db-1: it is not ready; waiting."]);
-  expect(said[0]![1] - model().taken.get("db-1")!).toBeLessThan(15);
+  await failure;
+  expect(await inFifteenSeconds).toEqual(["db-1: it is not ready; waiting."]);
+  expect(model().announced).toHaveLength(1);
 });
 
 describe("a change that succeeds", () => {

@@ -61,11 +61,9 @@ func (*Command) Create(
 	ctx context.Context, req infer.CreateRequest[Inputs],
 ) (infer.CreateResponse[State], error) {
 	resp := infer.CreateResponse[State]{Output: State{Inputs: req.Inputs}}
-	if req.DryRun {
-		return resp, nil
-	}
 	var err error
-	if resp.ID, err = resource.NewUniqueHex(req.Name, 8, 0); err != nil {
+	// Like the official plugin, also in a preview.
+	if resp.ID, err = resource.NewUniqueHex(req.Name, 8, 0); err != nil || req.DryRun {
 		return resp, err
 	}
 	if req.Inputs.Create != nil {
