@@ -94,6 +94,8 @@ export interface Mode {
   readonly reports?: Readonly<Record<string, object>> | undefined;
   /** Whether a resource of a type that the cluster does not use is no error. Default: false. */
   readonly acceptsAnyType?: boolean;
+  /** Gets each request with which the SDK registers a resource. Default: nothing does. */
+  readonly onRequest?: (request: unknown) => void;
   /** Returns the outputs, and the `id`, that a created resource gets in place of the mocks' own. Default: none. */
   readonly outputsOf?: (resource: Declared) => { readonly id?: string } | undefined;
 }
@@ -122,6 +124,7 @@ export async function declare<T>(
     reports = {},
     acceptsAnyType = false,
     outputsOf,
+    onRequest,
   }: Mode = {},
   declared: Declared[] = [],
 ): Promise<{ declared: Declared[]; returned: unknown }> {
@@ -158,7 +161,7 @@ export async function declare<T>(
     preview,
     "organization",
   );
-  const monitor = hideMocks();
+  const monitor = hideMocks(onRequest);
   pulumi.runtime.setAllConfig(
     {
       ...Object.fromEntries(
@@ -181,13 +184,17 @@ export async function declare<T>(
  * The program recognizes the mocks of a user's unit test, and then uses neither an engine nor a state. These mocks stand
  * for a real deployment; test/unit/components/package/program.test.ts has those of a user.
  */
-function hideMocks(): MockMonitor {
+function hideMocks(onRequest: Mode["onRequest"]): MockMonitor {
   const monitor = pulumi.runtime.getMonitor() as unknown as Record<string, unknown>;
   const hidden = new MockMonitor(monitor["mocks"] as pulumi.runtime.Mocks);
   for (const name of Object.getOwnPropertyNames(MockMonitor.prototype)) {
     const method = Reflect.get(hidden, name) as () => unknown;
     monitor[name] = method.bind(hidden);
   }
+  monitor["registerResource"] = (...args: Parameters<MockMonitor["registerResource"]>) => {
+    onRequest?.(args[0]);
+    return hidden.registerResource(...args);
+  };
   delete monitor["mocks"];
   // What a real monitor has as a gRPC client.
   monitor["getChannel"] = undefined;
