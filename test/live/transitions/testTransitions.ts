@@ -6,6 +6,9 @@ import { drawTransitions } from "./draw.ts";
 import { Deployment, type Setup } from "./modes/deployment.ts";
 import { nameOf, type Transition, transitionNamed } from "./transition.ts";
 import { Walk } from "./walk.ts";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { withLock } from "../../../lib/system/lock.mjs";
 
 /** The transitions in `SERF_TRANSITIONS`, or else those of `SERF_RANDOM_SEED`. */
 export function chosenTransitions(mode: Mode): Transition[] {
@@ -28,12 +31,30 @@ export function testTransitions(
   let deployment: Deployment | undefined;
   let walk: Walk;
 
+  // The files of one mode have the same names and ports.
+  const ended: PromiseWithResolvers<void> = Promise.withResolvers();
+  const awaitTurn = () =>
+    new Promise((resolve, reject) => {
+      const hold = () => {
+        resolve(undefined);
+        return ended.promise;
+      };
+      withLock(join(tmpdir(), `serf-transitions-${mode}.lock`), hold).catch(reject);
+    });
+
   beforeAll(async () => {
+    await awaitTurn();
     deployment = new Deployment(await setUp());
     await deployment.open();
     walk = new Walk(deployment);
+  }, 60 * 60_000);
+  afterAll(async () => {
+    try {
+      await deployment?.removeObjects();
+    } finally {
+      ended.resolve();
+    }
   });
-  afterAll(() => deployment?.removeObjects());
 
   test.for(transitions.map((transition) => [nameOf(transition), transition] as const))(
     "%s",

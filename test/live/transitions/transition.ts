@@ -16,7 +16,7 @@ import { disturbanceNamed, fitsChange } from "./disturbances.ts";
 import { type Example, examplesAt } from "./examples.ts";
 
 export interface Transition {
-  /** The names of one or two examples, which change in the same `up`. */
+  /** The names of the examples, which change in the same `up`. */
   readonly examples: readonly string[];
   /** `back` goes from the examples' values to those of the base stack. */
   readonly direction: "forward" | "back";
@@ -49,7 +49,7 @@ export function settingsOf(transition: Transition, place: Place) {
   return { from, to, attempted: changed(to, defect) };
 }
 
-function exampleNamed(name: string, place: Place): Example {
+export function exampleNamed(name: string, place: Place): Example {
   const example = examplesAt(place)[name];
   if (typeof example !== "object") throw new Error(`There is no example ${name}.`);
   return example;

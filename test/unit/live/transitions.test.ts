@@ -18,6 +18,7 @@ import {
   nameOf,
   transitionNamed,
 } from "../../live/transitions/transition.ts";
+import { sweepTransitions } from "../../live/transitions/sweep.ts";
 
 const below = (prefix: string, settings: object) =>
   Object.keys(settings).map((key) => prefix + key);
@@ -50,6 +51,20 @@ test("at least one mode accepts each example", () => {
     return !places.some((place) => isPossible(transition, place));
   });
   expect(refused).toEqual([]);
+});
+
+test("the pass over all settings has each example of one engine once, in a few transitions", () => {
+  const place = samplePlace("stack");
+  const transitions = sweepTransitions(place);
+  const swept = transitions.flatMap(({ examples }) => examples);
+  expect(new Set(swept).size).toBe(swept.length);
+  expect(exampleNames(place).filter((name) => !swept.includes(name))).toEqual([
+    "engines",
+    "startAfterPowerLoss",
+    "registry",
+    "group.on",
+  ]);
+  expect(transitions.length).toBeLessThan(13);
 });
 
 describe.for(modes)("%s", (mode) => {
