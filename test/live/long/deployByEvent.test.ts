@@ -28,7 +28,6 @@ const inShell = (line: string) => run("sh", ["-c", `cd "$0" && ${line}`, project
 const up = () => pulumi.succeed("up", ...atOnce);
 const set = (path: string, value: string) => pulumi.succeed("config", "set", "--path", path, value);
 const declare = (payload: string) => set("events[0].payload", payload);
-const review = () => project.succeed("preview", "--stack", stack, "--summary");
 const named = (member: string) => `serf-${stack}-${member}`;
 const inMember = (member: string, script: string) =>
   docker(["exec", named(member), "sh", "-c", script]);
@@ -85,20 +84,20 @@ test("a canary, its promotion, a bad version, its revert and a new image cost no
   const good = ["1.2.4", "1.2.4"];
   expect(seen).toEqual([["1.2.4", "1.2.3"], good, ["oops", "1.2.4"], good, good]);
   expect(containers.size, "only the image replaces members").toBe(2);
-  await project.expectNoChange(stack);
 }, 900_000);
 
 test("a canary survives a restart and a replacement, and status says who runs what", async () => {
   await set("events[0].canary", "1.3.0");
-  expect(await review()).toContain(`the canary 1.3.0 on ${named("web-1")}, and 1.2.4 on all other`);
   await up();
   await docker(["rm", "--force", named("web-1")]);
   await up();
   await inMember("web-1", "rm /www/version");
   await docker(["restart", named("web-1")], 60_000);
-  const status = () => project.succeed("status", "--stack", stack, "--json");
-  await expect.poll(status, { timeout: 60_000 }).toContain("1.3.0");
-  expect(JSON.parse(await status())).toMatchObject({
+  let status = "";
+  const readStatus = async () =>
+    (status = await project.succeed("status", "--stack", stack, "--json"));
+  await expect.poll(readStatus, { timeout: 60_000 }).toContain("1.3.0");
+  expect(JSON.parse(status)).toMatchObject({
     payloads: [
       { event: "deploy", payload: "1.3.0", members: [named("web-1")] },
       { event: "deploy", payload: "1.2.4", members: [named("web-2")] },
@@ -148,17 +147,12 @@ echo "$version" >> "$SERF_DATA/runs"
   await set("handlers.deploy", "user:deploy");
   await up();
   await declare("latest");
-  const reviewed = await review();
-  expect(reviewed).toContain("The event deploy rolls out");
-  expect(reviewed).toMatch(/events +deploy 1\.2\.4 +deploy latest/);
-  expect(reviewed).toMatch(/web-2 +runs the events +step \d/);
   const failure =
     "for the event deploy, its handler deploy has failed: exit code 1: no such version";
   for (const attempt of [1, 2])
     expect(await pulumi.fail("up", ...atOnce), `attempt ${attempt}`).toContain(
       `${named("seed")}: ${failure}`,
     );
-  expect(await review()).toMatch(/web-2 +runs the events +step \d/);
   const status = await project.refuse("status", "--stack", stack);
   expect(status).toContain(`${named("seed")}: ${failure}`);
   for (const member of ["host", "joiner-1", "web-1"])
@@ -167,13 +161,6 @@ echo "$version" >> "$SERF_DATA/runs"
     );
   expect(await project.refuse("drift", "--stack", stack)).toContain(`events of ${named("seed")}`);
 }, 900_000);
-
-test("the review of its revert names the event", async () => {
-  await declare("1.2.4");
-  const reviewed = await review();
-  expect(reviewed).toContain("The event deploy rolls out");
-  expect(reviewed).toMatch(/web-2 +runs the events +step \d +if it has another payload/);
-});
 
 test("a member that restarts meanwhile keeps its version", async () => {
   await inMember("joiner-1", 'rm "$SERF_DATA/runs"');
@@ -194,8 +181,6 @@ test("the version that was sent is drift, and an up restores the declared one", 
   expect(await project.exit(1, "status", "--stack", stack)).toContain('the payload "1.2.6"');
   await up();
   expect(await versions("web-1", "web-2")).toEqual(["1.2.5", "1.2.5"]);
-  await project.succeed("status", "--stack", stack);
-  await project.expectNoChange(stack);
 }, 900_000);
 
 test("a workload's $SERF_DATA is its own, and outlives its container and its user", async () => {

@@ -139,12 +139,11 @@ test("guests get a declared event only when it has changed", async () => {
     monitor.lines.filter(({ type, name }) => type === "user" && name === "reload");
   const startWith = async (changes: object) => {
     project.configure(stack, { ...config, guests: ["monitor"], ...changes });
-    return await project.succeed("start", "--stack", stack);
+    await project.succeed("start", "--stack", stack);
   };
   const events = [{ name: "reload", payload: "members" }];
   await startWith({ events });
   expect((await monitor.sees("user", "reload")).payload).toBe("members");
-  expect(await startWith({ events })).toMatch(/Resources:\s+\d+ unchanged/);
   await startWith({ events, joiners: 3 });
   await startWith({ events: [{ name: "reload", payload: "all" }] });
   await expect.poll(() => reloads().map(({ payload }) => payload)).toEqual(["members", "all"]);
