@@ -39,6 +39,4 @@ test("that of anybody else is not", async () => {
   inRun("3");
   cloud.activeRun = "77";
   expect(await project.refuse("start", "--stack", stack)).toContain("currently in progress");
-  cloud.activeRun = undefined;
-  await project.succeed("stop", "--stack", stack);
 });

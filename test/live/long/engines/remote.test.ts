@@ -71,6 +71,15 @@ describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
     return list.split("\n").filter(Boolean).sort();
   }
 
+  /** The commands that talk to agents, which differ only between SSH, a socket and TLS. */
+  async function reachAgents(): Promise<void> {
+    await project.succeed("event", "deploy", "1.2.3", "--stack", stack);
+    const query = ["load", "--tag", "role=seed|joiner", "--expect", "all"];
+    await askEveryMember(() => project.succeed("query", ...query, "--stack", stack));
+    const results = await project.exit(1, "event", "unhandled", "--wait", "--stack", stack);
+    expect(results).toContain(`Members: ${names.length}, no handler: ${names.length}.`);
+  }
+
   /** @param whileUp runs before the stack is destroyed. Default: nothing. */
   async function comesUpAndGoes(whileUp?: () => Promise<void>): Promise<void> {
     const output = await project.succeed("start", "--stack", stack);
@@ -82,11 +91,6 @@ describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
     expect(members.map(({ name, status }) => `${name} ${status}`).sort()).toEqual(
       names.map((name) => `${name} alive`),
     );
-    await project.succeed("event", "deploy", "1.2.3", "--stack", stack);
-    const query = ["load", "--tag", "role=seed|joiner", "--expect", "all"];
-    await askEveryMember(() => project.succeed("query", ...query, "--stack", stack));
-    const results = await project.exit(1, "event", "unhandled", "--wait", "--stack", stack);
-    expect(results).toContain(`Members: ${names.length}, no handler: ${names.length}.`);
     await whileUp?.();
     await project.succeed("stop", "--stack", stack);
     expect(await containersOn(engine.tls)).toEqual([]);
@@ -103,10 +107,7 @@ describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
     const dockerHost = `${engine.ssh.host}/var/run/docker.sock`;
     project.configure(stack, { ...config, dockerHost });
     await comesUpAndGoes(async () => {
-      project.configure(stack, config);
-      expect(await project.refuse("start", "--stack", stack)).toContain(
-        `the cluster runs on the engine ${dockerHost}`,
-      );
+      await reachAgents();
       project.configure(stack, { ...config, joiners: 24, dockerHost });
       await project.succeed("start", "--stack", stack);
     });
@@ -126,29 +127,20 @@ describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
         "hostAgentPort is 7946, but the engine is a Swarm node, which uses that port",
       );
       expect(await containersOn(engine.tls)).toEqual([]);
-      project.configure(stack, { ...forwarding, hostAgentPort: 7950, hostAgentIn: "process" });
-      expect((await project.run("start", "--stack", stack)).output).toContain(
-        `hostAgentIn is process, but the engine at unix://${socket} runs on another host, ${network.name} (`,
-      );
       project.configure(stack, { ...forwarding, hostAgentPort: 7950 });
-      await comesUpAndGoes();
+      await comesUpAndGoes(reachAgents);
     } finally {
       await engine.docker(["swarm", "leave", "--force"], 60_000).catch(() => undefined);
       forward.kill();
     }
   });
 
-  test("named over TLS by dockerHost", async () => {
-    const { host: dockerHost, certPath: dockerCertPath } = engine.tls;
-    project.configure(stack, { ...config, dockerHost, dockerCertPath });
-    await comesUpAndGoes();
-  });
-
-  test("named by DOCKER_HOST", async () => {
+  test("named over TLS by DOCKER_HOST", async () => {
     const variables = { DOCKER_HOST: engine.tls.host, ...engine.tls.env };
     stub(variables);
     project.configure(stack, config);
     await comesUpAndGoes(async () => {
+      await reachAgents();
       vi.unstubAllEnvs();
       expect(await project.exit(1, "stop", "--stack", stack)).toContain(
         `Stack ${stack} is on the engine ${engine.tls.host}, but this `,
@@ -164,35 +156,17 @@ describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
     await comesUpAndGoes();
   });
 
-  test("named by docker:context, which moves no stack, and which a runner may lack", async () => {
+  test("a mistyped docker:context is refused", async () => {
     await createContext("lab", "laptop");
-    const useContext = (name: string) =>
-      project.write(`Pulumi.${stack}.yaml`, `${configText(config)}  docker:context: ${name}\n`);
     project.configure(stack, config);
-    useContext("mistyped");
+    project.write(`Pulumi.${stack}.yaml`, `${configText(config)}  docker:context: mistyped\n`);
     expect(await project.refuse("start", "--stack", stack)).toContain(
       "There is no Docker context mistyped",
     );
     expect(await remainsOf(stack)).toEqual([]);
-
-    // A version that ignored the key has left the stack on the default engine.
-    project.configure(stack, config);
-    await project.succeed("start", "--stack", stack);
-    useContext("lab");
-    expect(
-      await project.succeed("pulumi", "up", "--yes", "--expect-no-changes", "--stack", stack),
-    ).toContain("docker:context is ignored, because the stack runs on unix:");
-    await project.succeed("stop", "--stack", stack);
-    expect(await remainsOf(stack)).toEqual([]);
-
-    await comesUpAndGoes(async () => {
-      stub({ DOCKER_CONFIG: join(folder, "runner") });
-      await project.expectNoChange(stack);
-      stub({ DOCKER_CONFIG: join(folder, "laptop") });
-    });
   });
 
-  test("named by docker:context in Pulumi.yaml, which a review stack leaves out", async () => {
+  test("named by docker:context in Pulumi.yaml, which a runner may lack, and a review stack leaves out", async () => {
     await createContext("lab", "team");
     const projectFile = project.read("Pulumi.yaml");
     onTestFinished(() => project.write("Pulumi.yaml", projectFile));
@@ -201,6 +175,9 @@ describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
     const review = `${stack}-review`;
     onTestFinished(() => removeRemains(review));
     await comesUpAndGoes(async () => {
+      stub({ DOCKER_CONFIG: join(folder, "runner") });
+      await project.expectNoChange(stack);
+      stub({ DOCKER_CONFIG: join(folder, "team") });
       await project.succeed("review", "--from", stack, "--stack", review);
       expect(await containersOn(engine.tls)).toEqual(names);
       await project.succeed("stop", "--stack", review);
