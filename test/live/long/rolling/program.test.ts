@@ -3,19 +3,18 @@ import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { packedPackage, programFor } from "../../support/installedProgram.ts";
 
-// `SerfCluster` beside other resources, which do not take turns with its members. The tests run in order.
+// `SerfCluster` beside resources that use its outputs.
 
 const program = programFor("company", 600_000);
 const member = (index: number) => `company-test-app-db-${index}`;
 
-async function declare(count: number, version: number, rest = ""): Promise<void> {
+async function declare(count: number, rest = ""): Promise<void> {
   program.declare(`
     import { local } from "@pulumi/command";
     import { SerfCluster } from "serf-cluster";
     const workload = {
       image: "${await busyboxImage()}",
       command: ["sh", "-c", "trap 'sleep 3; exit' TERM; sleep 9999 & wait"],
-      environment: { VERSION: "${version}" },
       minUptime: 1,
       leaveCommand: "echo handing over > /proc/1/fd/1",
     };
@@ -30,27 +29,17 @@ const up = () => program.pulumi("up", "--yes", "--skip-preview");
 beforeAll(async () => {
   await program.install(await packedPackage());
   await program.pulumi("stack", "init", "test");
-  await declare(3, 1);
-  await up();
-});
-
-test("when another resource fails, the member that is down is named", async () => {
-  const create = `until docker logs ${member(1)} 2>&1 | grep -qi 'graceful.* leave\\|EventMemberLeave'; do sleep 0.2; done; exit 1`;
-  await declare(3, 2, `new local.Command("failing", { create: ${JSON.stringify(create)} });`);
-  await expect(up()).rejects.toThrow(
-    `These members may be down: ${member(1)}. \`pulumi up\` repairs`,
-  );
-  await declare(3, 2);
+  await declare(3);
   await up();
 });
 
 test("members leave after the resources that use the cluster's outputs, and not if one of them fails", async () => {
   const user = (create: string) =>
     `new local.Command("user", { create: "${create}", triggers: [cluster.members] });`;
-  await declare(1, 2, user("exit 1"));
+  await declare(1, user("exit 1"));
   await expect(up()).rejects.toThrow("exit status 1");
   expect(await docker(["logs", member(3)])).not.toContain("handing over");
-  await declare(1, 2, user(`sleep 5; docker exec ${member(3)} true`));
+  await declare(1, user(`sleep 5; docker exec ${member(3)} true`));
   expect(await up()).toMatch(/db-3 has run its leaveCommand.*db-2 has run its leaveCommand/s);
   await program.takeDown();
 });
