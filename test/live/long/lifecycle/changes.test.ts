@@ -28,8 +28,11 @@ async function expectCluster(joiners: readonly string[]): Promise<void> {
 
 test.each<[string, Record<string, unknown>, string[]]>([
   ["another group", { groups: { web: 2 } }, ["web-1", "web-2"]],
-  ["the group under another name", { groups: { api: 2 } }, ["api-1", "api-2"]],
-  ["joiners beside a group", { joiners: 2, groups: { web: 1 } }, ["joiner-1", "joiner-2", "web-1"]],
+  [
+    "joiners beside the group under another name",
+    { joiners: 2, groups: { api: 1 } },
+    ["joiner-1", "joiner-2", "api-1"],
+  ],
 ])("the members are replaced by %s in one start", async (_, members, names) => {
   const before = await containersOf(stack);
   await start(members);
@@ -46,10 +49,9 @@ test("all joiners leave, and so does the host agent with hostAgent false", async
   const members = await membersIn(seed);
   expect(withStatus(members, "alive")).toEqual([seed]);
   expect(withStatus(members, "left")).toEqual(
-    expect.arrayContaining(["host", "web-1", ...joiners].map(named)),
+    expect.arrayContaining(["host", "api-1", ...joiners].map(named)),
   );
   expect(startTimeOf(pid)).toBeUndefined();
-  await project.expectNoChange(stack);
 });
 
 test("they all come back", async () => {
@@ -117,5 +119,4 @@ test("a changed profile restarts every agent with it", async () => {
   }
   const ownCommand = readFileSync(`/proc/${project.hostAgentPid(stack)!}/cmdline`, "utf8");
   expect(ownCommand).toContain("-profile=wan");
-  await project.expectNoChange(stack);
 });

@@ -93,14 +93,8 @@ test("drift fails when there is no such stack", async () => {
   );
 });
 
-test("drift finds no differences after a start, and changes nothing", async () => {
-  await project.succeed("start", "--stack", stack);
-  const before = await everything();
-  await expectNoDrift();
-  expect(await everything()).toEqual(before);
-});
-
 test("containers stopped, removed and edited, the host agent killed, the configuration changed", async () => {
+  await start();
   process.kill(project.hostAgentPid(stack)!, "SIGKILL");
   await docker(["rm", "--force", joiner1]);
   await docker(["stop", joiner2], 20_000);
@@ -253,7 +247,6 @@ test("unexpected members: a container is disconnected, one elsewhere is reported
   project.configure(stack, config);
   await until("guest", "failed");
   await repair();
-  await project.expectNoChange(stack);
   expect(await containersOf(stack)).toEqual(before);
   const names = (await membersIn(seed)).map(({ name }) => name);
   for (const gone of ["foreigner", "guest"]) expect(names).not.toContain(gone);

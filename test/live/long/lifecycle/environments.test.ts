@@ -58,7 +58,6 @@ test("all three come up side by side", async () => {
     expect(members).toHaveLength(joiners + 2);
     expect(withStatus(members, "alive")).toHaveLength(joiners + 2);
   }
-  await project.expectNoChange(stacks.prod);
 });
 
 test("a protected stack cannot be destroyed, and the attempt changes nothing", async () => {

@@ -62,7 +62,7 @@ test("a gossip port that is in use is reported before anything is created", asyn
   await once(udp.close(), "close");
 });
 
-test("a failed image build is reported, and the next start repairs it", async () => {
+test("a failed image build is reported", async () => {
   const file = project.path("docker", "Dockerfile");
   copyFileSync(file, `${file}.whole`);
   appendFileSync(file, "\nRUN echo the handler is broken >&2; exit 9\n");
@@ -71,7 +71,17 @@ test("a failed image build is reported, and the next start repairs it", async ()
   );
   copyFileSync(`${file}.whole`, file);
   rmSync(`${file}.whole`);
-  await start();
+});
+
+test("two starts at the same time repair that, and result in one cluster", async () => {
+  const both = [await startUntilSeed(), project.start("start", "--stack", stack)];
+  const results = await Promise.all(both.map(({ ended }) => ended));
+  expect(results[0]!.code, results[0]!.output).toBe(0);
+  if (results[1]!.code !== 0) {
+    expect(results[1]!.output).toMatch(
+      /error: Another run \(process \d+\) is working on stack e2e-faults\. Wait until it ends/,
+    );
+  }
   await expectCluster();
 });
 
@@ -87,7 +97,7 @@ test("a start that is killed while it adds joiners does not affect the others", 
   expect(await containersOf(stack)).toEqual(before);
 });
 
-test("neither of the two leaves a change for the next start, or anything after a stop", async () => {
+test("none of these leaves a change for the next start, or anything after a stop", async () => {
   await project.expectNoChange(stack);
   await expectNothingAfterStop();
 });
@@ -135,17 +145,4 @@ describeUnless(skipReason, "a full disk", () => {
       await run("umount", ["--lazy", state]);
     }
   });
-});
-
-test("two starts at the same time result in one cluster", async () => {
-  const both = [await startUntilSeed(), project.start("start", "--stack", stack)];
-  const results = await Promise.all(both.map(({ ended }) => ended));
-  expect(results[0]!.code, results[0]!.output).toBe(0);
-  if (results[1]!.code !== 0) {
-    expect(results[1]!.output).toMatch(
-      /error: Another run \(process \d+\) is working on stack e2e-faults\. Wait until it ends/,
-    );
-  }
-  await expectCluster();
-  await project.expectNoChange(stack);
 });

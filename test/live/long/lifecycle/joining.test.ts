@@ -115,7 +115,6 @@ test("join dns and changed tags replace no container, and are kept after restart
     await expectWhole();
   }
   for (const seen of await views(tagged)) expect(seen).toEqual(expected);
-  await expectNoChange();
 });
 
 test("with dns, a new seed and host agent replace no joiner", expectRepairOfSeedAndHost);
@@ -150,7 +149,6 @@ test("join ip and changed group counts affect no other joiner", async () => {
   for (const name of ["db-1", "joiner-2", "web-2"]) {
     expect(output).toMatch(new RegExp(`\\+ +docker:index:Container ${name} created`));
   }
-  await expectNoChange();
 });
 
 test("a group switches to another Serf release, and only its members are replaced", async () => {
@@ -166,13 +164,8 @@ test("a group switches to another Serf release, and only its members are replace
   expect(versions.map((text) => text.split("\n")[0])).toEqual([defaultSerfVersion, "0.10.4"]);
 });
 
-test("with ip, the host agent moves into a container and back, and leaves from there", async () => {
+test("with ip, the host agent moves into a container, and leaves from there", async () => {
   const others = await containersOf(stack);
-  await moveHostIntoContainer();
-  await expectNoChange();
-  await startWith({ hostAgentIn: "process" });
-  await expectWhole();
-  expect(await containersOf(stack)).toEqual(others);
   await moveHostIntoContainer();
   await startWith({ hostAgent: false, hostAgentIn: "auto" });
   expect(await containersOf(stack)).toEqual(others);

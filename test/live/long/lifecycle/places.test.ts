@@ -8,12 +8,12 @@ import {
   writeFileSync,
 } from "node:fs";
 import { promisify } from "node:util";
-import { expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import { run } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { containersOf, remainsOf } from "../../support/inspect.ts";
 import { atOnce } from "../../support/plainPulumi.ts";
-import { projectWith, temporaryFolder } from "../../support/stack.ts";
+import { projectWith } from "../../support/stack.ts";
 
 // Locations and formats in which users may keep the configuration, the state and the clone. The tests run in order.
 
@@ -32,16 +32,12 @@ config:
   joiners: 1
 `;
 
-const backend = temporaryFolder();
 const project = projectWith({ [stack]: config }, { isUp: false });
 const clone = projectWith({}, { isUp: false });
 const expectNoChange = () => project.expectNoChange(stack);
 
-test("the commands read a file without prefixes as Pulumi does: the data is kept", async () => {
+beforeAll(async () => {
   project.write(file, text);
-  await project.succeed("start", "--stack", stack);
-  await project.succeed("stop", "--stack", stack);
-  expect(await remainsOf(stack)).toEqual([`volume serf-${stack}-data`]);
   await project.succeed("start", "--stack", stack);
 });
 
@@ -93,7 +89,7 @@ test("a stack renamed while it is up is reported, and works again when it is ren
   expect(await containersOf(stack)).toEqual(before);
 });
 
-test("a renamed stack can be destroyed under its new name as well", async () => {
+test("a renamed stack can be destroyed under its new name, and keeps its data as the file without prefixes says", async () => {
   await project.succeed("pulumi", "stack", "rename", other, "--stack", stack);
   await project.succeed("stop", "--stack", other);
   expect(await remainsOf(stack)).toEqual([`volume serf-${stack}-data`]);
@@ -134,18 +130,11 @@ test("relative paths of state and passphrase start from the folder where the com
   const { output } = await project.run("start", "--stack", stack);
   expect(output).toContain(`a different passphrase from the one in ${folder}/pass.txt`);
   writeFileSync(`${folder}/pass.txt`, "secret");
-  await project.succeed("stop", "--stack", stack);
-  // Such a backend keeps the record of the stack.
-  expect(await project.refuse("rotateKey", "--stack", stack)).toContain(`${stack} is not up`);
-  expect(await remainsOf(stack)).toEqual([]);
 });
 
 test("`pulumi destroy` in another clone with the same backend also stops the host agent", async () => {
-  for (const item of [project, clone]) {
-    item.variables = { PULUMI_BACKEND_URL: `file://${backend}`, PULUMI_CONFIG_PASSPHRASE: "test" };
-    item.configure(stack, config);
-  }
-  await project.succeed("start", "--stack", stack);
+  const backend = project.path("somewhere", "mystate");
+  clone.variables = { PULUMI_BACKEND_URL: `file://${backend}`, PULUMI_CONFIG_PASSPHRASE: "secret" };
   clone.write(file, project.read(file));
   const pid = project.hostAgentPid(stack)!;
   expect(existsSync(`/proc/${pid}`)).toBe(true);

@@ -25,18 +25,14 @@ beforeAll(async () => {
   await pulumi.succeed("up", ...atOnce);
 });
 
-test.each([
-  [{ joiners: "{ parent: seed }" }, "gives joiners the option parent"],
-  [{ joiners: '{ ignoreChanges: ["image"] }' }, "gives joiners the option ignoreChanges"],
-  [{ joiners: "{ retainOnDelete: true }" }, "gives joiners the option retainOnDelete"],
-  [{ joiners: "{ protect: true }" }, "gives joiners the option protect"],
-  [{ own: 'new local.Command("mine", {}, { parent: seed });' }, "gives mine a parent"],
-])("%j is refused, and changes nothing", async (edits, message) => {
+// test/unit/components/cluster/resourceOptions.test.ts has the other options.
+test("a refused option changes nothing", async () => {
   const before = await containersOf(stack);
-  edit(edits);
-  expect(await pulumi.fail("preview")).toContain(`error: index.ts ${message}`);
+  edit({ joiners: "{ parent: seed }" });
+  const message = "error: index.ts gives joiners the option parent";
+  expect(await pulumi.fail("preview")).toContain(message);
   const output = await pulumi.fail("up", ...atOnce, "--replace", "**::joiner-1");
-  expect(output).toContain(`error: index.ts ${message}`);
+  expect(output).toContain(message);
   expect(output).not.toMatch(/^ +at /m);
   expect(await containersOf(stack)).toEqual(before);
 });

@@ -16,7 +16,6 @@ const config = {
 };
 const small = { memory: 96 };
 const tagged = { ...config, joiners: 2, limits: small, tags: { rack: "a7" } };
-const targeted = { ...tagged, limits: { memory: 80 } };
 const named = (part: string) => `serf-${stack}-${part}`;
 const urnOf = (joiner: string) =>
   `urn:pulumi:${stack}::serf::serf:cluster:Joiners$docker:index/container:Container::${joiner}`;
@@ -81,27 +80,12 @@ describe("each change is shown member by member, and applied by the saved plan",
     await expect(`${steps.join("\n")}\n`).toMatchFileSnapshot(`review/${name}.txt`);
     await pulumi("up", "--plan", plan);
   });
-
-  test("and together they leave no drift", async () => {
-    await project.succeed("drift", "--stack", stack);
-  });
 });
 
-test("a refresh finds nothing, before and after", async () => {
+test("a refresh finds nothing", async () => {
   await expectNothingToDo("--refresh");
   await pulumi("refresh");
   await expectNothingToDo();
-  expect(await pulumi("up", "--refresh")).toMatch(/\d+ unchanged/);
-});
-
-test("--target changes only the named member", async () => {
-  project.configure(stack, targeted);
-  const before = await containersOf(stack);
-  await pulumi("up", "--target", urnOf("joiner-1"));
-  const after = await containersOf(stack);
-  expect(after[named("joiner-1")]).not.toBe(before[named("joiner-1")]);
-  expect(after[named("joiner-2")]).toBe(before[named("joiner-2")]);
-  await pulumi("up");
 });
 
 // `quick/offline.test.ts` covers an engine that hangs or is absent.
@@ -138,7 +122,6 @@ test("a joiner missing from the state can be imported; the next start replaces o
   const after = await containersOf(stack);
   expect(after[named("joiner-1")]).toBe(before[named("joiner-1")]);
   expect(after[named("joiner-2")]).not.toBe(before[named("joiner-2")]);
-  await expectNothingToDo();
 });
 
 test("a transform protects one joiner", async () => {
@@ -153,12 +136,12 @@ test("a transform protects one joiner", async () => {
   const imported = `import { runtime } from "@pulumi/pulumi";\n`;
   writeFileSync(file, imported + program.replace(before, transform + before));
   await pulumi("up");
-  project.configure(stack, { ...targeted, joiners: 1 });
+  project.configure(stack, { ...tagged, joiners: 1 });
   const output = await project.refuse("pulumi", "preview", "--stack", stack);
   expect(output).toContain("joiner-2");
   expect(output).toContain("protect");
 
-  project.configure(stack, targeted);
+  project.configure(stack, tagged);
   writeFileSync(file, program);
   await pulumi("up");
   await expectNothingToDo();

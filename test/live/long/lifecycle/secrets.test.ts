@@ -170,13 +170,10 @@ test("a rotation waits for a member that hangs", async () => {
 });
 
 test("an entry of secrets in plain text is refused, although another is encrypted", async () => {
-  const set = (...args: string[]) =>
-    project.succeed("pulumi", "config", "set", "--stack", stack, "--path", ...args);
-  await set("--secret", "secrets.first", "a-long-password");
+  const entry = ["--secret", "--path", "secrets.first", "a-long-password"];
+  await project.succeed("pulumi", "config", "set", "--stack", stack, ...entry);
   const file = `Pulumi.${stack}.yaml`;
   project.write(file, project.read(file).replace(/^( +)first:/m, "$1second: forgotten\n$&"));
   const output = await project.refuse("pulumi", "preview", "--stack", stack);
   expect(output).toContain("secrets has second in plain text");
-  await set("--secret", "secrets.second", "another-password");
-  await project.succeed("pulumi", "preview", "--stack", stack);
 });

@@ -2,6 +2,7 @@ import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { run } from "../../../../lib/system/run.ts";
 import { runningAgents } from "../../../../lib/serf/stackAgent.ts";
 import { docker } from "../../../support/docker.ts";
+import { signalsDuring } from "../../support/engineEvents.ts";
 import { killTree } from "../../support/hosts/processes.ts";
 import { atOnce, containerUrn, PlainPulumi } from "../../support/plainPulumi.ts";
 import { containersOf, fieldOf, remainsOf } from "../../support/inspect.ts";
@@ -11,7 +12,7 @@ import { projectWith } from "../../support/stack.ts";
 
 const stack = "e2e-plain-cluster";
 const [prefix, seed] = [`serf-${stack}`, `serf-${stack}-seed`];
-const project = projectWith({ [stack]: { joiners: 2 } }, { isUp: false });
+const project = projectWith({ [stack]: { joiners: 2, maxUnavailable: 1 } }, { isUp: false });
 const pulumi = new PlainPulumi(project, stack);
 
 beforeAll(() => pulumi.select());
@@ -53,14 +54,15 @@ describe("a rolling change", () => {
   const configure = (memory: number) =>
     project.configure(stack, { joiners: 2, maxUnavailable: 1, limits: { memory } });
 
-  test("counts only members that were replaced", async () => {
-    configure(128);
-    await pulumi.succeed("up", ...atOnce);
+  test("replaces and counts only the members that are targeted", async () => {
     configure(96);
     const before = await containersOf(stack);
     expect(await pulumi.succeed("refresh", "--run-program", ...atOnce)).not.toContain("replaced");
     expect(await containersOf(stack)).toEqual(before);
     const output = await pulumi.succeed("up", "--target", containerUrn("joiner-2"), ...atOnce);
+    const after = await containersOf(stack);
+    const replaced = Object.keys(before).filter((name) => after[name] !== before[name]);
+    expect(replaced).toEqual([`${prefix}-joiner-2`]);
     expect(new Set(output.match(/\S+ came up; \d+ of \d+/g))).toEqual(
       new Set([`${prefix}-joiner-2 came up; 1 of 3`]),
     );
@@ -122,9 +124,11 @@ describe("a destroy leaves nothing of a first `up` that was killed", () => {
       },
     ));
 
-  test("and the stack can be brought up and destroyed again", async () => {
+  // `engine/cluster/leaving.test.ts` has the reasons for which the members leave instead.
+  test("and the stack comes up again; a destroy that nobody would notice kills its members", async () => {
     await pulumi.succeed("up", ...atOnce);
-    await pulumi.succeed("destroy", ...atOnce);
+    const destroy = () => pulumi.succeed("destroy", ...atOnce);
+    expect(await signalsDuring(stack, destroy)).toEqual(["9", "9", "9"]);
     await expectNothingLeft();
   });
 });

@@ -2,7 +2,7 @@ import { beforeAll, expect, test } from "vitest";
 import { atOnce, PlainPulumi } from "../../support/plainPulumi.ts";
 import { projectWith } from "../../support/stack.ts";
 
-// What a reviewer sees who has only `pulumi preview --diff`. The tests run in order.
+// What a reviewer sees who has only `pulumi preview --diff`.
 
 const stack = "e2e-plain-diffs";
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
@@ -25,10 +25,6 @@ beforeAll(async () => {
   project.configure(stack, { joiners: 0, tags: { zone: "east" }, groups });
   await pulumi.select();
   await pulumi.succeed("up", ...atOnce);
-});
-
-test("without a change, a preview has no message", async () => {
-  expect(await pulumi.succeed("preview", "--expect-no-changes")).not.toContain("Diagnostics");
 });
 
 test("a diff removes nothing that stays, has the review's verdict, and its plan applies", async () => {

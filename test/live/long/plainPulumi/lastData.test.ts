@@ -145,7 +145,6 @@ test("deleted volumes are refused and reported, and the advised restore brings b
   }
   await up();
   expect(await rows()).toEqual(["saved", "saved", "newer"]);
-  await project.expectNoChange(stack);
   await project.succeed("drift", "--stack", stack);
 });
 

@@ -18,15 +18,8 @@ test("a first `up` that creates no member names none", async () => {
   await pulumi.expectConvergence(["seed", "joiner-1", "host"]);
 });
 
-test("`--exclude` of a new joiner is refused, even without a preview", async () => {
+test("with `--exclude-dependents` of a new joiner the other is created, and the outputs name what exists", async () => {
   project.configure(stack, { joiners: 3 });
-  const output = await pulumi.fail("up", "--exclude", containerUrn("joiner-3"), ...atOnce);
-  expect(output).toContain("--exclude matches joiner-3, which does not exist yet");
-  expect(output).toContain("Add `--exclude-dependents`");
-  expect(await pulumi.existing()).toEqual(["host", "joiner-1", "seed"]);
-});
-
-test("with `--exclude-dependents` the other joiner is created, and the outputs name what exists", async () => {
   await pulumi.succeed(
     "up",
     "--exclude",

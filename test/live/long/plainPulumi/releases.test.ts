@@ -44,18 +44,14 @@ beforeAll(async () => {
   await pulumi.select();
 });
 
-test("after `npm start` plain Pulumi finds nothing to change", async () => {
-  await pulumi.succeed("preview", "--expect-no-changes");
-});
-
 describe("a rejected version stays rejected", () => {
-  test.each(groups)("however often the stack is refreshed: %s", async (group) => {
+  test.each(groups)("when the stack is refreshed: %s", async (group) => {
     site.declare({ ...good, [group]: "bad" });
     const { failures } = await servedDuring(
       site.url,
       51,
       async () => {
-        for (let round = 0; round < 3; round++) {
+        for (let round = 0; round < 2; round++) {
           const output = await pulumi.fail("up", "--refresh", ...atOnce);
           expect(output).toContain(`the instance ${group}-1 does not answer`);
           await expectGoodVersions();

@@ -1,35 +1,16 @@
 import { globSync, readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
-import { beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { startTimeOf } from "../../../../lib/system/startTime.mjs";
-import { signalsDuring } from "../../support/engineEvents.ts";
-import { PlainPulumi } from "../../support/plainPulumi.ts";
 import { remainsOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
-// `engine/cluster/leaving.test.ts` has the reasons for which the members leave instead of being killed.
-
-const stack = "e2e-leaving";
+const stack = "e2e-interrupted-stop";
 const project = projectWith({ [stack]: { joiners: 1 } }, { isUp: false });
-const pulumi = new PlainPulumi(project, stack);
-
-const kill = "9";
-
-beforeAll(() => pulumi.select());
-
-test("a destroy that nobody would notice kills the members, and leaves nothing", async () => {
-  await project.succeed("start", "--stack", stack);
-  const agent = project.hostAgentPid(stack)!;
-  const destroy = () => pulumi.succeed("destroy", "--yes", "--skip-preview");
-  expect(await signalsDuring(stack, destroy)).toEqual([kill, kill]);
-  expect(startTimeOf(agent)).toBeUndefined();
-  expect(await remainsOf(stack)).toEqual([]);
-});
 
 test.each(["npm stop", "Pulumi alone"])(
   "a stop keeps the state if %s is interrupted, and can be repeated",
   async (receiver) => {
-    project.configure(stack, { joiners: 1 });
     await project.succeed("start", "--stack", stack);
     const agent = project.hostAgentPid(stack)!;
     const { child, ended } = project.start("stop", "--stack", stack);
