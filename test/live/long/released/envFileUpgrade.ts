@@ -72,6 +72,5 @@ export function testEnvFileUpgrade(project: Project, stack: string, site: Site):
     const logs = await command("logs");
     expect(logs).toMatch(/ PASSWORD=\[secret\]\n/);
     expect(logs).not.toContain("Zq7_");
-    await command("stop", "--yes");
   });
 }

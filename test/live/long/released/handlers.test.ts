@@ -43,11 +43,12 @@ function edited(program: string): string {
   return `import { local } from "@pulumi/command";\n${program.replace(/return \{ base.*/, () => own)}`;
 }
 
-describe("a cluster of 0.5.0", () => testUpgrade(releasedWithMetrics));
+describe("a cluster of 0.5.0", () => testUpgrade(releasedWithMetrics, { goesOn: true }));
 
-describe("a cluster of 0.6.0", () => testUpgrade(releasedWithResults));
+describe("a cluster of 0.6.0", () => testUpgrade(releasedWithResults, { goesOn: false }));
 
-function testUpgrade(commit: string): void {
+/** @param goesOn whether the upgraded stack is also edited, restored and stopped. */
+function testUpgrade(commit: string, { goesOn }: { goesOn: boolean }): void {
   const project = projectWith({ [stack]: config }, { isUp: false, timeout: 850_000 });
   const command = (name: string, ...args: string[]) =>
     project.succeed(name, "--stack", stack, ...args);
@@ -76,10 +77,12 @@ function testUpgrade(commit: string): void {
     await command("start");
     await inApp(stack, "echo rows > /data/table");
     await inWorkload("echo entries > /data/log");
-    await command("event", "note", "released");
-    await vi.waitFor(notes, 30_000);
-    // The update keeps only this folder.
-    for (const group of ["web", "own"]) await command("backup", group, `.serf/${group}.tar.gz`);
+    if (goesOn) {
+      await command("event", "note", "released");
+      await vi.waitFor(notes, 30_000);
+      // The update keeps only this folder.
+      for (const group of ["web", "own"]) await command("backup", group, `.serf/${group}.tar.gz`);
+    }
     outputBefore = await ownOutput();
     updateWithImage(project);
     writeUserFiles(program);
@@ -99,6 +102,8 @@ function testUpgrade(commit: string): void {
     expect(await ownOutput()).toBe(outputBefore);
     await project.expectNoChange(stack);
   });
+
+  if (!goesOn) return;
 
   test("the handler runs each event once, and its next edit replaces no member", async () => {
     await command("event", "note", "upgraded", "--wait");

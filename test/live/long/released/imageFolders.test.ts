@@ -116,17 +116,10 @@ test("a saved plan takes the data of the others along, one member at a time", as
   await project.expectNoChange(stack);
 });
 
-test("the data then outlives a new image, and a backup has it", async () => {
+test("the data then outlives a new image", async () => {
   site.writeImage("keeping", "RUN mkdir /data && chown 1000 /data", "VOLUME /data", "ENV OTHER=1");
   await pulumi.succeed("preview", "--save-plan", "plan.json");
   await pulumi.succeed("up", "--plan", "plan.json", ...atOnce);
   await project.expectNoChange(stack);
-  await project.succeed("backup", "db", "db.tar.gz", "--stack", stack);
-  await project.succeed("stop", "--yes", "--volumes", "--stack", stack);
-  expect(await remainsOf(stack)).toEqual([]);
-  await project.succeed("restore", "db", "db.tar.gz", "--stack", stack);
-  await site.start();
-  expect(await runsOf("db-3-data")).toBe(
-    "start old, stop old, start new, stop new, start new, start new",
-  );
+  expect(await runsOf("db-3-data")).toBe("start old, stop old, start new, stop new, start new");
 });

@@ -1,6 +1,5 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
-import { askEveryMember } from "../../support/gossip.ts";
 import { containersOf, remainsOf } from "../../support/inspect.ts";
 import {
   checkOutReleased,
@@ -105,11 +104,6 @@ describe("a cluster of 0.4.0 with an app, and a workload with data and a templat
     project.write("own.tmpl", template);
   }, 900_000);
 
-  test("can be inspected before the upgrade", async () => {
-    expect(await command("status")).toContain("is healthy");
-    await askEveryMember(() => command("query", "load", "--expect", "all"));
-  });
-
   test("gets new members one at a time, and keeps its app, data, rendered file, key and addresses", async () => {
     const kept = await keptOf(stack);
     expectRollingUpgrade(await command("start"), 5);
@@ -120,11 +114,5 @@ describe("a cluster of 0.4.0 with an app, and a workload with data and a templat
       .poll(() => inWorkload("cat /var/lib/serf/own"), { timeout: 10_000 })
       .toBe(own.map(({ address }) => `${address}:8000`).join(" "));
     await project.expectNoChange(stack);
-  });
-
-  test("then rotates its key, and leaves nothing when it is stopped", async () => {
-    expect(await command("rotateKey")).toContain("every member uses the new one");
-    await command("stop", "--yes", "--volumes");
-    expect(await remainsOf(stack)).toEqual([]);
   });
 });

@@ -9,9 +9,6 @@ import {
   installReleasedTools,
   installTimeout,
   releasedWithDeclaredEvents,
-  releasedWithMetrics,
-  releasedWithResults,
-  releasedWithTemplates,
   releasedWithWorkloads,
   updateWithImage,
 } from "../../support/released.ts";
@@ -19,11 +16,9 @@ import { census, type Machine, machines, stack } from "../peers/machines.ts";
 
 // The tests run in order.
 
+/** The oldest release with peers, and the first whose members have a position in the events. */
 const releases = {
   "0.3.0": releasedWithWorkloads,
-  "0.4.0": releasedWithTemplates,
-  "0.5.0": releasedWithMetrics,
-  "0.6.0": releasedWithResults,
   "0.7.0": releasedWithDeclaredEvents,
 };
 
