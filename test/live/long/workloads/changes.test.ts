@@ -164,7 +164,6 @@ test("a failed member that `up` recreates joins only when its port is open, alth
   expect(await seen()).toMatchObject({ status: "failed" });
   await docker(["exec", web, "rm", "/hold"]);
   await repaired;
-  await pulumi.succeed("preview", "--refresh", "--expect-no-changes");
 });
 
 test("drift shows a changed limit and a closed port", async () => {
@@ -191,9 +190,9 @@ test("published ports in any order are stable, and move to a group with another 
       JSON.stringify({ [group]: { count: 1, workload } }),
     );
     await up();
-    await pulumi.succeed("preview", "--refresh", "--expect-no-changes");
     expect((await ask(firstPort)).text).toBe("two");
   }
+  await pulumi.succeed("preview", "--refresh", "--expect-no-changes");
 });
 
 test("a destroy leaves nothing, and keeps the user's image", async () => {

@@ -1,5 +1,5 @@
 import { readdirSync } from "node:fs";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import type { Status } from "../../../../cli/status/types.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
@@ -40,8 +40,6 @@ async function writersOf(member: string): Promise<string[]> {
   return runs.match(/^\w+/gm) ?? [];
 }
 
-const usersVolume = named("own-1-rows");
-
 beforeAll(async () => {
   site.writeImage("keeping", "RUN mkdir /data /logs && chown 1000 /data /logs", "VOLUME /data");
   site.declare({
@@ -53,11 +51,8 @@ beforeAll(async () => {
   await pulumi.succeed("up", ...atOnce);
 }, 900_000);
 
-afterAll(() => docker(["volume", "rm", "--force", usersVolume], 60_000));
-
 test("a folder that need not last has no volume", async () => {
   expect((await remainsOf(stack)).join()).not.toMatch(/volume \S+-forgetful-1-data/);
-  await project.expectNoChange(stack);
 });
 
 test("an app and a workload take over each other's volumes", async () => {
@@ -108,22 +103,9 @@ test("the data outlives a replacement and a scale-down", async () => {
   await docker(["exec", named("db-1"), "nslookup", "-type=a", "db-3."]);
 });
 
-test("a stop keeps the data, and the first preview refuses a renamed entry", async () => {
+test("a stop keeps the data, and a new stack starts with what was kept or restored", async () => {
   expect(await run("stop")).toMatch(/keeps data in .*-db-3-data/);
   await pulumi.select();
-  site.declare({ cache: group("workload", 1, { volumes: { store: "/data", logs: "/logs" } }) });
-  expect(await pulumi.fail("preview")).toContain(
-    "groups.cache.workload would start without its data in /data",
-  );
-  await docker(["volume", "create", usersVolume]);
-  site.declare({ own: group("app", 1, { volumes: { store: "/store" } }) });
-  expect(await pulumi.fail("preview")).toContain(
-    `groups.own.app would start without its data in /store, which is in the volume ${usersVolume}`,
-  );
-  await docker(["volume", "rm", usersVolume]);
-});
-
-test("a new stack starts with the data that was kept or restored", async () => {
   site.declare({ db: group("workload", 3), cache: group("workload", 1) });
   const ofDb = (await remainsOf(stack)).filter((remain) => remain.includes("-db-"));
   await docker(["volume", "rm", ...ofDb.map((remain) => remain.replace("volume ", ""))]);

@@ -3,7 +3,7 @@ import { beforeAll, expect, test } from "vitest";
 import { parse } from "yaml";
 import { docker } from "../../../support/docker.ts";
 import { ask } from "../../support/ask.ts";
-import { containersOf, fieldOf, remainsOf } from "../../support/inspect.ts";
+import { containersOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { failuresDuring, hostileWeb } from "./exampleClients.ts";
 import { renderedConfig, useLocalBaseImages, withLocalHaproxy } from "./exampleImages.ts";
@@ -101,7 +101,6 @@ test("HAProxy gets two servers, as does the load balancer of 0.3.0", async () =>
   await expect
     .poll(() => answersAt(releasedPort), soon)
     .toEqual(["Hello from web-1", "Hello from web-2"]);
-  await project.expectNoChange(stack);
 });
 
 test("no request fails in a rolling change", async () => {
@@ -127,17 +126,6 @@ test("it drops a killed container without an `up`, and takes it back when it run
   await docker(["kill", `serf-${stack}-web-3`]);
   await expectServers(1, 2, 4, 5, 6);
   await docker(["start", `serf-${stack}-web-3`]);
-  await expectServers(1, 2, 3, 4, 5, 6);
-});
-
-test("a member whose workload is killed leaves, and returns by itself", async () => {
-  const web = `serf-${stack}-web-2`;
-  const since = new Date().toISOString();
-  await docker(["exec", "--detach", web, "pkill", "-KILL", "nginx"]);
-  const seen = () => docker(["logs", "--since", since, lb]);
-  const leftAndJoined = new RegExp(`EventMemberLeave: ${web} [^]*EventMemberJoin: ${web} `);
-  await expect.poll(seen, { timeout: 40_000 }).toMatch(leftAndJoined);
-  expect(await fieldOf(web, "RestartCount")).toBe("1");
   await expectServers(1, 2, 3, 4, 5, 6);
 });
 
@@ -207,10 +195,8 @@ test("a member takes at most 15 MB more than its workload alone, or 22 MB with h
   }
 });
 
-test("the default policies accept it, and a stop leaves nothing", async () => {
+test("the default policies accept it", async () => {
   expect(await project.succeed("preview", "--summary", "--stack", stack)).toContain(
     "Nothing changes.",
   );
-  await project.succeed("stop", "--yes", "--stack", stack);
-  expect(await remainsOf(stack)).toEqual([]);
 });

@@ -95,5 +95,4 @@ test("changed files replace one member after the other, and leave the workload's
 test("unchanged files replace nothing", async () => {
   project.write("conf/kept", "two");
   await pulumi.succeed("preview", "--expect-no-changes", "--refresh");
-  await project.succeed("drift", "--stack", stack);
 });

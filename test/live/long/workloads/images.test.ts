@@ -140,21 +140,14 @@ test("a service that a handler restarts keeps running", async () => {
   await project.succeed("status", "--stack", stack);
 });
 
-test.for([
-  [
-    ["handlers.bash needs /bin/bash", "handlers.plain needs /bin/sh"],
-    { handlers: on("bash", "plain") },
-  ],
-  [
-    ["groups.static.handlers.python needs /usr/bin/env"],
-    { groups: { ...groups, static: { ...groups.static, handlers: on("python") } } },
-  ],
-] as const)("no member is touched if %s", async ([problems, change]) => {
+test("no member is touched if the image lacks what a handler needs", async () => {
   const before = await containersOf(stack);
+  const handlers = on("bash", "plain");
   // The limit alone would replace the members.
-  project.configure(stack, { ...config, keyRotation: 1, ...change, limits: { memory: 100 } });
+  project.configure(stack, { ...config, keyRotation: 1, handlers, limits: { memory: 100 } });
   const output = await project.refuse("start", "--stack", stack);
-  for (const problem of problems) expect(output).toContain(problem);
+  expect(output).toContain("handlers.bash needs /bin/bash");
+  expect(output).toContain("handlers.plain needs /bin/sh");
   expect(await containersOf(stack)).toEqual(before);
 });
 

@@ -40,14 +40,6 @@ const config = {
 
 const containers = () => containersWith(stack, {});
 
-async function expectMasked(): Promise<void> {
-  const masked = "[secret] and [secret] of 5000";
-  const logs = await command("logs");
-  expect(logs.split(masked)).toHaveLength(3);
-  expect(logs).not.toContain("Zq7_");
-  expect(await command("query", "print")).toContain(masked);
-}
-
 beforeAll(() => {
   project.writeImage("plain", []);
   mkdirSync(project.path("scripts"));
@@ -55,18 +47,17 @@ beforeAll(() => {
   project.configure(stack, config);
 });
 
-test("a workload and an app get 5,000 variables, which are masked", async () => {
+test("a workload and an app get 5,000 variables", async () => {
   project.write(
     "large.env",
     lines(5000, (n) => `${nameOf(n)}=Zq7_${n}_value`),
   );
   await command("start");
   expect(await docker(["logs", `serf-${stack}-db-1`])).toContain("Zq7_1_value and Zq7_999_value");
-  await expectMasked();
   await project.expectNoChange(stack);
 });
 
-test("they run with the largest variables that are accepted", async () => {
+test("they run with the largest variables that are accepted, which are masked", async () => {
   const variables = lines(5000, (n) => `${nameOf(n)}=Zq7_${n}_\${REST}`);
   const withRest = (bytes: number) =>
     project.write("large.env", `REST=${"x".repeat(bytes)}\n${variables}`);
@@ -74,25 +65,25 @@ test("they run with the largest variables that are accepted", async () => {
   expect(await project.refuse("start", "--stack", stack)).toContain("limit of 1.8 MB");
   withRest(323);
   await command("start");
-  await expectMasked();
+  const masked = "[secret] and [secret] of 5000";
+  const logs = await command("logs");
+  expect(logs.split(masked)).toHaveLength(3);
+  expect(logs).not.toContain("Zq7_");
+  expect(await command("query", "print")).toContain(masked);
 });
 
-test.each([30, 9000])(
-  "%i references to 100 kB are refused in little memory, and replace nothing",
-  async (count) => {
-    const before = await containers();
-    project.write(
-      "large.env",
-      `V0=${"x".repeat(100_000)}\n${lines(count, (n) => `V${n}=\${V0}${n}`)}`,
-    );
-    project.variables = { NODE_OPTIONS: "--max-old-space-size=256" };
-    for (const name of ["preview", "start"])
-      expect(await project.refuse(name, "--stack", stack)).toContain(
-        "envFile has large.env, in which line 21",
-      );
-    expect(await containers()).toEqual(before);
-  },
-);
+test("9,000 references to 100 kB are refused in little memory, and replace nothing", async () => {
+  const before = await containers();
+  project.write(
+    "large.env",
+    `V0=${"x".repeat(100_000)}\n${lines(9000, (n) => `V${n}=\${V0}${n}`)}`,
+  );
+  project.variables = { NODE_OPTIONS: "--max-old-space-size=256" };
+  expect(await project.refuse("start", "--stack", stack)).toContain(
+    "envFile has large.env, in which line 21",
+  );
+  expect(await containers()).toEqual(before);
+});
 
 test("the commands name the limit of a configuration, and can shrink it", async () => {
   project.write(

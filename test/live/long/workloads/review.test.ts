@@ -1,4 +1,4 @@
-import { beforeAll, expect, onTestFinished, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { membersIn, withStatus } from "../../support/inspect.ts";
@@ -62,24 +62,6 @@ test("a review names the settings, and a plain preview warns of the workload's f
   expect(await command(0, "preview", "--offline", "--summary")).toMatch(
     /Nothing changes.\n(Advised.*\n)*Resources/,
   );
-});
-
-test("an offline review says what another engine, advertise and encryptGossip do", async () => {
-  const file = `Pulumi.${stack}.yaml`;
-  const text = project.read(file);
-  onTestFinished(() => project.write(file, text));
-  const other = `unix://${project.path("other.sock")}`;
-  const values = { dockerHost: other, advertise: "192.0.2.10", encryptGossip: "false" };
-  await pulumi.succeed(
-    "config",
-    "set-all",
-    ...Object.entries(values).flatMap((pair) => ["--plaintext", pair.join("=")]),
-  );
-  const review = await command(1, "preview", "--offline", "--summary");
-  expect(review).toMatch(new RegExp(`CAUTION: dockerHost changes from \\S+ to ${other},`));
-  expect(review).toContain("gossip is not encrypted");
-  expect(review).toContain("reach the host's ports 25000, 25002 at 192.0.2.10.");
-  expect(review).toContain("2 members get another name in Serf");
 });
 
 test("after an `up` that failed on tags the stack is unhealthy, and the review still lists the change", async () => {

@@ -3,23 +3,20 @@ import { localEtcd } from "./stack.ts";
 import { type Step, steps } from "./steps.ts";
 
 // The etcd example under a client that never stops writing. The tests run in order.
-// test/live/swarm/etcd.test.ts has the failures of hosts and engines.
+// test/live/swarm/etcd.test.ts has the failures of hosts and engines, a destroy, and backups.
 
 const etcd = localEtcd("e2e-etcd");
 
 const scenario: Step[] = [
   "a change between 3 and 5 members",
   "a change between 3 and 5 members",
-  // It would cost the quorum if etcd still counted five members.
-  "a rolling change",
   "a broken version and its rollback",
   "a killed leader",
   "the loss of the first member's data while the others are down",
   // The two members return with the data that they had when they were removed.
   "a change between 3 and 5 members",
-  "a destroy and a new up",
   "a change between 3 and 5 members",
-  "a backup that is restored into an empty stack",
+  // It would cost the quorum if etcd still counted five members.
   "a rolling change whose members need 45 s to start",
 ];
 

@@ -77,7 +77,6 @@ test("scaling from 5 to 3 under writes loses no acknowledged one, and no replica
     Array(4).fill(["nats-1", "nats-2", "nats-3"]),
   );
   expect(events.filter((name) => name.includes("-nats-"))).toEqual([named(5), named(4)]);
-  await project.expectNoChange(stack);
 });
 
 test("a replacement does not run the command, and a removed group runs the last one", async () => {

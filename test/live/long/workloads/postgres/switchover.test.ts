@@ -94,7 +94,6 @@ test("a new image loses no write, never has a second primary, and delays no writ
   await expectNoLossDuring(() => pulumi.succeed("up", ...atOnce));
   for (const index of [1, 2, 3])
     expect(await docker(["exec", named(`pg-${index}`), "printenv", "VERSION"])).toBe("2\n");
-  await project.expectNoChange(stack);
 }, 600_000);
 
 test("neither does --replace of the primary", async () => {
