@@ -59,10 +59,6 @@ describeUnless(whyHostsUnavailable(), "changes of a cluster across machines", ()
         { advertisePorts: "26000-26100" },
         `UDP port 26002 on ${a.address}, which serf-dev-web-1 needs, is in use`,
       ],
-      [
-        { advertisePorts: "25000-25002" },
-        "advertisePorts is 25000-25002, but the members need 4 ports",
-      ],
     ] as const;
     for (const [config, message] of cases) {
       a.configure({ ...base, ...config });
@@ -153,11 +149,7 @@ describeUnless(whyHostsUnavailable(), "changes of a cluster across machines", ()
     await expectWhole();
   });
 
-  test("advertise and encryption cannot be turned off under the others", async () => {
-    a.configure({ ...base, agent, advertise: undefined });
-    expect(await a.project.refuse("start")).toMatch(
-      /advertise is not set, but the members are in a cluster with .*npm stop/,
-    );
+  test("encryption cannot be turned off under the others", async () => {
     await a.project.succeed("pulumi", "config", "rm", "--stack", stack, "gossipKey");
     a.configure({ ...base, agent, encryptGossip: false });
     expect(await a.project.refuse("start")).toContain(

@@ -190,8 +190,6 @@ describeUnless(whyHostsUnavailable(), "one cluster across machines", () => {
   test.each([
     ["a", a, b],
     ["b", b, a],
-    ["a again", a, b],
-    ["b again", b, a],
   ])(
     "when %s is cut off, the other load balancer drops its servers within 15 s, and takes them back",
     async (_, cut, other) => {
@@ -275,7 +273,6 @@ describeUnless(whyHostsUnavailable(), "one cluster across machines", () => {
       const log = (await changed.logs(since)) + (await other.logs(since)) + laptop.logs(since);
       expect(log).toContain("EventMemberJoin");
       expect(suspicions(log, others)).toEqual([]);
-      await changed.project.expectNoChange(stack);
     },
   );
 

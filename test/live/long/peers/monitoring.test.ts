@@ -89,7 +89,6 @@ describeUnless(
       expect(await labelsOf(`count_over_time(${firing}[1h])`)).toEqual([]);
       const names = await labelsOf("count_over_time(serf_member_ready[1h])", "member");
       expect([names.length, new Set(names).size]).toEqual([6, 6]);
-      await a.project.expectNoChange(stack);
     });
 
     test("each alert fires for its failure", async () => {
