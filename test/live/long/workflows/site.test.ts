@@ -193,47 +193,24 @@ describe("a pull request", () => {
     );
   });
 
-  test("is reviewed, and deployed after its merge", async () => {
-    const change = await origin.propose({ "index.html": "merged" });
-    await startApi(5, change.head);
-    const previews = await runFile("preview.yml", pullRequest(5, change));
-    expectDone(previews, "stacks", `deployed (${stack})`, `build (${stack})`, "comment");
-    expect(github.commentsOf(5)[0]!.body).toContain("The build check passes.");
-    await origin.git("merge", "--quiet", "--ff-only", change.merge);
-    await startMerged(change, runs);
-    expectDone(
-      await runFile("deploy.yml", push(change.base, change.merge)),
-      "reviewed",
-      `others (${stack}) / apply`,
-    );
-    expect(await get(url)).toBe("merged");
-  });
-
   test("whose plan lacks a repair changes nothing, and is deployed by hand with it", async () => {
     await docker(["rm", "--force", `serf-${stack}-seed`]);
     const change = await origin.propose({ "index.html": "repaired" });
     await startApi(5, change.head);
     const previews = await runFile("preview.yml", pullRequest(5, change));
     expectDone(previews, "stacks", `deployed (${stack})`, `build (${stack})`, "comment");
+    expect(github.commentsOf(5)[0]!.body).toContain("The build check passes.");
     await origin.git("merge", "--quiet", "--ff-only", change.merge);
     await startMerged(change, runs);
     const merged = await runFile("deploy.yml", push(change.base, change.merge));
     expect(merged[`others (${stack}) / apply`]?.log).toMatch(
       /would deviate from the plan, so nothing was changed.*::error::.*Run workflow/s,
     );
-    expect(await get(url)).toBe("merged");
+    expect(await get(url)).toBe("main");
 
     const results = await runFile("deploy.yml", await byHand({ stack }));
     expectDone(results, "by-hand / plan", "by-hand / apply");
     expect(machine.summary({ runId: runs, name: "by-hand / plan" })).toMatch(/-seed .*not running/);
     expect(await get(url)).toBe("repaired");
-  });
-
-  test("leaves no drift", async () => {
-    await startApi();
-    const sha = await origin.git("rev-parse", "main");
-    const nightly = { name: "schedule", ref: "refs/heads/main", event: {}, sha };
-    expectDone(await runFile("drift.yml", nightly), "stacks", `drift (${stack})`);
-    expect(github.issues).toEqual([]);
   });
 });

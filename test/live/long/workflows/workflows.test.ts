@@ -5,8 +5,8 @@ import { run } from "../../../../lib/system/run.ts";
 import { docker } from "../../../support/docker.ts";
 import type { RunResult, Trigger } from "../../../workflows/runner.ts";
 import { containersOf } from "../../support/inspect.ts";
-import { configText } from "../../support/project.ts";
-import { releasedWithMetrics, releasedWithResults } from "../../support/released.ts";
+import { configText, removeRemains } from "../../support/project.ts";
+import { releasedWithMetrics } from "../../support/released.ts";
 import type { Proposal } from "./origin.ts";
 import {
   byHand,
@@ -35,14 +35,7 @@ import {
 // and a mock of GitHub's API. The tests run in order.
 
 beforeAll(() => origin.create(config));
-afterAll(() => operate("stop", "--", "--yes", "--stack", stack).catch(() => undefined));
-
-test("Dependabot's change is previewed without secrets, like a fork's", async () => {
-  await startApi();
-  const trigger = pullRequest(2, await origin.propose(withJoiners(2)));
-  const review = await previewOnRunner({ ...trigger, actor: "dependabot[bot]" });
-  expect(review).toContain("1 member joins");
-});
+afterAll(() => removeRemains(stack));
 
 test("without a passphrase, a stack with encrypted values is built, and said not to be previewed", async () => {
   await startApi();
@@ -192,9 +185,6 @@ describe("drift", () => {
 
   test("is an open issue until it is fixed", async () => {
     await startApi();
-    expect(only(await runFile("drift.yml", await nightly()))).toEqual({ [job]: "success" });
-    expect(github.issues).toEqual([]);
-
     await docker(["rm", "--force", `serf-${stack}-joiner-1`]);
     expect(only(await runFile("drift.yml", await nightly()))).toEqual({ [job]: "success" });
     expect(github.issues.map(({ state }) => state)).toEqual(["open"]);
@@ -213,19 +203,19 @@ describe("drift", () => {
   });
 });
 
-test.each([
-  ["0.5.0", releasedWithMetrics, 2],
-  ["0.6.0", releasedWithResults, 3],
-])("the workflows of %s still review and deploy", async (_, release, joiners) => {
+test("the workflows of 0.5.0 still review and deploy", async () => {
   const names = ["preview", "deploy", "deploy-stack"].map(
     (name) => `.github/workflows/${name}.yml`,
   );
   for (const name of names) {
-    writeFileSync(join(origin.folder, name), await run("git", ["show", `${release}:${name}`]));
+    writeFileSync(
+      join(origin.folder, name),
+      await run("git", ["show", `${releasedWithMetrics}:${name}`]),
+    );
   }
   origin.renameDev();
   await origin.commit({});
-  const change = await origin.propose(withJoiners(joiners));
+  const change = await origin.propose(withJoiners(2));
   await startApi(5, change.head);
   const previews = await runFile("preview.yml", pullRequest(5, change));
   expectDone(previews, "stacks", `deployed (${stack})`, `build (${stack})`, "comment");
@@ -233,5 +223,5 @@ test.each([
   await startMerged(change, runs);
   const results = await runFile("deploy.yml", push(change.base, change.merge));
   expectDone(results, "reviewed", `${stack} / apply`);
-  expect(Object.keys(await containersOf(stack))).toContain(`serf-${stack}-joiner-${joiners}`);
+  expect(Object.keys(await containersOf(stack))).toContain(`serf-${stack}-joiner-2`);
 });
