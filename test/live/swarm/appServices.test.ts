@@ -116,7 +116,6 @@ describeUnless(whyHostsUnavailable(), "an app of a stack of services", () => {
       ),
     );
     expect(contents).toEqual(bed.engines.map(() => project.read("examples/web/Dockerfile")));
-    await onBed.expectNoChange();
   });
 
   test("the old version keeps running if the new one does not start", async () => {

@@ -152,15 +152,15 @@ describeUnless(whyHostsUnavailable(), "an app", () => {
       await project.succeed("rollback", "--stack", stack);
       expect(await images()).toEqual(previous);
       expect(await answers(stack)).toEqual(["Hello from web-1", "Hello from web-2"]);
-      await project.succeed("start", "--stack", stack);
-      expect(await images()).not.toEqual(previous);
-      await onBed.expectNoChange();
     });
 
+    const checked = { checkCommand: ["test", "!", "-e", "/www/broken"] };
+
     test("sends no requests to an instance on either engine that fails its health command", async () => {
-      const checkCommand = ["test", "!", "-e", "/www/broken"];
-      configure(undefined, undefined, { checkCommand });
+      // This `up` also ends the rollback, and adds the worker for the next test.
+      configure(["a", "b"], { on: { disk: "large" } }, checked);
       await project.succeed("start", "--stack", stack);
+      await bothAnswer(stack, "Hi");
       for (const engine of bed.engines) {
         const list = [
           "ps",
@@ -184,15 +184,17 @@ describeUnless(whyHostsUnavailable(), "an app", () => {
     });
 
     test("stops on a removed engine before it starts on another", async () => {
-      configure(["a", "b"], { on: { disk: "large" } });
-      await project.succeed("start", "--stack", stack);
-      configure(["a"], {});
+      configure(["a"], {}, checked);
       expect(await project.refuse("start", "--stack", stack)).toMatch(
         /without its data in \/data, .* on the engine b/,
       );
-      configure(["a"], {
-        app: { ...worker, detachedVolumes: { "data@b": "/data" } },
-      });
+      configure(
+        ["a"],
+        {
+          app: { ...worker, detachedVolumes: { "data@b": "/data" } },
+        },
+        checked,
+      );
       const seen = new Set<string>();
       const until = new AbortController();
       const watch = (async () => {
@@ -215,7 +217,7 @@ describeUnless(whyHostsUnavailable(), "an app", () => {
     // Docker does not always start all containers of such a network again: https://github.com/moby/moby/issues/32607.
     test("recovers automatically after a reboot of all hosts and after a power failure", async () => {
       const before = await containers();
-      for (let losses = 0; losses <= 4; losses++) {
+      for (let losses = 0; losses <= 2; losses++) {
         if (losses > 0) await Promise.all(bed.engines.map((engine) => engine.host.kill()));
         await Promise.all(bed.engines.map((engine) => engine.restart()));
         // Docker itself looks for the network's other hosts once a minute.

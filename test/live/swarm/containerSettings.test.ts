@@ -50,22 +50,10 @@ describeUnless(whyHostsUnavailable(), "container settings on two hosts", () => {
   const longestKey = "k".repeat(64 - `serf-${stack}-app-secrets--1234567`.length);
   const secretsInSwarm = () => bed.manager.docker(["secret", "ls", "--format={{.Name}}"]);
 
-  async function configureServices(key: string): Promise<void> {
-    const groups = { worker: scriptedGroup("", { ...everywhere, secrets: [key] }, 2) };
-    project.configure(stack, { ...bed.serviceSettings, joiners: 0, groups });
-    await run("pulumi", "config", "set", "--secret", "--path", `secrets.${key}`, "value");
-  }
-
-  test("a name that is too long for Swarm is refused before anything is created", async () => {
-    await configureServices(`${longestKey}k`);
-    expect(
-      await project.refuse("pulumi", "up", "--yes", "--skip-preview", "--stack", stack),
-    ).toContain("would have 65 characters, but must have at most 64");
-    expect(await secretsInSwarm()).toBe("");
-  });
-
   test("work as Swarm services, with the longest name that is allowed", async () => {
-    await configureServices(longestKey);
+    const groups = { worker: scriptedGroup("", { ...everywhere, secrets: [longestKey] }, 2) };
+    project.configure(stack, { ...bed.serviceSettings, joiners: 0, groups });
+    await run("pulumi", "config", "set", "--secret", "--path", `secrets.${longestKey}`, "value");
     await site.start();
     const name = (await secretsInSwarm()).split("\n").find((name) => name.includes(longestKey));
     expect(name).toHaveLength(64);

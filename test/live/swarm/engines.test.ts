@@ -115,21 +115,14 @@ describeUnless(whyHostsUnavailable(), "a stack of containers on three engines", 
     expect(results).toContain("Members: 10, no handler: 10.");
   });
 
-  test("scaling touches no other member, and members that are scaled down leave", async () => {
+  test("scaling and a key rotation touch no other member, and members that are scaled down leave", async () => {
     const before = await Promise.all(bed.engines.map(containersOn));
-    configure({ joiners: 7 });
+    configure({ joiners: 7, keyRotation: 1 });
     await onBed.up({ ...whole, joiner: 7 });
-    configure({});
+    expect(await onBed.keysSeenOn(bed.engines[1]!)).toEqual(["[13/13]"]);
+    configure({ keyRotation: 1 });
     await onBed.up(whole);
     expect(await Promise.all(bed.engines.map(containersOn))).toEqual(before);
-  });
-
-  test("the key rotates while the members run", async () => {
-    const before = await Promise.all(bed.engines.map(containersOn));
-    configure({ keyRotation: 1 });
-    await project.succeed("start", "--stack", stack);
-    expect(await Promise.all(bed.engines.map(containersOn))).toEqual(before);
-    expect(await onBed.keysSeenOn(bed.engines[1]!)).toEqual(["[10/10]"]);
   });
 
   test("an edited configuration and a removed container show as drift, and are repaired", async () => {

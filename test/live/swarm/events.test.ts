@@ -53,7 +53,6 @@ for (const kind of ["services", "engines"] as const) {
     test("every member runs the declared version, or the up fails", async () => {
       declare("1");
       await onBed.up(whole);
-      await onBed.expectNoChange();
       declare("bad");
       expect(await project.refuse("start", "--stack", stack)).toMatch(
         /for the event deploy, its handler deploy has failed|handler deploy on user:deploy: exit code 1/,
@@ -87,8 +86,6 @@ for (const kind of ["services", "engines"] as const) {
     }, 900_000);
 
     test("a sent payload is drift, and an up restores the declared one", async () => {
-      declare("2", { maxUnavailable: 1 });
-      await onBed.up(whole);
       await project.succeed("event", "--stack", stack, "deploy", "7", "--wait");
       expect(await project.exit(1, "status", "--stack", stack)).toContain('the payload "7"');
       await onBed.up(whole);

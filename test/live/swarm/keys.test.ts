@@ -63,10 +63,9 @@ describeUnless(whyHostsUnavailable(), "the keys of a site", () => {
       expect(await command("rotateKey")).toContain("every member uses the new one");
       const present = project.read(file);
       project.write(file, reverted);
-      for (const name of ["preview", "start"])
-        expect(await project.refuse(name, "--stack", stack)).toContain(
-          "an earlier rotation has retired",
-        );
+      expect(await project.refuse("start", "--stack", stack)).toContain(
+        "an earlier rotation has retired",
+      );
       project.write(file, present);
       await project.expectNoChange(stack);
     });

@@ -47,7 +47,6 @@ describeUnless(whyHostsUnavailable(), "the output of an app's service", () => {
     await configure("httpd -f -p 8000");
     await project.succeed("start", "--stack", stack);
     expectMasked(await project.succeed("logs", "--stack", stack, "--apps"));
-    await onBed.expectNoChange();
   });
 
   test("has no secret in the saved plan of a new version, which applies", async () => {

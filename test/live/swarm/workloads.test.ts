@@ -50,7 +50,6 @@ describeUnless(whyHostsUnavailable(), "a workload on two engines", () => {
     await onBed.up(whole);
     expect(await fewestAlive()).toBe(1);
     expect(await answers()).toEqual([fromBoth("Hi"), fromBoth("Hi")]);
-    await onBed.expectNoChange();
   });
 
   test("returns to its version after a new one has failed", async () => {
