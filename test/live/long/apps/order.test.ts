@@ -1,8 +1,10 @@
+import { cpSync } from "node:fs";
 import { beforeAll, describe, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { docker } from "../../../support/docker.ts";
 import { bareImageSteps } from "../../support/baseImages.ts";
 import { containersWith, fieldOf } from "../../support/inspect.ts";
+import { runIn } from "../../support/installedProgram.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // Preconditions for starting an app: its dependencies are ready, and its command has finished.
@@ -137,7 +139,15 @@ test("the app has its secret as a variable, which the engine does not show", asy
   expect(await page()).toBe(secret);
   const all = await containersWith(stack, {}, "--all");
   expect(await docker(["inspect", ...all])).not.toContain("it's");
-  expect(await project.succeed("shell", "--stack", stack, "web-1", ...print)).toBe(secret);
+});
+
+test("`npm run shell` has that variable too, and prints nothing but the command's output, as a dump needs", async () => {
+  cpSync(".npmrc", project.path(".npmrc"));
+  const own = Object.entries(process.env).filter(([name]) => !/^(npm|PULUMI)_/i.test(name));
+  const shell = ["npm", "run", "shell", "--", "--stack", stack, "web-1", ...print];
+  expect(await runIn(project.dir, shell, { env: Object.fromEntries(own), timeout: 60_000 })).toBe(
+    secret,
+  );
 });
 
 test("after a host restart each app waits for its dependencies", async () => {
