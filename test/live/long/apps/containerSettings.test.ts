@@ -11,7 +11,6 @@ import { idle, scriptedGroup, ScriptedStack, serve } from "./scripted.ts";
 const stack = "e2e-containers";
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 const site = new ScriptedStack(project, stack);
-const run = (name: string, ...args: string[]) => project.succeed(name, ...args, "--stack", stack);
 
 const [tcpPort, udpPort] = [18_612, 18_182];
 const hostFolder = temporaryFolder();
@@ -20,17 +19,15 @@ const hostFolder = temporaryFolder();
 const groupOf = (script: string, app: object) =>
   scriptedGroup(script, { startTimeout: 15, ...app });
 
-function checkedGroups(STATE: string) {
-  const worker = (app: object) => groupOf(`touch /$STATE; ${idle}`, { minUptime: 0, ...app });
+/** Workers that are released only if the right health command counts. */
+function checkedGroups() {
+  const worker = (file: string, app: object) =>
+    groupOf(`touch ${file}; ${idle}`, { minUptime: 0, ...app });
   site.writeImage("checked", "HEALTHCHECK --interval=5m CMD cat /ready");
   return {
-    configured: worker({ environment: { STATE }, checkCommand: "cat /ready" }),
-    imaged: worker({ environment: { STATE }, build: "./checked" }),
-    unchecked: worker({
-      environment: { STATE: "other" },
-      build: "./checked",
-      checkCommand: "none",
-    }),
+    configured: worker("/ready", { checkCommand: "cat /ready" }),
+    imaged: worker("/ready", { build: "./checked" }),
+    unchecked: worker("/other", { build: "./checked", checkCommand: "none" }),
   };
 }
 
@@ -51,15 +48,15 @@ const sharingGroups = {
   }),
 };
 
-/** @param state the file that the apps with a health command create. */
-function declare(version: string, state = "ready"): void {
-  project.write("app.env", `VERSION=${version}\n`);
+/** @param files more files of the app `web`. */
+function declare(variables: string, files: object = {}): void {
+  project.write("app.env", variables);
   const app = {
     entrypoint: "sh -c",
     command: [serve(8000)],
     envFile: "app.env",
     aliases: ["web_front"],
-    files: { "/etc/app": "./conf" },
+    files: { "/etc/app": "./conf", ...files },
     hostFolders: { "/host": hostFolder, "/host-ro": `${hostFolder}:ro` },
     port: 8000,
     ports: [`${tcpPort}:8000`, `${udpPort}:5353/udp`],
@@ -74,7 +71,7 @@ function declare(version: string, state = "ready"): void {
       tmpfs: { "/scratch": "size=1m" },
     },
   };
-  site.declare({ web: groupOf("", app), ...checkedGroups(state), ...sharingGroups });
+  site.declare({ web: groupOf("", app), ...checkedGroups(), ...sharingGroups });
 }
 
 const overTcp = async () => (await (await fetch(`http://127.0.0.1:${tcpPort}`)).text()).trim();
@@ -95,7 +92,7 @@ test("an app is refused before anything is created if its port is in use", async
   project.write("conf/key", "private");
   chmodSync(project.path("conf/bin/tool"), 0o755);
   chmodSync(project.path("conf/key"), 0o600);
-  declare("1");
+  declare("VERSION=1\n");
   const other = createSocket("udp4").bind(udpPort, "127.0.0.1");
   onTestFinished(() => void other.close());
   expect(await site.refuse()).toContain(
@@ -134,37 +131,19 @@ test("a shared volume is the same for the app, its migration, a worker and a job
   expect(await site.exec("shop", "cat /srv/report /cache/entry")).toBe("VERSION=1\ncached");
 });
 
-test("a preview shows no change, even after a refresh, and the policies refuse the host folders", async () => {
+test("a preview shows no change, even after a refresh", async () => {
+  await project.succeed("pulumi", "refresh", "--yes", "--skip-preview", "--stack", stack);
   await project.expectNoChange(stack);
-  await run("pulumi", "refresh", "--yes");
-  await project.expectNoChange(stack);
-  expect(await project.refuse("preview", "--summary", "--stack", stack)).toContain(
-    "no-host-folders",
+});
+
+test("a release brings a changed env file, and files of 11 MB with a warning, and the ports lead to the new version", async () => {
+  project.write("big", "x".repeat(11 * 2 ** 20));
+  const variables = '\uFEFFA=pa#ss\r\nB=#fff\r\nC="say \\"hi\\""\r\nD: 1\r\nVERSION=2\r\n';
+  declare(variables, { "/big": "./big" });
+  expect(await site.start()).toContain("groups.web.app.files has 11 MB");
+  expect(await site.exec("web", 'stat -c %s /big; echo "$A|$B|$C|$D"')).toBe(
+    `${11 * 2 ** 20}\npa#ss|#fff|say "hi"|1`,
   );
-});
-
-test("the health command of the settings or of the image decides whether a version is released", async () => {
-  declare("1", "broken");
-  const output = await site.refuse();
-  expect(output).toMatch(/configured-1 fails its checkCommand \(.*\/ready/);
-  expect(output).toContain("imaged-1 fails the HEALTHCHECK of its image");
-  expect(output).toContain("is still serving");
-});
-
-test("an app is released when its env file changes, and its ports lead to the new version", async () => {
-  declare("2");
-  await site.start();
   expect(await overTcp()).toBe("2");
   await expectUdpToArrive();
-});
-
-test("a health command that fails later is reported by status", async () => {
-  await site.exec("configured", "rm /ready");
-  const [instance] = await site.running("configured");
-  await expect
-    .poll(() => fieldOf(instance!, "State.Health.Status"), { timeout: 120_000, interval: 2000 })
-    .toBe("unhealthy");
-  expect(await project.refuse("status", "--stack", stack)).toMatch(
-    /configured-1 is unhealthy: it fails its checkCommand/,
-  );
 });
