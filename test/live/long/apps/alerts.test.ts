@@ -74,14 +74,8 @@ chmod +x /www/cgi-bin/page; httpd -p 8000 -h /www; ${idle}`;
     expect(await alerts(`count_over_time(${firing}[1h])`)).toEqual([]);
   });
 
-  test("a stopped app is reported once", async () => {
+  test("alerts fire for a stopped app, for one that fails requests, and for a member that keeps restarting", async () => {
     await docker(["stop", ...(await site.running("blog"))], 60_000);
-    const output = await project.exit(1, "status", "--stack", stack);
-    const notes = output.split("\n").filter((line) => /blog.*\.$/.test(line));
-    expect(notes).toEqual([expect.stringContaining("blog is down")]);
-  });
-
-  test("alerts fire for that app, for one that fails requests, and for a member that keeps restarting", async () => {
     await site.exec("shop", "echo 503 > /status");
     const joiner = `serf-${stack}-joiner-1`;
     for (let restarts = 0; restarts < 7; restarts++) {

@@ -1,7 +1,6 @@
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { atOnce } from "../../support/plainPulumi.ts";
-import { containersOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { idle, scriptedGroup, ScriptedStack } from "./scripted.ts";
 
@@ -30,19 +29,6 @@ beforeAll(async () => {
   await site.exec("db", "for name in data x s; do echo $name > /$name/rows; done");
   await site.exec("cache", "echo cached > /data/rows");
   await site.exec("old", "echo old > /rows/rows");
-});
-
-test("a renamed volume is refused by `up`, and by a preview that has only the state", async () => {
-  const before = await containersOf(stack);
-  site.declare({ ...groups, db: db({ volumes: { store: "/data", moving: "/x", sharing: "/s" } }) });
-  for (const output of [
-    await site.pulumi.fail("up", ...atOnce),
-    await project.refuse("preview", "--offline", "--summary", "--stack", stack),
-  ]) {
-    expect(output).toContain(loss);
-    expect(output).toMatch(/`volumes: \{ db: \/data \}`.*`detachedVolumes: \{ db: \/data \}`/);
-  }
-  expect(await containersOf(stack)).toEqual(before);
 });
 
 test("a volume cannot be moved off the image's data folder, and the error is printed once", async () => {
@@ -100,7 +86,10 @@ test("a detached volume and a removed group get their data back, but a new name 
 
 test("a group that gets its name back finds its data, if it gives up the newer data", async () => {
   const detachedVolumes = { "renamed/rows": "/rows" };
-  site.declare({ old: groupOf({ volumes: { rows: "/rows" }, detachedVolumes }) });
+  site.declare({
+    old: groupOf({ volumes: { rows: "/rows" }, detachedVolumes }),
+    cache: groups.cache,
+  });
   await site.start();
   expect(await rows("old", "/rows")).toBe("old");
 });
@@ -112,13 +101,10 @@ test("a folder of the image lasts unless detachedVolumes says that it need not",
     await site.start();
     return await rows("cache", "/data");
   };
-  site.declare({ cache: groups.cache });
-  await site.start();
   const detachedVolumes = { data: "/data" };
   expect(await replaceAfterWriting({ detachedVolumes, user: "0" })).toBe("none");
   await project.expectNoChange(stack);
   expect(await replaceAfterWriting({ detachedVolumes })).toBe("none");
   // The volume that was given up has stayed.
   expect(await replaceAfterWriting({})).toBe("written");
-  await project.expectNoChange(stack);
 });

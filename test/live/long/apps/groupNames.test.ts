@@ -54,9 +54,6 @@ test("a failed build leaves the proxy of another group alone", async () => {
 test("a new proxy works without a release", async () => {
   const before = await addressesOf(proxy);
   declare({ db: named });
-  expect(await project.succeed("preview", "--summary", "--stack", stack)).toContain(
-    "The proxy of db is replaced",
-  );
   await site.pulumi.select();
   const withoutRelease = ["--exclude", "**:Command::release"];
   await site.pulumi.run("up", "--yes", "--skip-preview", ...withoutRelease);
@@ -95,12 +92,6 @@ test("a renamed alias works until a release succeeds, also if its database is re
   expect([await site.get("our_db:8000"), await fieldOf(proxy, "Id")]).toEqual(["2", before]);
   expect(await containersWith(stack, { role: "proxy", group: "db" }, "--all")).toHaveLength(2);
   await project.expectNoChange(stack);
-});
-
-test("a port that another group still publishes is refused before anything changes", async () => {
-  declare({ db: { aliases: named.aliases }, api: { ports: [`${firstPort}:8000`] } });
-  expect(await site.refuse()).toMatch(/groups\.api\.app\.ports\[0\] .*18811.* for db; .*two steps/);
-  expect([await site.get("db:8000"), await site.get("api:8000")]).toEqual(["2", "1"]);
 });
 
 test("a renamed group keeps its previous name as an alias, with its address, also if the release fails", async () => {

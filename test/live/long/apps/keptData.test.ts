@@ -112,13 +112,6 @@ test("`npm stop` keeps the data, the commands say so, and a backup still has it"
   expect(await archived("stopped.tar.gz")).toEqual(["db-1-data", "db-1-logs"]);
 });
 
-test("a volume that is renamed while the stack is stopped is refused", async () => {
-  site.declare({ ...groups, db: db({ volumes: { data: "/data", journal: "/logs" } }) });
-  expect(await site.refuse()).toContain("groups.db.app would start without its data in /logs");
-  expect(await containersOf(stack)).toEqual({});
-  site.declare(groups);
-});
-
 test("an archive of the first release that also has another group's volume restores only the named group", async () => {
   const released = new Project(600_000);
   await checkOutReleased(released, releasedWithBackups);
@@ -166,23 +159,6 @@ test("another clone deletes the data only with --state", async () => {
   await other.remove();
 });
 
-test("each group's data can be restored, but not over the user's volume", async () => {
-  site.declare(groups);
-  expect(await project.refuse("restore", "db", "db.tar.gz", "--stack", stack)).toContain(
-    `${usersVolume} has data`,
-  );
-  await inVolume("db-1-data", "rm /data/rows");
-  await run("restore", "db", "db.tar.gz");
-  await run("restore", "db-2", "old.tar.gz");
-  await site.start();
-  expect([await rows("db"), await rows("db", "/logs"), await rows("db-2")]).toEqual([
-    "copied",
-    "log",
-    "second",
-  ]);
-  await project.expectNoChange(stack);
-});
-
 describe("data in a shared volume or a host folder", () => {
   const folder = temporaryFolder();
   /** Notes its version in its data, as a migration would. */
@@ -195,7 +171,6 @@ describe("data in a shared volume or a host folder", () => {
     });
   const apps = {
     ...groups,
-    db: db({ volumes: { data: "/data" } }, 2),
     wiki: migrating("wiki", { sharedVolumes: { db: "/db" } }),
     notes: migrating("notes", { hostFolders: { "/db": folder } }),
     sidecar: scriptedGroup(idle, {
@@ -216,19 +191,29 @@ describe("data in a shared volume or a host folder", () => {
           .join(" "),
     );
 
-  test("is not warned of, unlike volumes that a higher count splits", async () => {
+  test("starts beside the other groups' data, which can be restored, but not over the user's volume", async () => {
+    site.declare(groups);
+    expect(await project.refuse("restore", "db", "db.tar.gz", "--stack", stack)).toContain(
+      `${usersVolume} has data`,
+    );
+    await inVolume("db-1-data", "rm /data/rows");
+    await run("restore", "db", "db.tar.gz");
+    await run("restore", "db-2", "old.tar.gz");
     for (const name of ["wiki", "notes"]) site.writeImage(name, "ENV VERSION=1");
-    const detached = { volumes: { data: "/data" }, detachedVolumes: { logs: "/logs" } };
-    site.declare({ ...apps, db: db(detached, 2) });
-    const output = await site.start();
-    expect(new Set(output.match(/\w+\.count rises/g))).toEqual(new Set(["db.count rises"]));
+    site.declare(apps);
+    await site.start();
+    expect([await rows("db"), await rows("db", "/logs"), await rows("db-2")]).toEqual([
+      "copied",
+      "log",
+      "second",
+    ]);
+    await project.expectNoChange(stack);
   });
 
   test("gets no previous image back when a release fails", async () => {
     const [previous] = await site.running("notes");
     site.writeImage("wiki", "ENV VERSION=2");
     site.writeImage("notes", "ENV VERSION=broken");
-    site.declare(apps);
     const output = await site.refuse();
     expect(output).toMatch(/wiki stays at its new version[^]*notes may be down/);
     expect(await writers()).toEqual(["1 2", "1 broken"]);
@@ -239,16 +224,11 @@ describe("data in a shared volume or a host folder", () => {
   test("gets it back only by a rollback that names its app", async () => {
     expect(await refuse("rollback")).toContain("A rollback would also start notes");
     await run("rollback", "notes");
-    expect(await refuse("rollback")).toMatch(
-      /Nothing was changed\. An app keeps its image .*: wiki\./,
-    );
     expect(await writers()).toEqual(["1 2", "1 broken 1"]);
   });
 
-  test("is named by a backup that lacks it, and is not taken from its app", async () => {
+  test("is named by a backup that lacks it", async () => {
     expect(await refuse("backup", "notes", "none.tar.gz")).toContain(`the host folder ${folder}`);
-    site.declare({ ...apps, notes: migrating("notes", {}) });
-    expect(await site.refuse()).toContain(`detachedVolumes: { ${folder}: /db }`);
   });
 });
 

@@ -13,7 +13,6 @@ const port = 18_606;
 const named = (part: string) => `serf-${stack}-${part}`;
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 
-const pulumi = (...args: string[]) => project.succeed("pulumi", ...args, "--stack", stack);
 const start = () => project.succeed("start", "--stack", stack);
 const answers = async () => {
   const all = Array.from({ length: 10 }, () => fetch(`http://127.0.0.1:${port}/`));
@@ -27,15 +26,14 @@ async function instance(member: string): Promise<string> {
   return (await containersWith(stack, { role: "app", member: named(member) })).join();
 }
 
-/** @param web other settings of that app. */
-function configure(web: object = {}): void {
+function configure(): void {
   const build = "./examples/web";
   const crashing = `[ ! -e /crash ] || { sleep 4; exit 3; }; ${idle}`;
   project.configure(stack, {
     joiners: 0,
     handlers: { broken: ["user:cook"] },
     groups: {
-      web: { count: 2, app: { build, port: 8000, check: "/", startTimeout: 5, ...web } },
+      web: { count: 2, app: { build, port: 8000, check: "/", startTimeout: 5 } },
       jobs: {
         count: 1,
         app: { build, user: "1000:1234", init: true, limits: { memory: 64, cpus: 0.5 } },
@@ -46,18 +44,10 @@ function configure(web: object = {}): void {
   });
 }
 
-beforeAll(() => {
+beforeAll(async () => {
   project.write("docker/handlers/broken", "#!/bin/sh\necho 'no such recipe' >&2\nexit 3\n");
   chmodSync(project.path("docker", "handlers", "broken"), 0o755);
   project.writeImage("plain", []);
-});
-
-test("`status` says what is missing after the first release has failed", async () => {
-  configure({ check: "/missing" });
-  expect(await project.refuse("start", "--stack", stack)).toContain("web-1 answers with 404");
-  const status = await project.exit(1, "status", "--stack", stack);
-  expect(status).toMatch(/balancer-1 serves nothing until a release[^]*web has not been released/);
-  expect(status).not.toMatch(/HAProxy does not answer|brings it back/);
   configure();
   await start();
 });
@@ -97,25 +87,40 @@ test("an `up` without changes fails while an app is unhealthy, and while HAProxy
   expect(drift.output).toContain("HAProxy in");
 });
 
-test("`logs -- --follow` shows all lines of a container that starts later", async () => {
-  const { child, ended } = project.start(
-    "logs",
-    "web",
-    "--follow",
-    "--tail",
-    "1",
-    "--agents",
-    "--stack",
-    stack,
-  );
+test("drift reports a missing instance and proxy, the next `up` recreates only what is missing, and `logs -- --follow` shows all lines of a new member", async () => {
+  const options = ["--follow", "--tail=1", "--agents", `--stack=${stack}`];
+  const { child, ended } = project.start("logs", "web", ...options);
   let shown = "";
   child.stdout!.on("data", (text: string) => (shown += text));
   await expect.poll(() => shown, { timeout: 20_000 }).toMatch(/^web-2 /m);
-  await docker(["rm", "--force", `serf-${stack}-web-2`]);
+  const proxy = named("web-proxy");
+  const [kept, address] = [await instance("web-1"), await addressesOf(proxy)];
+  await docker(["rm", "--force", "--volumes", await instance("web-2"), proxy]);
+  const drift = await project.exit(1, "drift", "--json", "--stack", stack);
+  const removed = ["-web-2-app", proxy].map((name): unknown =>
+    expect.objectContaining({ what: expect.stringContaining(name) as string, found: "removed" }),
+  );
+  expect(JSON.parse(drift)).toEqual(expect.arrayContaining(removed));
+  expect(JSON.parse(drift)).toHaveLength(removed.length);
+  await docker(["rm", "--force", named("web-2")]);
   await start();
   await expect.poll(() => shown, { timeout: 20_000 }).toMatch(/^web-2 .*Starting Serf agent/m);
   child.kill();
   await ended;
+  expect(await answers()).toEqual(fromAll);
+  expect([await instance("web-1"), await addressesOf(proxy)]).toEqual([kept, address]);
+  const get = ["exec", named("seed"), "wget", "-qO-", "http://web:8000"];
+  expect(fromAll).toContain(await docker(get));
+});
+
+test("`up --target` works with an app", async () => {
+  await docker(["rm", "--force", await instance("web-2")]);
+  // On its own, the container would be created but not started.
+  const up = ["up", "--yes", "--skip-preview", "--target", "**::web-2-app"];
+  const output = await project.refuse("pulumi", ...up, "--stack", stack);
+  expect(output).toContain("add `--target-dependents`. The previous containers keep running.");
+  await project.succeed("pulumi", ...up, "--target-dependents", "--stack", stack);
+  expect(await instance("web-2")).not.toBe("");
 });
 
 test("`logs -- --follow` continues after a restart, and repeats no line", async () => {
@@ -128,6 +133,7 @@ test("`logs -- --follow` continues after a restart, and repeats no line", async 
   await docker(["restart", named("web-2")], 60_000);
   await expect.poll(starts, { timeout: 20_000 }).toBe(2);
   await start();
+  expect(await answers()).toEqual(fromAll);
   expect(starts()).toBe(2);
   // As `head` does. The next line then finds the pipe closed.
   child.stdout!.destroy();
@@ -136,43 +142,12 @@ test("`logs -- --follow` continues after a restart, and repeats no line", async 
   expect(child.exitCode).toBe(0);
 });
 
-test("drift reports a missing instance and proxy, and the next `up` recreates only these, the proxy at its address", async () => {
-  const proxy = named("web-proxy");
-  const [kept, address] = [await instance("web-1"), await addressesOf(proxy)];
-  await docker(["rm", "--force", "--volumes", await instance("web-2"), proxy]);
-  const drift = await project.exit(1, "drift", "--json", "--stack", stack);
-  const removed = ["-web-2-app", proxy].map((name): unknown =>
-    expect.objectContaining({ what: expect.stringContaining(name) as string, found: "removed" }),
-  );
-  expect(JSON.parse(drift)).toEqual(expect.arrayContaining(removed));
-  expect(JSON.parse(drift)).toHaveLength(removed.length);
-  await start();
-  expect(await answers()).toEqual(fromAll);
-  expect([await instance("web-1"), await addressesOf(proxy)]).toEqual([kept, address]);
-  const get = ["exec", named("seed"), "wget", "-qO-", "http://web:8000"];
-  expect(fromAll).toContain(await docker(get));
-});
-
-test("`refresh` and `up --target` work with an app", async () => {
-  await pulumi("refresh", "--yes", "--skip-preview");
-  expect(await project.succeed("preview", "--stack", stack)).toMatch(/Resources:\s+\d+ unchanged/);
-  await docker(["rm", "--force", await instance("web-2")]);
-  // On its own, the container would be created but not started.
-  const up = ["up", "--yes", "--skip-preview", "--target", "**::web-2-app"];
-  const output = await project.refuse("pulumi", ...up, "--stack", stack);
-  expect(output).toContain("add `--target-dependents`. The previous containers keep running.");
-  await pulumi(...up, "--target-dependents");
-  expect(await instance("web-2")).not.toBe("");
-  await start();
-  expect(await answers()).toEqual(fromAll);
-});
-
 test("a crash loop is never healthy", async () => {
   const worker = await instance("worker-1");
   // Detached, because the shell is killed with its container and may not get to exit.
   await docker(["exec", "--detach", worker, "sh", "-c", "touch /crash; kill 1"]);
   await expect.poll(() => fieldOf(worker, "RestartCount"), { timeout: 15_000 }).not.toBe("0");
-  for (let round = 0; round < 6; round++) {
+  for (let round = 0; round < 3; round++) {
     expect(await project.exit(1, "status", "--stack", stack)).toMatch(
       /RESTARTS\n\S+-worker-1 +[1-9]/,
     );

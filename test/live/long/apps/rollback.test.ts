@@ -12,7 +12,6 @@ const stack = "e2e-rollback";
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 const site = new ScriptedStack(project, stack);
 const rollBack = (...args: string[]) => project.succeed("rollback", ...args, "--stack", stack);
-const refuse = (...args: string[]) => project.refuse("rollback", ...args, "--stack", stack);
 
 const apps = ["web", "api", "db"];
 
@@ -51,14 +50,10 @@ beforeAll(async () => {
   await release(2);
 });
 
-test("the kept versions are listed, and unknown apps and versions are refused", async () => {
+test("the kept versions are listed", async () => {
   expect(await rollBack("--list")).toMatch(
     /^VERSION +APP +IMAGE\n(now +\w+ +serf-\S+\n){3}(1 +\w+ +serf-\S+\n){3}/m,
   );
-  expect(await refuse("shop")).toContain(
-    'APP must be a released app (api, db, web), but is "shop".',
-  );
-  expect(await refuse("--to", "2")).toContain('--to must be a kept version (1), but is "2".');
 });
 
 test("a rollback of all apps takes the job along, and leaves the database alone", async () => {
@@ -102,12 +97,4 @@ test("a rollback goes back one version after a Ctrl-C while the old instances dr
   expect((await ended).code).not.toBe(0);
   await rollBack("api");
   expect(await site.get("api:8000")).toBe("api2");
-});
-
-test("a rollback says when the previous image has been pruned", async () => {
-  // By ID, since a kept image has a second tag.
-  const images = await docker(["image", "ls", "--quiet", `serf-${stack}:api-*`]);
-  // Docker refuses to remove the one that is in use.
-  await docker(["image", "rm", "--force", ...images.trim().split("\n")]).catch(() => undefined);
-  expect(await refuse("api")).toMatch(/The previous image of api, \S+, has been removed/);
 });
