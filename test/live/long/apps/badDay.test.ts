@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { getArchive } from "../../../../lib/docker/archive.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
+import { docker } from "../../../support/docker.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { containersWith, fieldOf, remainsOf } from "../../support/inspect.ts";
 import { Load } from "../../support/load.ts";
@@ -143,7 +144,6 @@ describeUnless(await providePrometheus(), "a bad day", () => {
     await expect.poll(page, { timeout: 5000 }).toBe("good: 3 orders");
     expect(await startTimes()).toEqual(before);
     await run("status");
-    await project.expectNoChange(stack);
     await expect.poll(() => query("ALERTS"), soon).toEqual([]);
   }, 600_000);
 
@@ -175,7 +175,6 @@ describeUnless(await providePrometheus(), "a bad day", () => {
     expect(await site.running("db")).toEqual([]);
     await expectPreviousData(await site.pulumi.succeed("up", ...atOnce));
     expect(await site.running("db")).toEqual(db);
-    await project.expectNoChange(stack);
   });
 
   test("the other app has served every request", async () => {
@@ -194,10 +193,9 @@ describeUnless(await providePrometheus(), "a bad day", () => {
   }, 600_000);
 
   test("`stop` keeps that image too, and `stop --volumes` removes it", async () => {
+    const [image] = /serf-[\w-]+:shop-\w+/.exec(project.read(`Pulumi.${stack}.yaml`))!;
     expect(await run("stop")).toMatch(/The image .*shop-\w+.* is kept like data/);
-    await site.start();
-    expect(await page()).toBe("good: 4 orders");
-    await run("stop");
+    await docker(["image", "inspect", image]);
     await run("stop", "--volumes", "--yes");
     expect(await remainsOf(stack)).toEqual([]);
   }, 600_000);

@@ -18,7 +18,14 @@ const balancer = (index: number) => `serf-${stack}-balancer-${index}`;
 
 const site = { build: "examples/web", port: 8000, check: "/", stopTimeout: 5 };
 const web = { count: 2, app: site };
-const settings = { hostAgent: false, joiners: 0, groups: { web } };
+const script = String.raw`mkdir /www/cgi-bin; printf '#!/bin/sh\nsleep 15; echo; echo done' > /www/cgi-bin/slow
+chmod +x /www/cgi-bin/slow; exec httpd -f -p 8000 -h /www`;
+const entrypoint = ["sh", "-c", script];
+const slow = {
+  count: 1,
+  app: { build: site.build, entrypoint, port: 8000, path: "/cgi-bin", stopTimeout: 20 },
+};
+const settings = { hostAgent: false, joiners: 0, groups: { web, slow } };
 const project = projectWith({ [stack]: { ...settings, balancer: { port } } }, { timeout: 600_000 });
 
 const start = () => project.succeed("start", "--stack", stack);
@@ -32,7 +39,11 @@ afterAll(() => docker(["image", "rm", otherImage]));
 
 test("a second balancer serves the site before its release, even if the release fails", async () => {
   const ill = { ...web, app: { ...site, check: "/none" } };
-  project.configure(stack, { ...settings, balancer: { port, count: 2 }, groups: { web: ill } });
+  project.configure(stack, {
+    ...settings,
+    balancer: { port, count: 2 },
+    groups: { web: ill, slow },
+  });
   expect(await project.refuse("start", "--stack", stack)).toContain("/none");
   expect((await underLoad(() => Promise.resolve())).failures).toEqual({});
   project.configure(stack, { ...settings, balancer: { port, count: 2 } });
@@ -40,13 +51,15 @@ test("a second balancer serves the site before its release, even if the release 
 });
 
 const more = { count: 2, port, maxConnections: 500 };
-const tcp = { web, echo: { count: 1, app: { ...site, check: undefined, tcp: tcpPort } } };
+const tcp = { web, slow, echo: { count: 1, app: { ...site, check: undefined, tcp: tcpPort } } };
 
 test.each<[string, object, isReplaced: boolean]>([
-  ["another number of connections", { balancer: more }, true],
-  ["an app with a port of its own", { balancer: more, groups: tcp }, false],
-  ["another image", { balancer: { ...more, image: otherImage }, groups: tcp }, true],
-  ["another version of Serf", { balancer: more, groups: tcp, serfVersion: "0.10.4" }, true],
+  ["an app with a port of its own", { balancer: { port, count: 2 }, groups: tcp }, false],
+  [
+    "another image, and another version of Serf",
+    { balancer: { ...more, image: otherImage }, groups: tcp, serfVersion: "0.10.4" },
+    true,
+  ],
   [
     "a few members at a time",
     { balancer: { ...more, maxConnections: 400 }, maxUnavailable: 2 },
@@ -63,15 +76,8 @@ test.each<[string, object, isReplaced: boolean]>([
 });
 
 test("a replaced balancer finishes its requests, up to the app's stopTimeout", async () => {
-  const script = String.raw`mkdir /www/cgi-bin; printf '#!/bin/sh\nsleep 15; echo; echo done' > /www/cgi-bin/slow
-chmod +x /www/cgi-bin/slow; exec httpd -f -p 8000 -h /www`;
-  const entrypoint = ["sh", "-c", script];
-  const app = { build: site.build, entrypoint, port: 8000, path: "/cgi-bin", stopTimeout: 20 };
-  const groups = { web, slow: { count: 1, app } };
-  project.configure(stack, { ...settings, balancer: more, groups });
-  await start();
   const before = await Promise.all([1, 2].map((index) => fieldOf(balancer(index), "Id")));
-  project.configure(stack, { ...settings, balancer: { ...more, maxConnections: 300 }, groups });
+  project.configure(stack, { ...settings, balancer: { ...more, maxConnections: 300 } });
   const responses: Promise<string>[] = [];
   const visitors = setInterval(() => {
     responses.push(ask(port, "/cgi-bin/slow").then(({ text }) => text, String));

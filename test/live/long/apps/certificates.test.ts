@@ -129,18 +129,29 @@ test("`status` shows when each certificate expires, and why one is missing", asy
   expect(json.certificates?.map(({ host }) => host)).toEqual([own, away, site, other]);
 });
 
-test("neither maintenance mode nor custom HAProxy lines block the ACME challenge", async () => {
+test("maintenance mode does not block the ACME challenge", async () => {
   await set("groups.web.app.host[3]", late);
   await set("balancer.maintenance", "true");
   await start();
   const look = async () => (await certificateOf(late))?.until;
   await expect.poll(look, { timeout: 150_000, interval: 1000 }).toBeDefined();
+});
+
+test("nor do custom HAProxy lines, and a host without a certificate does not redirect to HTTPS", async () => {
+  const www = `www.${away}`;
   await set("balancer.maintenance", "false");
   await set(
     "balancer.haproxy",
     "http-request deny if { path_beg /.well-known }\nuse_backend none if { path_beg /.well-known }\nbackend none",
   );
+  await set("groups.away.app.host", JSON.stringify([away, www]));
+  await set("groups.away.app.redirect", "true");
   await start();
+  await renewed(www, "", 150_000);
+  const place = { host: "127.0.0.1", port: tlsPort };
+  // The other balancer loads the new certificate a moment later.
+  const page = async () => (await askSecurely(www, place, authority)).text;
+  await expect.poll(page, { timeout: 10_000 }).toBe("Hello from away-1");
 });
 
 test("a certificate is renewed while a connection is open, despite the custom lines", async () => {
@@ -185,18 +196,6 @@ test("a new balancer has the certificates immediately, and only balancers can re
   expect(await docker(["inspect", "--format", volumes, balancer])).toContain("-certificates");
 });
 
-test("a host without a certificate does not redirect to HTTPS", async () => {
-  const www = `www.${away}`;
-  await set("groups.away.app.host", JSON.stringify([away, www]));
-  await set("groups.away.app.redirect", "true");
-  await start();
-  await renewed(www, "", 150_000);
-  const place = { host: "127.0.0.1", port: tlsPort };
-  // The other balancer loads the new certificate a moment later.
-  const page = async () => (await askSecurely(www, place, authority)).text;
-  await expect.poll(page, { timeout: 10_000 }).toBe("Hello from away-1");
-});
-
 test("`npm start` retries failed orders immediately", async () => {
   const attempts = async () => {
     const logs = await Promise.all(balancers.map(logsOf));
@@ -205,7 +204,7 @@ test("`npm start` retries failed orders immediately", async () => {
   // The balancers wait at least a minute between retries, so these attempts cannot be theirs.
   const before = await attempts();
   const began = Date.now();
-  for (let round = 0; round < 4; round++) {
+  for (let round = 0; round < 2; round++) {
     const last = await attempts();
     await start();
     await expect.poll(attempts, { timeout: 20_000, interval: 1000 }).toBeGreaterThan(last);

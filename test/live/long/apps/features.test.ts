@@ -54,12 +54,9 @@ const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 const folder = temporaryFolder();
 let certificate: string;
 
-/** Changes the version of the app with data. */
-async function bringUp(version: string): Promise<void> {
-  const path = "groups.data.app.environment.VERSION";
-  await project.succeed("pulumi", "config", "set", "--stack", stack, "--path", path, version);
-  await project.succeed("start", "--stack", stack);
-}
+const start = () => project.succeed("start", "--stack", stack);
+const set = (path: string, value: string) =>
+  project.succeed("pulumi", "config", "set", "--stack", stack, "--path", path, value);
 
 beforeAll(async () => {
   project.writeImage("echo", steps, { answer, keep });
@@ -75,7 +72,13 @@ beforeAll(async () => {
       web: { count: 1, app: { ...app, command: ["/answer"], host: site, secrets: ["password"] } },
       data: {
         count: 1,
-        app: { ...app, command: ["/keep"], tcp: tcpPort, volumes: { data: "/data" } },
+        app: {
+          ...app,
+          command: ["/keep"],
+          tcp: tcpPort,
+          environment: { VERSION: "1" },
+          volumes: { data: "/data" },
+        },
       },
     },
     balancer: {
@@ -84,10 +87,10 @@ beforeAll(async () => {
     },
   });
   for (const [name, secret] of Object.entries({ password, site: certificate + own.key })) {
-    const set = ["config", "set", "--stack", stack, "--secret", "--path", `secrets.${name}`];
-    await project.succeed("pulumi", ...set, "--", secret);
+    const options = ["config", "set", "--stack", stack, "--secret", "--path", `secrets.${name}`];
+    await project.succeed("pulumi", ...options, "--", secret);
   }
-  await bringUp("1");
+  await start();
 });
 
 afterAll(() => docker(["rm", "--force", guest], 60_000));
@@ -124,13 +127,6 @@ test("a websocket passes in both directions", async () => {
   expect(echo).toBe("ping");
 });
 
-test("a non-HTTP app keeps its data across versions", async () => {
-  const first = () => text(connect(tcpPort, "127.0.0.1"));
-  expect(await first()).toBe("1\n");
-  await bringUp("2");
-  expect(await first()).toBe("1\n");
-});
-
 test("a user-run agent with a group's tags gets its share of the requests", async () => {
   const seed = `serf-${stack}-seed`;
   const image = await fieldOf(seed, "Config.Image");
@@ -142,13 +138,14 @@ test("a user-run agent with a group's tags gets its share of the requests", asyn
   ]);
   const hostname = async () => (await ask(port, "/hostname", "GET", { host: site })).text;
   await expect.poll(hostname, { timeout: 20_000 }).toBe(guest);
-  await project.succeed("start", "--stack", stack);
   await project.succeed("rotateKey", "--stack", stack);
   await expect.poll(hostname).toBe(guest);
   await docker(["stop", guest], 20_000);
 });
 
-test("`status -- --watch` shows in a terminal how an `up` changes the cluster", async () => {
+test("`status -- --watch` shows in a terminal how an `up` changes the cluster, and a non-HTTP app keeps its data", async () => {
+  const firstVersion = () => text(connect(tcpPort, "127.0.0.1"));
+  expect(await firstVersion()).toBe("1\n");
   const status = `${process.execPath} cli/setup/run.mjs cli/status.ts --watch --stack ${stack}`;
   const terminal = spawn("script", ["--quiet", "--flush", "--command", status, "/dev/null"], {
     cwd: project.dir,
@@ -158,13 +155,14 @@ test("`status -- --watch` shows in a terminal how an `up` changes the cluster", 
   terminal.stdout.on("data", (data: Buffer) => (shown += data.toString()));
   try {
     await expect.poll(() => shown, { timeout: 20_000 }).toMatch(/^web +1 of 1 /m);
-    const path = "groups.web.count";
-    await project.succeed("pulumi", "config", "set", "--stack", stack, "--path", path, "2");
-    await project.succeed("start", "--stack", stack);
+    await set("groups.web.count", "2");
+    await set("groups.data.app.environment.VERSION", "2");
+    await start();
     await expect
       .poll(() => shown, { timeout: 20_000 })
       .toMatch(/is healthy\.\s+[^]*^web +2 of 2 /m);
   } finally {
     terminal.kill();
   }
+  expect(await firstVersion()).toBe("1\n");
 });

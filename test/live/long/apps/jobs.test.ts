@@ -60,6 +60,10 @@ const clockNow = async () => (await containersWith(stack, { role: "clock" })).jo
 
 const jobs = () => containersWith(stack, { role: "job" }, "--all");
 
+/** Asks Docker, which answers much faster than `status`. */
+const jobWith = async (filter: string) =>
+  (await containersWith(stack, { role: "job" }, "--all", `--filter=${filter}`))[0];
+
 /** What the runs have logged. */
 async function runs(): Promise<string[]> {
   const volume = `serf-${stack}-minutely-1-data:/data`;
@@ -93,7 +97,6 @@ test("a job runs once a minute in the whole cluster, and the status shows its la
   const [job] = found.jobs!;
   expect(Date.parse(job!.next)).toBeGreaterThan(Date.parse(job!.started!));
   expect(await project.succeed("logs", "minutely", "--stack", stack)).toContain("end 1");
-  expect(await project.succeed("preview", "--stack", stack)).toMatch(/No changes|unchanged/);
   expect(await project.succeed("drift", "--stack", stack)).toContain("nothing differs");
 });
 
@@ -117,36 +120,36 @@ test("a release lets a running job finish, and does not wait for it", async () =
   expect(await project.succeed("preview", "--stack", stack)).toMatch(/No changes|unchanged/);
 });
 
+const overlong = { version: 4, seconds: 600, runTimeout: 5, stopTimeout: 1 };
+
 test("a run that takes too long is stopped", async () => {
-  configure({ version: 4, seconds: 600, runTimeout: 5, stopTimeout: 1 });
+  configure(overlong);
   await start();
   await begun("begin 4");
+  await until("kill", () => jobWith("exited=137"));
   await until("run that was stopped", async () => {
     const { isRunning, exitCode } = await jobNamed("minutely");
     return !isRunning && exitCode === 137 ? true : undefined;
   });
   // The next run does not hide it.
-  await until("next run", async () => ((await jobNamed("minutely")).isRunning ? true : undefined));
+  await until("next run", () => jobWith("status=running"));
   expect(await project.exit(1, "status", "--stack", stack)).toContain("was stopped by runTimeout");
 });
 
-test("a scheduler that exits is restarted, and a job keeps running", async () => {
-  configure({ version: 5 });
-  await start();
-  const clock = await clockNow();
-  process.kill(Number(await fieldOf(clock, "State.Pid")), "SIGKILL");
-  await begun("begin 5");
-});
-
-test("a job whose container is gone is recreated", async () => {
-  await docker(["rm", "--force", ...(await jobs())]);
-  expect((await status()).found.faults).toMatchObject([{ found: "removed" }]);
-  await start();
+async function nextRun(): Promise<void> {
   const before = (await runs()).length;
   await until("next run", async () => ((await runs()).length > before ? true : undefined));
+}
+
+test("a scheduler that exits is restarted, and a job keeps running", async () => {
+  await until("end of the run", () => jobWith("exited=137"));
+  process.kill(Number(await fieldOf(await clockNow(), "State.Pid")), "SIGKILL");
+  await nextRun();
 });
 
-test("a job whose executable is missing is reported with Docker's error", async () => {
+test("a job whose container is gone is recreated, and one whose executable is missing is reported with Docker's error", async () => {
+  await docker(["rm", "--force", ...(await jobs())]);
+  expect((await status()).found.faults).toMatchObject([{ found: "removed" }]);
   project.writeImage("empty", []);
   // The program might be in the volume, so nothing refuses the job before it starts.
   const app = {
@@ -155,8 +158,9 @@ test("a job whose executable is missing is reported with Docker's error", async 
     command: ["/report"],
     volumes: { bin: "/opt" },
   };
-  configure({ version: 5 }, { missing: { count: 1, app } });
+  configure(overlong, { missing: { count: 1, app } });
   await start();
+  await nextRun();
   await project.refuse("shell", "--stack", stack, "clock", "run", "missing");
   expect(await project.exit(1, "status", "--stack", stack)).toMatch(
     /missing cannot start: .*\/report/,

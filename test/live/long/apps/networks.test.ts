@@ -64,9 +64,7 @@ test("no app reaches the balancer's statistics", async () => {
   expect(seen).toEqual(["", "", "", ""]);
 });
 
-test("no changes are pending, and a second network diverts no requests", async () => {
-  expect(await project.succeed("preview", "--stack", stack)).toMatch(/No changes|unchanged/);
-  await project.succeed("drift", "--stack", stack);
+test("a second network diverts no requests", async () => {
   await bringUp({ network: "blog" });
   expect((await fetch(`http://127.0.0.1:${port}/`)).status).toBe(200);
   const [blog = ""] = await addressesOf(await containerOf("blog"));

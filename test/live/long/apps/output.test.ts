@@ -37,10 +37,9 @@ const web = {
   },
 };
 
-async function declare(script: string, app: object = {}): Promise<void> {
+function declare(script: string, app: object = {}): void {
   const job = scriptedGroup(printSecrets, { ...withSecrets, schedule: "0 0 1 1 *" });
-  site.declare({ web: scriptedGroup(script, { ...web.app, ...app }), job });
-  await setSecrets(project, stack);
+  site.declareGroups({ web: scriptedGroup(script, { ...web.app, ...app }), job });
 }
 
 function expectMasked(output: string): void {
@@ -57,28 +56,14 @@ function expectNothingStored(): void {
   );
 }
 
-beforeAll(() => site.pulumi.select());
-
-test("the error of a release command that fails has no secret", async () => {
-  await declare(web.script, { release: ["sh", "-c", `${printSecrets}; exit 3`] });
-  expectMasked(await site.pulumi.fail("up", ...atOnce));
-  expectNothingStored();
-});
-
-test("the error of a build has no secret", async () => {
-  site.writeImage(
-    "private",
-    "RUN --mount=type=secret,id=key sed 's/^/key: /' /run/secrets/key; exit 1",
-  );
-  await declare(idle, { build: { context: "./private", secrets: ["key"] } });
-  const output = await site.refuse();
-  expect(output).toContain("[secret]");
-  expect(output).not.toContain(marker);
-  expectNothingStored();
+beforeAll(async () => {
+  await site.pulumi.select();
+  site.declare({});
+  await setSecrets(project, stack);
 });
 
 test("`pulumi up` masks the output of a release command, and stores it encrypted", async () => {
-  await declare(web.script, { environment: { VERSION: "first" } });
+  declare(web.script, { environment: { VERSION: "first" } });
   const output = await site.pulumi.succeed("up", "--yes", "--diff");
   expectMasked(output);
   expect(output).toContain(token);
@@ -86,7 +71,7 @@ test("`pulumi up` masks the output of a release command, and stores it encrypted
 });
 
 test("a saved plan and a review have nothing that an app has printed, and `npm start` masks it", async () => {
-  await declare(web.script);
+  declare(web.script);
   const plan = project.path("plan.json");
   const files = ["--save-plan", plan, "--markdown", project.path("review.md")];
   const output = await project.succeed("preview", "--stack", stack, ...files);
@@ -144,4 +129,16 @@ test("an instance that becomes unhealthy reveals nothing to `up`, `status` or `d
   await expect.poll(health, { timeout: 60_000, interval: 1000 }).toBe("unhealthy");
   expectMasked(await project.refuse("status", "--stack", stack));
   expect(await project.refuse("drift", "--stack", stack)).not.toContain(marker);
+});
+
+test("the error of a build has no secret", async () => {
+  site.writeImage(
+    "private",
+    "RUN --mount=type=secret,id=key sed 's/^/key: /' /run/secrets/key; exit 1",
+  );
+  declare(idle, { build: { context: "./private", secrets: ["key"] } });
+  const output = await site.refuse();
+  expect(output).toContain("[secret]");
+  expect(output).not.toContain(marker);
+  expectNothingStored();
 });

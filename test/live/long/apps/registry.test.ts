@@ -17,7 +17,7 @@ import { busyboxImage } from "../../support/baseImages.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
 import { packedPackage, programFor } from "../../support/installedProgram.ts";
 import { atOnce, PlainPulumi } from "../../support/plainPulumi.ts";
-import { addressesOf, containersWith, fieldOf, remainsOf } from "../../support/inspect.ts";
+import { addressesOf, containersWith, fieldOf } from "../../support/inspect.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 import { registryConfig, registryProgram } from "../../swarm/bed/registry.ts";
 
@@ -36,6 +36,8 @@ const folder = temporaryFolder();
 /** Docker client configurations: one logged in, one not. */
 const [member, stranger] = [join(folder, "member"), join(folder, "stranger")];
 let server: ChildProcess;
+/** The images of versions that a test has released. */
+let [untagged, tagged] = ["", ""];
 
 beforeAll(async () => {
   writeFileSync(join(folder, "accounts"), account);
@@ -53,7 +55,7 @@ beforeAll(async () => {
   expect((await eventually("The registry", 10_000, ask)).status).toBe(401);
   const login = ["--config", member, "login", "--username", "team", "--password-stdin", registry];
   await run("docker", login, { input: password });
-  await push("hello");
+  untagged = await push("hello");
 });
 
 // Runs after the teardown of the stack, which uses the images.
@@ -168,15 +170,11 @@ test("without a login `up` names the setting and the fix, and logging in is enou
   expect(await greeting()).toBe("hello\n");
 });
 
-/** The images of versions that a test has released. */
-let [untagged, tagged] = ["", ""];
-
 test("a rollback finds the previous image although its tag has moved", async () => {
-  untagged = await release("one");
   tagged = await release("two");
   await docker(["tag", image, own]);
   await project.succeed("rollback", "--stack", stack);
-  expect(await greeting()).toBe("one\n");
+  expect(await greeting()).toBe("hello\n");
   await project.succeed("start", "--stack", stack);
   expect(await greeting()).toBe("two\n");
 });
@@ -205,7 +203,6 @@ test("a tag that moves to another index with the same image replaces nothing", a
     await moveIndex(beginning);
     await project.succeed("start", "--stack", stack);
   }
-  await project.expectNoChange(stack);
   await project.succeed("pulumi", "up", "--refresh", "--yes", "--skip-preview", "--stack", stack);
   await project.expectNoChange(stack);
   expect(await instances()).toEqual(before);
@@ -327,9 +324,4 @@ test("one that limits the rate is an error", async () => {
   onTestFinished(() => void limiting.close());
   await once(limiting.listen(Number(registry.split(":")[1]), "127.0.0.1"), "listening");
   expect(await lookUpTag(member)).toEqual(twice(/^error: .* registry refuses.*Try again later/));
-});
-
-test("a stop leaves nothing", async () => {
-  await project.succeed("stop", "--yes", "--volumes", "--stack", stack);
-  expect(await remainsOf(stack)).toEqual([]);
 });

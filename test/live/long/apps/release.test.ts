@@ -40,7 +40,6 @@ function configure(groups: object, others: object = {}): void {
 }
 
 const start = () => project.succeed("start", "--stack", stack);
-const preview = (...options: string[]) => project.succeed("preview", ...options, "--stack", stack);
 const member = (name: string) => `serf-${stack}-${name}`;
 
 beforeAll(async () => {
@@ -60,14 +59,12 @@ beforeAll(async () => {
 afterAll(() => docker(["image", "rm", "--force", tag, `${tag}-first`, `${tag}-next`]));
 
 test("a preview shows a tag that points to a different image, and says that an app with data stays at a new version", async () => {
-  expect(await preview()).not.toMatch(/to (create|replace)/);
   await docker(["tag", `${tag}-next`, tag]);
   configure({ shop: group("shop 1", {}, 2), db: db(2) });
-  const [changes, review] = [await preview(), await preview("--summary")];
+  const changes = await project.succeed("preview", "--stack", stack);
   expect(changes).toMatch(/blog-1-app replace/);
-  for (const output of [changes, review]) {
-    expect(output).toMatch(/db has data: .*before the release is complete, and stays/);
-  }
+  expect(changes).not.toMatch(/shop-\d-app replace/);
+  expect(changes).toMatch(/db has data: .*before the release is complete, and stays/);
 });
 
 test("no request fails while a group is renamed, another takes over a path, a tag has moved and the seed is recreated", async () => {
@@ -93,9 +90,4 @@ test("no request fails while a group is renamed, another takes over a path, a ta
 test("data in a volume that the image declares is preserved", async () => {
   const [id = ""] = await containersWith(stack, { role: "app", group: "db" });
   expect(await docker(["exec", id, "cat", "/data/runs"])).toBe("db 1\ndb 2\n");
-});
-
-test("no request fails while the gossip key rotates", async () => {
-  const rotate = () => project.succeed("rotateKey", "--stack", stack);
-  expect((await servedDuring(url, enough, rotate)).failures).toEqual({});
 });

@@ -1,3 +1,4 @@
+import { parse, stringify } from "yaml";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { PlainPulumi } from "../../support/plainPulumi.ts";
@@ -95,6 +96,14 @@ export class ScriptedStack extends RunningApps {
 
   declare(groups: object, others: object = {}): void {
     this.#project.configure(this.stack, { hostAgent: false, joiners: 0, groups, ...others });
+  }
+
+  /** Changes only the groups, so that the secrets in the stack's file stay. */
+  declareGroups(groups: object): void {
+    const name = `Pulumi.${this.stack}.yaml`;
+    const file = parse(this.#project.read(name)) as { config: Record<string, unknown> };
+    file.config["serf:groups"] = groups;
+    this.#project.write(name, stringify(file, { aliasDuplicateObjects: false }));
   }
 
   start(): Promise<string> {

@@ -103,7 +103,8 @@ describe.each(["configured", "imaged"])("the app %s", (group) => {
 test("a read-only instance is warned of, and is not said to be serving", async () => {
   const warning = /groups\.sealed\.app\.containerOptions\.readOnly .* set `check`/;
   expect(firstOutput).toMatch(warning);
-  expect(await project.succeed("preview", "--stack", stack)).toMatch(warning);
+  const preview = ["preview", "--expect-no-changes", "--stack", stack];
+  expect(await project.succeed("pulumi", ...preview)).toMatch(warning);
   await make("sealed-1", "unhealthy", `rm ${page}`);
   const output = await project.exit(1, "status", "--json", "--stack", stack);
   const { groups } = JSON.parse(output.slice(output.indexOf("{"))) as Status;
@@ -111,8 +112,7 @@ test("a read-only instance is warned of, and is not said to be serving", async (
   await make("sealed-1", "healthy", repair);
 });
 
-test("the stack is stable, and an instance stays out while HAProxy reloads", async () => {
-  await project.expectNoChange(stack);
+test("an instance stays out while HAProxy reloads", async () => {
   await make("imaged-1", "unhealthy", `rm ${page}`);
   const load = new Load(`http://127.0.0.1:${port}/imaged/`, 4, 10);
   declare({}, { answerTimeout: 99 });

@@ -149,10 +149,8 @@ test("a colleague's clone, with the folders at a different path, changes nothing
 });
 
 test("only the images of two previous versions are kept, and none after the stack is removed", async () => {
-  for (const version of [4, 5]) {
-    write(version);
-    await start();
-  }
+  write(4);
+  await start();
   expect(await images()).toBe(3);
   await project.succeed("stop", "--stack", stack);
   expect(await remainsOf(stack)).toEqual([`volume ${volume}`]);

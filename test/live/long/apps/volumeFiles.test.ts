@@ -1,6 +1,6 @@
 import { mkdirSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
-import { describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 import { projectWith } from "../../support/stack.ts";
 import { idle, scriptedGroup, ScriptedStack } from "./scripted.ts";
 
@@ -50,7 +50,7 @@ function declare({ script = idle, hasFiles = true } = {}): void {
       ...files("/mnt/job"),
     }),
   };
-  site.declare(groups);
+  site.declareGroups(groups);
 }
 
 describe("a folder in files that lies in a volume", () => {
@@ -58,11 +58,15 @@ describe("a folder in files that lies in a volume", () => {
   const second = { kept: "2", a: "2", "c/d": "2", ".gitkeep": "" };
   const ofApp = { edited: "app", upload: "app" };
 
-  async function deploy(options?: Parameters<typeof declare>[0], isAccepted = true) {
-    declare(options);
+  beforeAll(async () => {
+    site.declare({});
     const secret = ["config", "set", "--secret", "--path", "secrets.blank", "", "--stack", stack];
     await project.succeed("pulumi", ...secret);
-    return await (isAccepted ? site.start() : site.refuse());
+  });
+
+  function deploy(options?: Parameters<typeof declare>[0], isAccepted = true) {
+    declare(options);
+    return isAccepted ? site.start() : site.refuse();
   }
 
   test("arrives with its empty files, as does an empty secret", async () => {
