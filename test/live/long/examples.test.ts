@@ -78,17 +78,6 @@ test("a program from the template has a cluster, with the package from a git rep
 });
 
 const project = projectWith({});
-
-test.each([
-  ["engines", "12 members join"],
-  ["services", "4 services are created with 105 members"],
-])("the example of a stack with %s is previewed without them", async (name, summary) => {
-  const file = `Pulumi.${name}.yaml`;
-  project.write(file, project.read(`examples/stacks/${file}`));
-  const output = await project.succeed("preview", "--offline", "--summary", "--stack", name);
-  expect(output).toContain(summary);
-});
-
 const silent = silentServer();
 
 test("--offline connects to none of the engines that a stack lists", async () => {

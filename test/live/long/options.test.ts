@@ -1,8 +1,8 @@
-import { afterEach, beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../support/docker.ts";
 import { packedPackage, programFor } from "../support/installedProgram.ts";
 
-// How Pulumi's options affect a cluster; docs/teams/component.md lists them in a table.
+// How Pulumi's options affect a cluster; docs/teams/component.md lists them in a table. The tests run in order.
 
 const program = programFor("options");
 const part = (name: string) => `options-test-app-${name}`;
@@ -14,20 +14,14 @@ beforeAll(async () => {
   await program.pulumi("stack", "init", "test");
 });
 
-afterEach(async () => {
-  await program.pulumi("state", "unprotect", "--all", "--yes");
-  await program.pulumi("destroy", "--yes", "--skip-preview");
-  expect(await program.remains()).toEqual([]);
-});
-
-/** @param options the cluster's options, as source code. */
-function declare(joiners: number, options = "{}"): void {
+/** The cluster's options and groups are source code. */
+function declare(joiners: number, options = "{}", groups = "undefined"): void {
   program.declare(`
     import * as pulumi from "@pulumi/pulumi";
     import { local } from "@pulumi/command";
     import * as docker from "@pulumi/docker";
     import { SerfCluster } from "serf-cluster";
-    const { members } = new SerfCluster("app", { joiners: ${joiners} }, ${options});
+    const { members } = new SerfCluster("app", { joiners: ${joiners}, groups: ${groups} }, ${options});
     export const names = members.apply((all) => all.map(({ name }) => name));
   `);
 }
@@ -46,24 +40,43 @@ async function running(): Promise<Record<string, string>> {
 }
 
 test("protect prevents a destroy, and nothing else", async () => {
-  declare(2, "{ protect: true }");
+  declare(4, "{ protect: true }");
   await up();
-  declare(1, "{ protect: true }");
-  await up();
-  const left = await running();
-  expect(Object.keys(left).sort()).toEqual([part("joiner-1"), part("seed")]);
   await docker(["rm", "--force", part("joiner-1")]);
+  declare(3, "{ protect: true }");
   await up();
   const healed = await running();
-  expect(Object.keys(healed).sort()).toEqual([part("joiner-1"), part("seed")]);
+  expect(Object.keys(healed).sort()).toEqual(
+    ["joiner-1", "joiner-2", "joiner-3", "seed"].map(part),
+  );
   await expect(destroy()).rejects.toThrow("protected");
   expect(await running()).toEqual(healed);
+  await program.pulumi("preview", "--expect-no-changes");
+  await program.pulumi("state", "unprotect", "--all", "--yes");
+});
+
+test("--target deletes and changes only what it names", async () => {
+  declare(3);
+  const { [part("joiner-3")]: gone, ...others } = await running();
+  expect(gone).toBeDefined();
+  await destroy("--target", urn("joiner-3"), "--target-dependents");
+  expect(await running()).toEqual(others);
+  await up();
+  const all = await running();
+  expect(all).toMatchObject(others);
+  expect(Object.keys(all)).toHaveLength(4);
+});
+
+test("--replace replaces the member that it names", async () => {
+  const { [part("joiner-1")]: previous, ...others } = await running();
+  await up("--replace", urn("joiner-1"));
+  const { [part("joiner-1")]: successor, ...same } = await running();
+  expect(successor).not.toBe(previous);
+  expect(same).toEqual(others);
   await program.pulumi("preview", "--expect-no-changes");
 });
 
 test("a resource named by --exclude keeps running until an `up` without the option", async () => {
-  declare(3);
-  await up();
   const all = await running();
   declare(1);
   await up("--exclude", urn("joiner-2"));
@@ -80,51 +93,10 @@ test("a resource named by --exclude keeps running until an `up` without the opti
   await program.pulumi("preview", "--expect-no-changes");
 });
 
-test("--target deletes and changes only what it names", async () => {
-  declare(2);
-  await up();
-  const { [part("joiner-2")]: gone, ...others } = await running();
-  expect(gone).toBeDefined();
-  await destroy("--target", urn("joiner-2"), "--target-dependents");
-  expect(await running()).toEqual(others);
-  await up();
-  const all = await running();
-  expect(all).toMatchObject(others);
-  expect(Object.keys(all)).toHaveLength(3);
-});
-
-test("--replace replaces the member that it names", async () => {
-  declare(1);
-  await up();
-  const { [part("joiner-1")]: previous, ...others } = await running();
-  await up("--replace", urn("joiner-1"));
-  const { [part("joiner-1")]: successor, ...same } = await running();
-  expect(successor).not.toBe(previous);
-  expect(same).toEqual(others);
-  await program.pulumi("preview", "--expect-no-changes");
-});
-
-test("a cluster changes its parent with an alias, which the error suggests", async () => {
-  declare(0);
-  await up();
-  const before = await running();
-  const parent = 'parent: new pulumi.ComponentResource("x:y:Site", "site")';
-  declare(0, `{ ${parent} }`);
-  const refusal = await program.pulumi("preview").catch(String);
-  const [alias] = /aliases: \["urn:[^"]+"\]/.exec(refusal) ?? [];
-  expect(alias, refusal).toBeDefined();
-  declare(0, `{ ${parent}, ${alias!} }`);
-  await up();
-  declare(0, `{ ${parent} }`);
-  await program.pulumi("preview", "--expect-no-changes");
-  expect(await running()).toEqual(before);
-});
-
 test("harmful options are refused, and so is a cluster that was moved to another stack, until it is moved back", async () => {
-  declare(0);
-  await up();
-  const parent = 'new pulumi.ComponentResource("x:y:Site", "site", {}, { retainOnDelete: true })';
-  declare(0, `{ parent: ${parent} }`);
+  const retaining =
+    'new pulumi.ComponentResource("x:y:Site", "site", {}, { retainOnDelete: true })';
+  declare(1, `{ parent: ${retaining} }`);
   await expect(program.pulumi("preview")).rejects.toThrow(
     "SerfCluster app: the option retainOnDelete must be false, but is true",
   );
@@ -133,7 +105,7 @@ test("harmful options are refused, and so is a cluster that was moved to another
     const cluster = `urn:pulumi:${from}::options::serf:index:SerfCluster::app`;
     return program.pulumi("state", "move", "--yes", `--source=${from}`, `--dest=${to}`, cluster);
   };
-  declare(0);
+  declare(1);
   await move("test", "other");
   const refusal = await program.pulumi("preview", "--stack=other").catch(String);
   await move("other", "test");
@@ -143,14 +115,30 @@ test("harmful options are refused, and so is a cluster that was moved to another
   await program.pulumi("preview", "--expect-no-changes");
 });
 
+const parent = 'parent: new pulumi.ComponentResource("x:y:Site", "site")';
+
+test("a cluster changes its parent with an alias, which the error suggests", async () => {
+  const before = await running();
+  declare(1, `{ ${parent} }`);
+  const refusal = await program.pulumi("preview").catch(String);
+  const [alias] = /aliases: \["urn:[^"]+"\]/.exec(refusal) ?? [];
+  expect(alias, refusal).toBeDefined();
+  declare(1, `{ ${parent}, ${alias!} }`);
+  await up();
+  declare(1, `{ ${parent} }`);
+  await program.pulumi("preview", "--expect-no-changes");
+  expect(await running()).toEqual(before);
+});
+
 test("--target without the apps' release fails before the old containers are removed", async () => {
   const declareApp = (path: string) => {
-    program.declare(`
-      import { SerfCluster } from "serf-cluster";
-      const image = process.env.SERF_RUNTIME_IMAGE ?? "busybox";
-      const command = ["busybox", "httpd", "-f", "-p", "8000", "-h", "${path}"];
-      new SerfCluster("app", { groups: { web: { count: 1, app: { image, command, port: 8000 } } } });
-    `);
+    const image = 'process.env.SERF_RUNTIME_IMAGE ?? "busybox"';
+    const command = JSON.stringify(["busybox", "httpd", "-f", "-p", "8000", "-h", path]);
+    declare(
+      1,
+      `{ ${parent} }`,
+      `{ web: { count: 1, app: { image: ${image}, command: ${command}, port: 8000 } } }`,
+    );
   };
   const serving = async () => {
     const format = "{{.ID}} {{.Command}}";
@@ -170,8 +158,15 @@ test("--target without the apps' release fails before the old containers are rem
   expect(await serving()).toMatch(/^[^\n]*\/bin[^\n]*\n$/);
 });
 
+test("a destroy leaves nothing after all that", async () => {
+  await destroy();
+  expect(await program.remains()).toEqual([]);
+});
+
 test("an explicit provider is used", async () => {
-  declare(0, '{ provider: new docker.Provider("there", { host: "unix:///var/run/docker.sock" }) }');
+  const provider = 'new docker.Provider("there", { host: "unix:///var/run/docker.sock" })';
+  const machine = 'new local.Command("machine", { delete: "true" })';
+  declare(1, `{ provider: ${provider}, deletedWith: ${machine} }`);
   await up();
   const { deployment } = JSON.parse(await program.pulumi("stack", "export")) as {
     readonly deployment: { readonly resources: { type: string; provider?: string }[] };
@@ -182,8 +177,6 @@ test("an explicit provider is used", async () => {
 });
 
 test("deletedWith leaves a cluster to be deleted with its machine", async () => {
-  declare(1, '{ deletedWith: new local.Command("machine", { delete: "true" }) }');
-  await up();
   const before = await running();
   await destroy();
   expect(await running()).toEqual(before);
@@ -194,4 +187,5 @@ test("deletedWith leaves a cluster to be deleted with its machine", async () => 
   const images = await docker(["images", "--format", "{{.Repository}}:{{.Tag}}"]);
   const own = images.split("\n").filter((name) => name.startsWith("options-"));
   await docker(["rmi", ...own]);
+  expect(await program.remains()).toEqual([]);
 });

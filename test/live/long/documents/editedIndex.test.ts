@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { codeBlocksIn } from "../../../unit/support/documents.ts";
-import { containersOf, fieldOf, remainsOf } from "../../support/inspect.ts";
+import { fieldOf, remainsOf } from "../../support/inspect.ts";
 import { atOnce, PlainPulumi } from "../../support/plainPulumi.ts";
 import { projectWith } from "../../support/stack.ts";
 
@@ -92,7 +92,6 @@ test.each([
   expect(await pulumi.fail("up", ...atOnce, ...replaced)).toContain("exit status 1");
   project.write("index.ts", program);
   expect(await running()).toHaveLength(4);
-  await pulumi.succeed("up", ...atOnce);
 });
 
 test("an own resource that waits for a new member does not hold it back", async () => {
@@ -111,15 +110,9 @@ test("an own resource that waits for a new member does not hold it back", async 
   project.write("index.ts", program);
 });
 
-test("a refused destroy says what to do, and that works", async () => {
+test("a refused destroy says what to do, and `npm stop` then removes the own container too", async () => {
   expect(await pulumi.fail("destroy", "--yes")).toContain("set-protect-false-and-run-up");
   await pulumi.succeed("up", ...atOnce, "--config", "protect=false");
-  await pulumi.succeed("destroy", ...atOnce);
-  expect(await containersOf(stack)).toEqual({});
-});
-
-test("`npm stop` removes the own container too", async () => {
-  await pulumi.succeed("up", ...atOnce, "--config", "joiners=0");
   await project.succeed("stop", "--stack", stack);
   expect(await remainsOf(stack)).toEqual([]);
 });

@@ -42,6 +42,11 @@ async function localize(config: object): Promise<object> {
   return JSON.parse(text) as object;
 }
 
+const summaries: Readonly<Record<string, string>> = {
+  "examples/stacks/Pulumi.engines.yaml": "12 members join",
+  "examples/stacks/Pulumi.services.yaml": "4 services are created with 105 members",
+};
+
 test.each(examples)("$place violates only the policies that it names", async (example) => {
   writeExampleFiles(project.dir, example);
   const config = await localize(example.config);
@@ -50,4 +55,5 @@ test.each(examples)("$place violates only the policies that it names", async (ex
   const output = await project.exit(code, "preview", "--offline", "--summary", "--stack", stack);
   const violated = /^Refused by policy: ([^.]*)\./m.exec(output)?.[1]?.split(", ") ?? [];
   expect(violated, output).toEqual(example.relaxed.toSorted());
+  expect(output).toContain(summaries[example.place] ?? "");
 });

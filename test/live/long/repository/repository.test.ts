@@ -65,10 +65,7 @@ describeUnless(skipReason, "a site's own repository", () => {
     );
   }, 900_000);
 
-  afterAll(async () => {
-    await serf("stop --yes --volumes").catch(() => undefined);
-    await removeRemains(stack);
-  });
+  afterAll(() => removeRemains(stack));
 
   test("init writes a project once", async () => {
     await expect(serf("start")).rejects.toThrow(
