@@ -50,6 +50,7 @@ import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { throughAgent } from "../stack/agents.ts";
 import { unlabelledData } from "../stack/data.ts";
 import { currentProject, keptVolumes, ownerOf, type Stack } from "../stack/state.ts";
+import { swarmRows } from "./swarmRows.ts";
 import {
   differenceRows,
   type DriftRow,
@@ -58,7 +59,6 @@ import {
   keyRows,
   membershipRows,
   stateRow,
-  swarmRows,
   unfinishedEventRows,
 } from "./rows.ts";
 import { findFailedStarts, unconfirmedStarts } from "../../lib/cluster/data/firstStarts.ts";

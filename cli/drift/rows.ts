@@ -1,35 +1,16 @@
-/** The rows of `npm run drift`: compares a stack's state with what is found, and with its configuration. */
+/** The rows of `npm run drift`: compares a stack's state with what is found. */
 import { basename } from "node:path";
-import { resourcesOfCluster } from "../../lib/cluster/state/resources.ts";
-import { isInOtherProgram } from "../../lib/pulumi/usage.ts";
 import { type GroupConfig, keyringPath, tokenPath } from "../../lib/serf/config.ts";
 import { keyringFile, sealedGeneration } from "../../lib/serf/keyring.ts";
-import { jobRole, roleLabel, specLabel } from "../../lib/naming/labels.ts";
-import type { SwarmObservation } from "../../lib/cluster/swarm/convergence.ts";
+import { jobRole, roleLabel } from "../../lib/naming/labels.ts";
 import { driftedFiles, type ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import { compareMembers, findUnexpectedMembers } from "../../lib/cluster/membership/compare.ts";
 import { peerName, type PeerStatus } from "../../lib/cluster/membership/peers.ts";
 import type { DeclaredState } from "../../lib/cluster/state/declared.ts";
 import type { TemplateProblem } from "../../lib/cluster/templates/report.ts";
 import type { KeyList } from "../../lib/serf/messages.ts";
-import {
-  compareSwarm,
-  type SwarmComparison,
-  type DeclaredService,
-} from "../../lib/cluster/swarm/members.ts";
 import { type MemberDifference, membersByReason } from "../../lib/cluster/observe/differences.ts";
 import { runningAgentContainers } from "../../lib/docker/found.ts";
-import { UserError } from "../../lib/system/errors.ts";
-import { offlineVariable } from "../../lib/cluster/preflight/offline.ts";
-import {
-  changedProperties,
-  changesResource,
-  nameOf,
-  type PreviewStep,
-  typeOf,
-} from "../../lib/review/preview.ts";
-import { runPreview } from "../preview/preview.ts";
-import type { Stack } from "../stack/state.ts";
 
 export interface DriftRow {
   readonly what: string;
@@ -43,10 +24,10 @@ export interface DriftRow {
 const rowOf =
   (side: DriftRow["side"]) =>
   (what: string, declared: string, found: string): DriftRow => ({ what, declared, found, side });
-const configurationRow = rowOf("configuration");
+export const configurationRow = rowOf("configuration");
 export const stateRow = rowOf("state");
 export const engineRow = rowOf("engine");
-const membershipRow = rowOf("membership");
+export const membershipRow = rowOf("membership");
 
 /** What is declared of a volume that a group uses. No `up` repairs its loss by itself. */
 export const withData = "present, with data";
@@ -236,87 +217,4 @@ export function unfinishedEventRows(groups: readonly Pick<GroupConfig, "events">
   return [...names]
     .filter(hasSeveralVersions)
     .map((name) => stateRow(`event ${name}`, "as deployed", "changed by an unfinished `up`"));
-}
-
-/** Differences between a Swarm's services and their tasks, and between the tasks and the members. */
-export function swarmRows(
-  observation: SwarmObservation,
-  services: readonly DeclaredService[],
-  apps: readonly DeclaredService[],
-): DriftRow[] {
-  const { expected, undeclared, swarm, views, error } = observation;
-  if (error !== undefined) return [engineRow("Swarm", "answering", error)];
-  const rows = [...serviceRows(observation), ...unfinishedRows(observation, services)];
-  const add = (...row: Parameters<typeof membershipRow>) => rows.push(membershipRow(...row));
-  for (const { view, error } of views) {
-    if (error !== undefined) add(`agent ${view.name}`, "answering", error);
-  }
-  const seen = views.find(({ error }) => error === undefined);
-  if (seen === undefined) add("members", "alive", "not seen");
-  for (const { name, problem } of seen?.differences ?? []) {
-    if (problem !== "unexpected") add(`member ${name}`, "alive", problem);
-  }
-  for (const { name, status } of findUnexpectedMembers(seen?.members ?? [], expected)) {
-    // An `up` that failed the convergence check has created services that are not declared yet.
-    const isNew = status === "alive" && undeclared.includes(name);
-    if (!isNew) add(`member ${name}`, "not expected", status);
-  }
-  return [...rows, ...serviceRows(compareSwarm(apps, swarm))];
-}
-
-/** @param services as the last `up` that has succeeded has declared them. One that stopped halfway has changed only some. */
-function unfinishedRows(
-  { swarm, refused }: SwarmObservation,
-  services: readonly DeclaredService[],
-): DriftRow[] {
-  const isChanged = ({ name, spec }: DeclaredService) =>
-    swarm.services.some((found) => found.name === name && found.labels[specLabel] !== spec);
-  return services
-    .filter(isChanged)
-    .filter(({ name }) => !refused.some(({ service }) => service === name))
-    .map(({ name }) =>
-      engineRow(`service ${name}`, "as deployed", "changed by an unfinished `up`"),
-    );
-}
-
-function serviceRows({ refused, pending }: SwarmComparison): DriftRow[] {
-  return [...refused, ...pending].map(({ service, problem }) =>
-    engineRow(`service ${service}`, "as declared", problem),
-  );
-}
-
-/**
- * @param refreshFlags the options that make Pulumi refresh each resource first. If empty, the state is assumed to be
- * current.
- */
-export async function plannedChanges({ stack, env }: Stack, refreshFlags: readonly string[]) {
-  const isRefreshed = refreshFlags.length > 0;
-  const variables = isRefreshed ? env : { ...env, [offlineVariable]: "true" };
-  const { steps = [], error } = await runPreview({ stack, env: variables }, refreshFlags);
-  if (error !== undefined) throw new UserError(error);
-  return changesIn(
-    isInOtherProgram() ? ownSteps(steps, stack) : steps,
-    isRefreshed ? "different on the engine, or in the state" : "as the last `up` left it",
-  );
-}
-
-/** The steps of another program's preview that belong to a cluster. */
-export function ownSteps(steps: readonly PreviewStep[], cluster: string): PreviewStep[] {
-  const all = steps.map((step) => ({
-    ...step,
-    outputs: (step.newState ?? step.oldState)?.inputs ?? {},
-  }));
-  return resourcesOfCluster(all, cluster);
-}
-
-/** The resources that a preview would change. Components are left out: their resources are listed. */
-export function changesIn(steps: readonly PreviewStep[], found: string): DriftRow[] {
-  return steps.filter(changesResource).map((step) => {
-    const [type, name] = [typeOf(step), nameOf(step)];
-    const isNew = step.op === "create";
-    const properties = isNew ? [] : changedProperties(step);
-    const reasons = properties.length === 0 ? "" : `: ${properties.join(", ")}`;
-    const what = `${type.replace(/^.*:/, "")} ${name}`;
-    return configurationRow(what, `to be ${step.op}d${reasons}`, isNew ? "missing" : found);
-  });
 }

@@ -2,7 +2,8 @@
  * What the program reads or patches beyond Pulumi's documented interface. `SerfCluster` runs with the SDK of its user, so each
  * function fails with a clear error if its part has changed: a guess could give a wrong plan. test/live/quick/pulumiInternals.test.ts
  * is the contract. Not here are the gate by `waitTimeout` in components/cluster/member.ts, the URNs that
- * components/planning/checks/exclusions.ts predicts, lib/pulumi/sdkPatches.mjs, and the plans that cli/start/planSecrets.ts edits.
+ * components/planning/checks/exclusions.ts predicts, lib/pulumi/sdkPatches.mjs, the plans that cli/start/planSecrets.ts edits,
+ * the steps that lib/review/observedSteps.ts infers, and the unknown values of `foldsInput` in components/runtime/runScript.ts.
  */
 import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";

@@ -1,13 +1,6 @@
 /** Builds the graph of a change from the members that the program has declared. */
-import { isDeepStrictEqual } from "node:util";
 import { UserError } from "../../system/errors.ts";
-import { specLabel } from "../../naming/labels.ts";
-import {
-  containerType,
-  memberEventsType,
-  recordedContainer,
-  renderedTemplatesType,
-} from "../../naming/resourceTypes.ts";
+import { containerType, recordedContainer } from "../../naming/resourceTypes.ts";
 import { isLeftOut, matchesUrn, type PulumiCommand } from "../../pulumi/pulumiCommand.ts";
 import { runningHostAgent } from "../../serf/process.ts";
 import { startArguments } from "../../serf/start.ts";
@@ -21,7 +14,6 @@ import { anonymousVolumesOf } from "../../migrations/anonymousVolumes.ts";
 import type { Generations } from "../observe/generations.ts";
 import { containersOf, type PlannedMember, specOf } from "../plan/agents.ts";
 import { hasRecordedData, leavingMembers, leavingSteps } from "./leaveOrder.ts";
-import { commandInputs } from "../state/commands.ts";
 import { select } from "../state/resources.ts";
 import type { DesiredStack } from "../desiredStack.ts";
 import {
@@ -36,9 +28,10 @@ import {
 } from "./graph.ts";
 import { hasBudget } from "../../settings/maxUnavailable.ts";
 import { isCanaryOf } from "../events/declared.ts";
-import { declaredEventsOf, type GroupEvents } from "../plan/events.ts";
+import { declaredEventsOf } from "../plan/events.ts";
 import { rollableLimit } from "../../migrations/busyboxMembers.ts";
 import type { StackData } from "../data/stackData.ts";
+import { hasProvenEdits, isReverted } from "./reverts.ts";
 
 export interface ChangeInput extends Pick<
   DesiredStack,
@@ -304,31 +297,4 @@ export function replacedMembers({
   return [...containersOf(agents)].flatMap(([name, container]) =>
     generations.isReplaced(name, specOf(container)) ? [name] : [],
   );
-}
-
-/** Whether a member had the wanted spec before the members that are replaced were created. */
-function isReverted(members: readonly PlannedMember[], generations: Generations): boolean {
-  const replaced = members.filter(({ name, container }) =>
-    generations.isReplaced(name, specOf(container)),
-  );
-  const createdAt = ({ name }: PlannedMember) => generations.container(name)?.created ?? NaN;
-  const isOlder = (member: PlannedMember) =>
-    generations.container(member.name)?.labels[specLabel] === specOf(member.container) &&
-    replaced.every((other) => createdAt(other) > createdAt(member));
-  return replaced.length > 0 && members.some(isOlder);
-}
-
-/** The state gets the inputs of these commands only when all members have succeeded. */
-function hasProvenEdits(input: ChangeInput, group: string): boolean {
-  const { agents, recorded } = input;
-  const [sent] = commandInputs(recorded.resources, memberEventsType);
-  const [rendered] = commandInputs(recorded.resources, renderedTemplatesType, { group });
-  const { templates } = agents.joinerGroups.find((config) => config.group === group) ?? {};
-  const proven = ((sent?.["groups"] ?? []) as readonly GroupEvents[]).find(
-    (other) => other.group === group,
-  );
-  const hasProvenEvents = declaredEventsOf(input, group).every((event) =>
-    proven?.events?.some((other) => isDeepStrictEqual(other, event)),
-  );
-  return hasProvenEvents && rendered?.revision === templates?.revision;
 }

@@ -15,7 +15,7 @@ const found = vi.hoisted((): { planned: DriftRow[]; observed: Partial<DriftObser
   observed: {},
 }));
 
-vi.mock(import("../../../cli/drift/rows.ts"), async (original) => ({
+vi.mock(import("../../../cli/drift/plannedChanges.ts"), async (original) => ({
   ...(await original()),
   plannedChanges: () => Promise.resolve(found.planned),
 }));

@@ -72,7 +72,7 @@ test("the build check needs no secret, and says what it has not checked", async 
 });
 
 test("a review stack publishes free ports, keeps them, and is removed by `stop`", async () => {
-  const stack = "e2e-review";
+  const stack = "e2e-review-copy";
   onTestFinished(() => removeRemains(stack));
   const groups = {
     web: {
@@ -99,6 +99,6 @@ test("a review stack is refused if Pulumi.yaml would protect it", async () => {
     "Pulumi.yaml",
     project.read("Pulumi.yaml").replace(/(\n {2}protect:\n.*\n +default:).*/, "$1 true"),
   );
-  const { output } = await project.run("review", "--stack", "e2e-review");
+  const { output } = await project.run("review", "--stack", "e2e-review-copy");
   expect(output).toContain("Pulumi.yaml sets protect for all stacks");
 });

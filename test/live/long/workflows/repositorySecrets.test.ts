@@ -9,7 +9,7 @@ import { crash, expectPage, siteOn, Team, withoutEnvironments } from "./team.ts"
 
 // The set-up that works on every plan: no environments, and a Docker host behind SSH. The tests run in order.
 
-const stack = "e2e-secrets";
+const stack = "e2e-repository-secrets";
 const port = 18_624;
 const settings = withoutEnvironments(stack);
 const team = new Team(stack, settings);

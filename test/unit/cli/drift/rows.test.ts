@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
+import { swarmRows } from "../../../../cli/drift/swarmRows.ts";
 import {
   engineRows,
   keyRows,
   membershipRows,
-  swarmRows,
   unfinishedEventRows,
 } from "../../../../cli/drift/rows.ts";
 import { groupConfig } from "../../../../lib/serf/config.ts";

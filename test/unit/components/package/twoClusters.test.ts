@@ -1,6 +1,6 @@
 /** The cluster `shop` with the groups `db` and `db-old`, beside a cluster `shop-db`, whose names begin like theirs. */
 import { describe, expect, test } from "vitest";
-import { ownSteps } from "../../../../cli/drift/rows.ts";
+import { ownSteps } from "../../../../cli/drift/plannedChanges.ts";
 import { StackData } from "../../../../lib/cluster/data/stackData.ts";
 import type { DesiredStack } from "../../../../lib/cluster/desiredStack.ts";
 import { leavingMembers } from "../../../../lib/cluster/rollout/leaveOrder.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { changesIn, ownSteps } from "../../../../../cli/drift/rows.ts";
+import { changesIn, ownSteps } from "../../../../../cli/drift/plannedChanges.ts";
 
 test("a preview's changes are listed by resource, with the reasons", () => {
   const urn = (path: string) => `urn:pulumi:test::serf::${path}`;
