@@ -1,5 +1,6 @@
 /** Pulumi prints its counts and duration after the errors, but whoever opens a failed job reads its last lines. */
 import { withoutColours } from "../../lib/output/printable.ts";
+import { withoutWaits } from "../../lib/output/waits.ts";
 
 export type Write = (text: string) => void;
 
@@ -12,7 +13,7 @@ export async function withDiagnosticsLast<Result>(
   let isInSection = false;
   let isAtLineStart = true;
   const release = () => {
-    if (diagnostics !== "") write(`${diagnostics.trimEnd()}\n`);
+    if (diagnostics !== "") write(`${withoutNoise(diagnostics)}\n`);
     diagnostics = "";
   };
   const add = (text: string) => {
@@ -32,4 +33,18 @@ export async function withDiagnosticsLast<Result>(
   } finally {
     release();
   }
+}
+
+/** How the command plugin begins the error of a helper script. */
+const scriptFailure =
+  /exit status \d+: running "node (--import=\S+ programs\/|-e .*\/run\b).*\n */g;
+
+/** Pulumi's last error after that of a resource, with the heading if the stack has no other message. */
+const closingError = /(\n\n.*pulumi:pulumi:Stack .*)?\n.*error: .*update failed.*$/;
+
+/** Lets the error of a helper script begin with its cause, and end the section. */
+function withoutNoise(diagnostics: string): string {
+  const text = withoutWaits(diagnostics);
+  const causes = text.replaceAll(scriptFailure, "");
+  return causes === text ? text : causes.replace(closingError, "");
 }

@@ -79,7 +79,10 @@ export function withImages(
       app.delete("build");
       app.delete("image");
       app.items.unshift(document.createPair("image", value));
-      if (shared[group]?.app?.["build"] !== undefined) app.set("build", null);
+      if (shared[group]?.app?.["build"] === undefined) continue;
+      const removal = document.createNode(null);
+      removal.comment = " to build again, delete this line and that of image";
+      app.set("build", removal);
     }
     const changed = document.toString({ lineWidth: 0 });
     if (isDeepStrictEqual(groupsIn(extended, changed, key), expected)) return changed;

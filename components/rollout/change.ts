@@ -2,7 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { findKillOfReplaced } from "../../lib/cluster/containers/kills.ts";
 import { limitProcesses } from "../../lib/cluster/containers/processLimit.ts";
-import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
+import { type PlannedMember, specOf } from "../../lib/cluster/plan/agents.ts";
 import type { DesiredStack } from "../../lib/cluster/desiredStack.ts";
 import { drive } from "../../lib/cluster/rollout/driver.ts";
 import { type Graph, type GraphTask } from "../../lib/cluster/rollout/graph.ts";
@@ -42,12 +42,16 @@ import {
   isReadOnlyRun,
   isRefreshOrDestroy,
   qualifiedStackName,
+  savedPlan,
 } from "../runtime/runMode.ts";
 import type { UpLock } from "./upLock.ts";
 import { explainingWait, type Say } from "../../lib/output/waits.ts";
 import { describePreStop } from "../../lib/cluster/rollout/handover.ts";
 import { type ObservedMembers } from "../../lib/cluster/rollout/health.ts";
 import { showStatus } from "../runtime/scriptNotes.ts";
+import { plannedLabel } from "../../lib/docker/images/savedPlan.ts";
+import { specLabel } from "../../lib/naming/labels.ts";
+import { unknownString } from "../../lib/naming/resourceTypes.ts";
 
 type Input = ChangeInput &
   DesiredStack & {
@@ -96,6 +100,7 @@ export class Change {
   readonly #limits: Promise<void>[] = [];
   /** By member, whether its `preStopCommand` has succeeded or was not due. */
   readonly #preparedStops = new Map<string, Promise<boolean>>();
+  readonly #savedPlan = savedPlan();
   readonly #stopRequests = new StopRequests();
   readonly #lock: UpLock;
   readonly #userTasks: UserTasks;
@@ -256,7 +261,7 @@ export class Change {
       return "rejected";
     };
     // Any other stop is known only when Pulumi has begun it, and asks.
-    const isStopCertain = isExpected && !isPartialRun();
+    const isStopCertain = isExpected && !isPartialRun() && this.#isAsPlanned(member);
     if (isStopCertain && !(await this.#prepareStop(scheduled))) return "rejected";
     const isReplaced = await this.slotOf(name).open();
     if (isReplaced === abandoned) return "rejected";
@@ -268,6 +273,13 @@ export class Change {
     }
     if (isSkipped || scheduled.events === "deferred") return "unchanged";
     return await updates.applyEdits(scheduled, member, this.#explain).catch(reject);
+  }
+
+  /** Pulumi rejects a container that differs from its saved plan, but only when it gets to it. */
+  #isAsPlanned({ id, container }: PlannedMember): boolean {
+    if (this.#savedPlan === undefined) return true;
+    const planned = plannedLabel(this.#savedPlan, this.#input.nameOf(id), specLabel);
+    return planned === specOf(container) || planned === unknownString;
   }
 
   async #warnOfKill(name: string): Promise<void> {

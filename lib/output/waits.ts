@@ -1,6 +1,6 @@
 /** Says whom a long wait is for and why, so that a bad deployment is not silent until its timeout. */
 import { poll, type PollOptions } from "../system/poll.ts";
-import { onOneLine, printNote, shortened } from "./printable.ts";
+import { onOneLine, printNote, shortened, withoutColours } from "./printable.ts";
 
 /** By the name of a member, an instance or a service: a sentence about it, without its period. */
 export type Reasons = Iterable<readonly [name: string, reason: string]>;
@@ -76,6 +76,6 @@ export function pollAloud<Result>(
 
 /** The notes of a helper script that still matter when it has succeeded. */
 export function withoutWaits(notes: string): string {
-  const lines = notes.split("\n").filter((line) => !line.endsWith(ending));
+  const lines = notes.split("\n").filter((line) => !withoutColours(line).endsWith(ending));
   return lines.join("\n").trim();
 }

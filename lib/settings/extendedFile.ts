@@ -157,7 +157,9 @@ export function locateError(error: string, extended: ConfigFile, own: ConfigFile
           ),
     error,
   );
-  return `in ${files.join(" and ")}, ${advised}`;
+  const replacesList = isReplaced && Array.isArray(inExtended.get(path));
+  const note = replacesList ? `; this list replaces the whole one in ${extended.file}` : "";
+  return `in ${files.join(" and ")}, ${advised}${note}`;
 }
 
 /** Each value and each map, by its path. */

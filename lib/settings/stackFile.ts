@@ -1,7 +1,7 @@
 /** Errors in a stack's configuration file that Pulumi does not report. */
 import { existsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
-import { type Document, isPair, parse, parseDocument, visit } from "yaml";
+import { type Document, isPair, isScalar, parse, parseDocument, visit } from "yaml";
 import { readYaml } from "../pulumi/projectFiles.ts";
 import { tryOrUndefined } from "../system/errors.ts";
 import { isMap } from "../system/json.ts";
@@ -63,13 +63,48 @@ function contentOf(text: string): Readonly<Record<string, unknown>> {
   return isMap(content) ? content : {};
 }
 
-/**
- * The unquoted values that Pulumi would alter, such as 007 to 7. Only the file has the original spelling. The
- * settings table decides where that matters: wherever it accepts the quoted value too, and reads something else from it.
- */
-export function respellingsIn(text: string): { setting: string; message: string }[] {
+interface Respelling {
+  readonly setting: string;
+  readonly message: string;
+}
+
+/** The unquoted values that Pulumi would alter, such as 007 to 7. */
+export function respellingsIn(text: string): Respelling[] {
   if (topLevelKeys(text).length === 0) return [];
   const document = parseDocument(text, { merge: true });
+  return [...emptyKeysIn(document), ...respelledValuesIn(document)];
+}
+
+/** Beside `extends`, a key whose lines are all commented out would remove the shared value. Pulumi respells it as `null`. */
+function emptyKeysIn(document: Document): Respelling[] {
+  const isExtending = ["serf:extends", "extends"].some((key) => document.getIn(["config", key]));
+  const found: Respelling[] = [];
+  visit(isExtending ? document : null, {
+    Pair(_, { key, value }, path) {
+      const isEmpty = value === null || (isScalar(value) && value.value === null && !value.source);
+      const keys = [...keysOf(path), String(key)];
+      if (!isEmpty || keys[0] !== "config") return;
+      const setting = settingAt(keys);
+      const message = `${setting} has no value; delete that line to keep the shared value, or write null to remove it`;
+      found.push({ setting, message });
+    },
+  });
+  return found;
+}
+
+function keysOf(path: readonly unknown[]): string[] {
+  return path.filter(isPair).map(({ key }) => String(key));
+}
+
+function settingAt(keys: readonly string[]): string {
+  return keys.join(".").replace(/^config\.(serf:)?/, "");
+}
+
+/**
+ * Only the file has the original spelling. The settings table decides where that matters: wherever it accepts the quoted
+ * value too, and reads something else from it.
+ */
+function respelledValuesIn(document: Document): Respelling[] {
   const respelled: { scalar: { value: unknown }; source: string; keys: string[] }[] = [];
   visit(document, {
     Scalar(key, scalar, path) {
@@ -77,7 +112,7 @@ export function respellingsIn(text: string): { setting: string; message: string 
       const value = key !== "key" && type === "PLAIN" && !tag ? pulumiValue(source) : undefined;
       if (value === undefined || String(value) === source) return;
       scalar.value = value;
-      respelled.push({ scalar, source, keys: path.filter(isPair).map(({ key }) => String(key)) });
+      respelled.push({ scalar, source, keys: keysOf(path) });
     },
   });
   if (respelled.length === 0) return [];
@@ -89,7 +124,7 @@ export function respellingsIn(text: string): { setting: string; message: string 
     scalar.value = value;
     const isAccepted = quoted.errors.every((error) => unquoted.errors.includes(error));
     if (!isAccepted || isDeepStrictEqual(quoted.values, unquoted.values)) return [];
-    const setting = keys.join(".").replace(/^config\.(serf:)?/, "");
+    const setting = settingAt(keys);
     const message = `${setting} has ${source}, which YAML turns into ${String(value)}; quote it`;
     return { setting, message };
   });

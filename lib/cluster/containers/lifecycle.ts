@@ -127,9 +127,17 @@ const agentLogPrefix = "serf | ";
 /** What an agent logs when a client hangs up, or a member probes it; see docker/member/internal/gossip/probe.go. */
 const routineErrors = /agent\.ipc: |remote state is not encrypted|invalid msgType \(255\)/;
 
-/** The last lines of a member's log. Of an agent beside a workload only errors count, since it has the last word. */
-export async function memberLog(engine: Engine, container: string, until = 0): Promise<string> {
-  const lines = (await containerLog(engine, container, searchedLines, 0, until)).split("\n");
+/**
+ * The last lines of a member's log. Of an agent beside a workload only errors count, since it has the last word. Times are as
+ * for {@link containerLog}.
+ */
+export async function memberLog(
+  engine: Engine,
+  container: string,
+  until = 0,
+  since = 0,
+): Promise<string> {
+  const lines = (await containerLog(engine, container, searchedLines, since, until)).split("\n");
   const isRelevant = (line: string) =>
     !line.startsWith(agentLogPrefix) ||
     (/\[ERR|==> (Error|Failed|Invalid)/.test(line) && !routineErrors.test(line));

@@ -16,6 +16,7 @@ import { type EventSettings, eventsOf, runTimeOf } from "../../settings/groupEve
 import type { ClusterSettings } from "../../settings/types.ts";
 import { memberLog } from "./lifecycle.ts";
 import { pollAloud } from "../../output/waits.ts";
+import { engineTime } from "../../docker/engineInfo.ts";
 
 type Container = Pick<FoundContainer, "name" | "engine">;
 
@@ -25,6 +26,8 @@ interface Member {
   readonly engine: Engine | undefined;
   /** When the part of its log ends that matters, since a restart may have pushed it out of sight. Default: now. */
   readonly until?: number | undefined;
+  /** When that part begins, in milliseconds by this machine's clock. Default: with its container. */
+  readonly since?: number | undefined;
 }
 
 export function hasWorkload({ labels }: Pick<FoundContainer, "labels">): boolean {
@@ -181,9 +184,16 @@ async function joinsLater({ name, engine }: Container): Promise<boolean> {
 
 /** A line for each member and its reason, to append to an error. */
 export async function describeWorkloads(failures: ReadonlyMap<Member, string>): Promise<string> {
-  const descriptions = [...failures].map(async ([{ name, engine, until }, reason], index) => {
-    const log = engine && index < maxLogs ? await memberLog(engine, name, until) : "";
+  const descriptions = [...failures].map(async ([member, reason], index) => {
+    const { name } = member;
+    const log = index < maxLogs ? await logOf(member) : "";
     return `\n${name}: ${reason}.${log === "" ? "" : ` Its log ends:\n${quoted(log)}`}`;
   });
   return (await Promise.all(descriptions)).join("");
+}
+
+async function logOf({ name, engine, until, since }: Member): Promise<string> {
+  if (engine === undefined) return "";
+  const sinceOnEngine = since && since + (await engineTime(engine)) - Date.now();
+  return await memberLog(engine, name, until, sinceOnEngine);
 }

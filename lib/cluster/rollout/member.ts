@@ -67,6 +67,8 @@ export class ScheduledMember {
   events: "due" | "deferred" | "resumed" = "due";
   /** After a failure, no further member of its group gets a permit. */
   failure: "late" | "exited" | "rejected" | undefined;
+  /** When its turn began. Undefined while it waits. */
+  beganAt: number | undefined;
   #changedAt = 0;
   #downSince: number | undefined;
   /** When it was first seen down since the change last made progress. Unlike `#downSince`, that ends a wait for a member that flaps. */

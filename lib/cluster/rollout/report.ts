@@ -164,9 +164,10 @@ async function describeStop(
     if (lost.every(({ health }) => health === "unready"))
       return describeSplit(failed, lost, details);
   const { wanted, done } = progressOf(schedule);
+  const edit = describeEdit(failed);
   const progress = failed.some(({ planned }) => planned.isExpected)
     ? `: ${done} of ${wanted} ${wanted === 1 ? "member was" : "members were"} replaced successfully`
-    : ` at ${namesOf(failed)}${describeEdit(failed)}`;
+    : ` at ${namesOf(failed)}${edit === undefined ? "" : `, where ${edit}`}`;
   // A workload that was running has not been slow to start.
   const late = culprits.find(
     ({ failure, outcome }) => group.hasWorkload && failure === "late" && outcome === "replaced",
@@ -180,11 +181,15 @@ async function describeStop(
   return lines.join("\n");
 }
 
-/** What members that have kept their containers have got instead, as a clause; empty if they have got nothing. */
-function describeEdit(members: Members): string {
+function hasGotEdits({ outcome }: ScheduledMember): boolean {
+  return outcome === "updated" || outcome === "reloaded";
+}
+
+/** What has happened in members that have kept their containers, as a clause; undefined if nothing has. */
+function describeEdit(members: Members): string | undefined {
   const has = (wanted: Outcome) => members.some(({ outcome }) => outcome === wanted);
-  if (has("updated")) return " after the declared events";
-  return has("reloaded") ? " after the edited templates" : "";
+  if (has("updated")) return "the declared events have run";
+  return has("reloaded") ? "the edited templates were applied" : undefined;
 }
 
 function describeUninitialized(
@@ -241,8 +246,7 @@ async function describeDown(
     const [first] = down as [ScheduledMember];
     if (down.some(({ keepsExiting }) => keepsExiting)) return describeExits(details);
     // Only a new container can have been slow to start, or wait for its peers.
-    const isRunning = first.outcome === "updated" || first.outcome === "reloaded";
-    const advice = isRunning ? adviceOnFailure : await adviceOnLateStart(first, observed);
+    const advice = hasGotEdits(first) ? adviceOnFailure : await adviceOnLateStart(first, observed);
     return `${describeLateness(first, describeEdit(down))}${details}\n${advice}`;
   }
   const [stay, them] = down.length === 1 ? ["stays", "it"] : ["stay", "them"];
@@ -255,8 +259,9 @@ async function describeDown(
   );
 }
 
-function describeLateness({ group }: ScheduledMember, edit = ""): string {
-  return `A workload is not ready ${edit === "" ? `after ${group.timeout} s` : `${group.timeout} s${edit}`}.`;
+function describeLateness({ group }: ScheduledMember, edit?: string): string {
+  const time = edit === undefined ? `after ${group.timeout} s` : `${group.timeout} s after ${edit}`;
+  return `A workload is not ready ${time}.`;
 }
 
 function adviceOnLateStart(
@@ -272,13 +277,16 @@ function describeMembers(
   observed: ObservedMembers,
   haveExited = false,
 ): Promise<string> {
-  const reasons = members.map(({ name, failure, keepsExiting, restarts, health }) => {
+  const reasons = members.map((member) => {
+    const { name, failure, keepsExiting, restarts, health, beganAt = 0 } = member;
+    // The log of a member that has kept its container also has the earlier deployments.
+    const since = hasGotEdits(member) ? beganAt * 1000 : undefined;
     const fallback =
       health === "up" ? "it or its group was up only after the timeout" : "it has no container";
     const { engine, exitedAt, reason = fallback } = observed.get(name) ?? {};
     const hasExited = haveExited || failure === "exited" || keepsExiting;
     return [
-      { name, engine, until: hasExited ? exitedAt : undefined },
+      { name, engine, since, until: hasExited ? exitedAt : undefined },
       hasExited ? `its container exited ${howOften(restarts)}` : reason,
     ] as const;
   });

@@ -150,6 +150,7 @@ export class Schedule {
     const granted = competing.flatMap((groups) => this.#nextStep(groups, now));
     for (const member of granted) member.grant(this.#witnessesOf(member, granted));
     for (const member of granted) member.phase = "changing";
+    for (const member of [...free, ...granted]) member.beganAt = now;
 
     const tasks = this.members.some(hasActivePermit) || this.#awaitsRepair(now) ? [] : dueTasks;
     for (const task of tasks) task.phase = "running";

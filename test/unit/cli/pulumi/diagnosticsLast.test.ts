@@ -26,3 +26,19 @@ test("the preview's section comes before the update", async () => {
     `${counts}${section}Updating (dev):\n${counts}`,
   );
 });
+
+test("the error of a helper script begins with its cause, and is the last", async () => {
+  const lines = [
+    "Diagnostics:",
+    "  command:local:Command (release):",
+    '    error: exit status 1: running "node --import=./lib/host/compileCache.mjs programs/release.ts":',
+    "    web-1: it answers with 404; waiting.",
+    "    groups.web.app: the instance web-1 answers with 404.",
+    "",
+    "  pulumi:pulumi:Stack (serf-dev):",
+    "    error: update failed",
+  ];
+  expect(await reordered(`${lines.join("\n")}\n\n`)).toBe(
+    `${lines[0]!}\n${lines[1]!}\n    error: groups.web.app: the instance web-1 answers with 404.\n`,
+  );
+});

@@ -155,6 +155,24 @@ test.each([
   expect(() => readExtendedFile("common.yaml")).not.toThrow("marker");
 });
 
+test("a key whose lines are commented out is refused, since it would remove the shared value", () => {
+  const groups = "serf:groups:\n    plain: null\n    web:\n      # count: 6\n";
+  writeFileSync(stackFile, `config:\n  serf:extends: common.yaml\n  serf:tags:\n  ${groups}`);
+  expect(stackFileErrors(stackFile)).toEqual([
+    expect.stringContaining(" tags has no value; delete that line"),
+    expect.stringContaining(" groups.web has no value; delete that line"),
+  ]);
+});
+
+test("an error in a list says that it has replaced the shared one", () => {
+  const { values, locate } = withExtendedFile(stackWith({ guests: ["*"] }), stackFile);
+  expect(settingsErrorsOf(values).map(locate)).toEqual([
+    expect.stringMatching(
+      /^in Pulumi.prod.yaml, guests\[0\] .* replaces the whole one in .\/common.yaml$/,
+    ),
+  ]);
+});
+
 test("a missing file is refused, and so is one that would be deployed as a stack", () => {
   expect(() => readExtendedFile("./comon.yaml")).toThrow('but is "./comon.yaml", which is no file');
   writeFileSync("Pulumi.common.yaml", common);

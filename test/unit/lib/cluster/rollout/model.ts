@@ -135,6 +135,7 @@ class Run {
     // As for a resource of the user's.
     if (this.config.targets?.length === 0) named.push(urnOf("example:index:Other", "mine"));
     const dependents = hasDependents ? [`${option}-dependents`] : [];
+    if (this.config.violatedPlan) return ["up", "--plan", this.config.violatedPlan];
     return ["up", ...named.flatMap((urn) => [option, urn]), ...dependents];
   }
 
@@ -406,6 +407,7 @@ function byDependencies(a: PlannedMember, b: PlannedMember): number {
 /** Whether Pulumi works on a member, which depends on these resources. */
 function includes(config: Config, name: string, needed: readonly Resource[]): boolean {
   const { targets, excluded = [], hasDependents } = config;
+  if (config.violatedPlan) return false;
   const followed = hasDependents ? needed : [];
   if (targets) return targets.includes(name) || followed.some(({ isIncluded }) => isIncluded);
   return !excluded.includes(name) && followed.every(({ isIncluded }) => isIncluded);

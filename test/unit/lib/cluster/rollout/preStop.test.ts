@@ -1,5 +1,8 @@
 // A preStopCommand runs only in a member that then stops, and no member that serves is replaced without it.
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 import { type Config, type Group, useModel } from "./model.ts";
 import { labels, prefix } from "./model/config.ts";
 
@@ -29,6 +32,16 @@ test.each<[Partial<Config>, string]>([
   const lines = model().announced.join("\n");
   expect(lines.match(/db-\d(?= has run its preStopCommand)/g) ?? []).toEqual(ran);
   expect([ran.join(" "), model().steps]).toEqual([replaced, replaced]);
+});
+
+test("it does not run for a replacement that the saved plan lacks", async () => {
+  await up({ db: db() });
+  const violatedPlan = join(temporaryFolder(), "plan.json");
+  writeFileSync(violatedPlan, '{ "resourcePlans": {} }');
+  const ran: string[] = [];
+  model().onPreStop = (name) => ran.push(name);
+  await up({ db: db() }, { violatedPlan });
+  expect(ran).toEqual([]);
 });
 
 test("one that fails for a transform keeps its member, and strands no other", async () => {

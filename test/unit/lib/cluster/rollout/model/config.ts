@@ -75,6 +75,8 @@ export interface Config {
   readonly targets?: readonly string[];
   readonly excluded?: readonly string[];
   readonly hasDependents?: boolean;
+  /** The file of a saved plan that lets Pulumi change no member. */
+  readonly violatedPlan?: string;
   readonly userResources?: readonly UserResource[];
   /** Until the first Ctrl-C under `npm start`, and until one that reaches Pulumi. */
   readonly interruptAt?: number | undefined;
