@@ -182,6 +182,7 @@ function leavingAtTheEnd(
         `${holder.name} in one \`up\`, and give the port to ${name} in the next.`,
     );
   }
+  refuseNewSubnet(input, leaving);
   const displaced = groups.flatMap(({ members }) =>
     members.flatMap(({ displaces = [] }) => displaces),
   );
@@ -192,6 +193,22 @@ function leavingAtTheEnd(
       ...member,
       isGone: !generations.isOffline && !generations.container(member.name),
     }));
+}
+
+/** Pulumi deletes all members before it replaces their network, also those that are still to hand over their data. */
+function refuseNewSubnet(
+  { settings, recorded, generations }: ChangeInput,
+  leaving: readonly LeavingMember[],
+): void {
+  const { subnet = settings.subnet.cidr } = recorded.allocation;
+  const member = leaving.find(
+    ({ name, handover }) => handover?.command.length && generations.runs(name),
+  );
+  if (subnet === settings.subnet.cidr || member === undefined) return;
+  throw new UserError(
+    `subnet is ${settings.subnet.cidr} instead of ${subnet}, so ${member.name} would stop before its leaveCommand has ` +
+      "run. Remove the member in one `up`, and change the subnet in the next.",
+  );
 }
 
 /** It must have all that Pulumi makes a group wait for, or a permit could go to a member that cannot use it. */

@@ -6,6 +6,7 @@ import type { Config } from "../support/project.ts";
 import {
   baseSettings,
   changed,
+  countOf,
   type Place,
   secretValues,
   splitProgram,
@@ -88,6 +89,8 @@ export function isPossible(transition: Transition, place: Place): boolean {
   const returns = transition.direction === "back" || transition.ending === "revert";
   if (returns && transition.examples.some((name) => exampleNamed(name, place).isOneWay))
     return false;
+  // A member with a leaveCommand cannot leave while the subnet changes.
+  if (from["subnet"] !== to["subnet"] && countOf(from, "db") !== countOf(to, "db")) return false;
   if (!fitsChange(transition.disturbance, from, to)) return false;
   return [from, to, attempted].every((settings) => errorsOf(settings, place).length === 0);
 }

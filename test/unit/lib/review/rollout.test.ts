@@ -144,6 +144,18 @@ test("a member is not stopped for its host port before its leaveCommand has run"
   );
 });
 
+test("nor is it for a new subnet", async () => {
+  const config = (count: number, subnet: string) => ({
+    subnet,
+    groups: db(count, { leaveCommand: "drain" }),
+  });
+  const before = await deployed(config(2, "172.30.0.0/24"));
+  await expect(previewOf(before, config(1, "172.31.0.0/24"))).rejects.toThrow(
+    "so serf-test-db-2 would stop before its leaveCommand has run.",
+  );
+  await previewOf(before, config(2, "172.31.0.0/24"));
+});
+
 test("removed groups leave after all handovers, and in the reverse order of the `after` that they had", async () => {
   const group = (after: string[], more = {}) => ({
     count: 1,
