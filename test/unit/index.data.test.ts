@@ -4,10 +4,18 @@ import { afterEach, describe, expect, test, vi } from "vitest";
 import { checkedMounts } from "../../components/planning/checks/dataChecks.ts";
 import { isRefreshOrDestroy } from "../../components/runtime/runMode.ts";
 import { recordLastUse } from "../../lib/cluster/data/lastUse.ts";
-import { appType } from "../../lib/naming/resourceTypes.ts";
+import { appType, resourceRecordType } from "../../lib/naming/resourceTypes.ts";
 import { labels } from "./support/cluster.ts";
 import { FakeEngine, startable } from "./support/fakeEngine.ts";
-import { type Declared, labelsIn, ofType, stateOf, told, types } from "./support/mocks.ts";
+import {
+  type Declared,
+  labelsIn,
+  ofType,
+  stateAfter,
+  stateOf,
+  told,
+  types,
+} from "./support/mocks.ts";
 import { deploy, deployWatched } from "./support/program.ts";
 import {
   accepted,
@@ -511,4 +519,15 @@ test("in a stack named like an instance, the advice for a renamed volume names i
   };
   await expect(deployWith({ new: "/data" })).rejects.toThrow("set `volumes: { old: /data }`");
   await expect(deployWith({ old: "/data" })).resolves.toBeDefined();
+});
+
+test("no `up` goes on with a workload that has exited during its first start", async () => {
+  const apps = { db: { ...db, kind: "workload" } };
+  const first = await deploy({ config: configOf(apps), engines: [keepingEngine()] });
+  const record = stateAfter(first.declared).filter(({ type }) => type === resourceRecordType);
+  const { engines, state = [] } = await running(apps);
+  Object.assign(engines[0].containers[0]!, { name: "serf-test-db-1", restarts: 1 });
+  expect(await refusal({ engines, state: [...state, ...record] }, apps)).toContain(
+    "serf-test-db-1 has exited during its first start",
+  );
 });

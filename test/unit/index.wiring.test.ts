@@ -1,5 +1,6 @@
 // Pulumi's mocks run a program just as well without a dependency, an option or a secret mark. The files in `wiring` list those.
 // After a change that is meant to alter them, run this file with --update, and read the diff.
+import { readFileSync } from "node:fs";
 import { expect, test, vi } from "vitest";
 import { Wiring } from "./support/wiring.ts";
 
@@ -34,7 +35,16 @@ const remote = { gossipPort: "auto", rpcPort: "auto", registry: "registry.exampl
 const engines = ["a", "b", "c"].map((name) => ({ name, host: `tcp://${name}.example:2375` }));
 
 const stacks = {
-  "one-engine": { ...withWorkload, protect: true, retainData: true, balancer: { count: 2 } },
+  "one-engine": {
+    ...withWorkload,
+    protect: true,
+    retainData: true,
+    secrets: {
+      ...site.secrets,
+      site: readFileSync("test/unit/lib/apps/balancer/site.pem", "utf8"),
+    },
+    balancer: { count: 2, tls: { certificate: "site" } },
+  },
   engines: { ...withWorkload, ...remote, engines: engines.slice(0, 2), balancer: { port: 80 } },
   services: {
     ...site,

@@ -73,6 +73,13 @@ test("the secrets of a Swarm's task come from the state", async () => {
   expect(mask!(`password ${password}`)).toBe("password [secret]");
 });
 
+test("without a state, nothing of a Swarm's task is shown", async () => {
+  engine.addContainer("task", { labels: { "com.docker.swarm.task.id": "1" } });
+  vi.mocked(readState).mockResolvedValue({ exists: false, resources: [] });
+  const [mask] = await masksOf(stackWith({ engines: [engine] }), await listContainers(engine, {}));
+  expect(mask!(`password ${password}`)).not.toContain(password);
+});
+
 test.each(["host", "serf-test-host"])("`%s` prints the masked log of the process", async (name) => {
   const before = process.cwd();
   process.chdir(temporaryFolder());

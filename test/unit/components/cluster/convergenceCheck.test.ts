@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { addMember, deploy, downEngine } from "../../support/program.ts";
+import { addMember, deploy, downEngine, ownLabels } from "../../support/program.ts";
 import { pulumiCommand } from "../../../../components/runtime/pulumiInternals.ts";
 import { parsePulumiArguments } from "../../../../lib/pulumi/pulumiCommand.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
@@ -54,6 +54,22 @@ test.each([
   expect(namesIn(outputs["joiners"])).toEqual(["serf-test-joiner-1"]);
   expect(outputs["seed"]).toMatchObject({ name: "serf-test-seed" });
 });
+
+test.each(["refresh", "destroy"])(
+  "`%s --run-program` changes nothing on the engine",
+  async (command) => {
+    runAs(`${command} --run-program`);
+    const cluster = incompleteCluster();
+    const [engine] = cluster.engines;
+    // An `up` would remove it.
+    engine!.addContainer("unrecorded", { labels: { ...ownLabels, "serf.role": "joiner" } });
+    await deploy({
+      ...cluster,
+      state: [...stateOf([[types.provider, "default-engine", {}]]), ...cluster.state],
+    });
+    expect(engine!.changes).toEqual([]);
+  },
+);
 
 test("the result of a check that Pulumi has left out is not used, even if the command line is unknown", async () => {
   const { outputs } = await deploy(incompleteCluster());

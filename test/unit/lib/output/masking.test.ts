@@ -8,6 +8,10 @@ test.each(cases)("masks $name", ({ secrets, text, isCut, masked }) => {
   expect(maskOf(secrets)(text, isCut)).toBe(masked);
 });
 
+test("masks a line of a secret that is printed without its indentation", () => {
+  expect(maskOf(["login:\n  hunter2  \n"])("(hunter2)")).toBe("([secret])");
+});
+
 test("masks the rest of a secret that was cut within a character", () => {
   expect(maskOf(["größer-als-alles"])("\ufffder-als-alles ok", true)).toBe("[secret] ok");
 });

@@ -30,6 +30,14 @@ test("a drain ends when the instance's last connection has closed", async () => 
   expect(open).toBe(0);
 });
 
+test("just after a switch, it also waits for the clients of the previous HAProxy process", async () => {
+  hasConnections(() => 0);
+  let queries = 0;
+  balancer.run = () => JSON.stringify({ peers: {}, hasOldWorker: ++queries < 3 });
+  await drain(address, 60, { ...senders, switchedAt: Date.now() });
+  expect(queries).toBe(3);
+});
+
 test("at the timeout the connections of balancers and proxies are counted", async () => {
   hasConnections(() => 2, 1);
   expect(await drain(address, 0, senders)).toBe("3 open connections");
