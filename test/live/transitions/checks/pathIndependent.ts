@@ -1,7 +1,7 @@
 /** After exit 0, a stack is like a new one with the same settings. */
 import { isMap } from "../../../../lib/system/json.ts";
 import type { Config } from "../../support/project.ts";
-import { secretValues } from "../baseStack.ts";
+import { secretValues, valueAt } from "../baseStack.ts";
 import type { Snapshot, Unit } from "../snapshot.ts";
 
 /** Values by subject, without what differs between any two stacks, and without what `auto` keeps. */
@@ -80,8 +80,10 @@ function maskFor({ members, others }: Snapshot, settings: Config): (text: string
     hasPlacement
       ? text
       : text.replaceAll(/(?<=-config-|-data-)[ab]\b|(?<=\[)[ab](?=, serf\.engine)/g, "<engine>");
+  // The tag of a workload's image also hashes whether its `image` has moved, or has followed another one.
+  const isPulled = valueAt(settings, "groups.db.workload.image") !== undefined;
   return (text) =>
-    withoutEngine(text)
+    withoutEngine(isPulled ? text.replaceAll(/(?<=:db\.workload-)[\da-f]{12}/g, "<hash>") : text)
       .replaceAll(key ?? "<no key>", `<key ${configured ?? "generated"}>`)
       .replaceAll(/\b10\.(83|213)\.\d+\.\d+\b/g, (address) => owners.get(address) ?? address)
       .replaceAll(/\b10\.(83|213)\.\d+\./g, unlessDeclared("<subnet>."))
