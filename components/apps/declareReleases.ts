@@ -55,10 +55,8 @@ export function declareReleases(
     });
     const slot = change.addTask({ name: `${name} of apps`, starts, after });
     const dependsOn = slot.ready.then(() => [agents, ...declared]);
-    // Standard error has the output of the apps' `release` commands, with secrets that nobody could know to mask.
-    const commandOptions = { additionalSecretOutputs: ["stderr"] };
     // The output of the last run is the record of the previous release.
-    const run = { create: "release", input, remembers: true, commandOptions, ...diffOf(plan) };
+    const run = { create: "release", input, remembers: true, ...diffOf(plan) };
     const options = { ...link, dependsOn };
     const release = new ScriptComponent(releaseType, nameOf(name), run, options);
     const containers = declared.flatMap((app) => app.containers);

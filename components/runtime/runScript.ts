@@ -49,6 +49,15 @@ export function runScript(
     identity = {},
     ...more
   } = args;
+  const hasNotes = create !== undefined && args.logging === undefined;
+  const secretOutputs = [
+    ...(opts.additionalSecretOutputs ?? []),
+    // Notes may quote a user's program, and masking does not recognize every secret.
+    ...(hasNotes ? ["stderr"] : []),
+    // A diff takes the previous value from the outputs. The input itself stays plain: the official plugin turns an
+    // unknown secret into an empty string, which a saved plan would then expect.
+    ...(foldsInput ? ["stdin"] : []),
+  ];
   const command = new local.Command(
     name,
     {
@@ -67,14 +76,10 @@ export function runScript(
       // Pulumi deletes the old command last by default, and its script would then remove what the new one stands for.
       // With `triggers` the two stand for different things, and the old one is needed until the end.
       ...(remove !== undefined && args.triggers === undefined && { deleteBeforeReplace: true }),
-      // A diff takes the previous value from the outputs. The input itself stays plain: the official plugin turns an
-      // unknown secret into an empty string, which a saved plan would then expect.
-      ...(foldsInput && {
-        additionalSecretOutputs: [...(opts.additionalSecretOutputs ?? []), "stdin"],
-      }),
+      ...(secretOutputs.length > 0 && { additionalSecretOutputs: secretOutputs }),
     },
   );
-  if (create !== undefined && args.logging === undefined) showNotes(name, command);
+  if (hasNotes) showNotes(name, command);
   return identify(command, identity);
 }
 
