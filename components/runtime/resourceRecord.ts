@@ -1,4 +1,5 @@
 /** Records in the state what each resource of a cluster is; `lib/cluster/state/resources.ts` reads that. */
+import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
 import {
@@ -7,11 +8,12 @@ import {
   labelledIdentity,
   type ResourceIdentity,
 } from "../../lib/naming/identity.ts";
-import { resourceRecordType } from "../../lib/naming/resourceTypes.ts";
+import { protectionType, resourceRecordType } from "../../lib/naming/resourceTypes.ts";
 import { recordFact } from "../../lib/review/facts.ts";
 import { type Cluster, withTransformation } from "./cluster.ts";
 import { knownValue } from "./outputValues.ts";
 import type { VolumeRecord } from "../../lib/cluster/data/usedVolumes.ts";
+import { promised } from "./pulumiInternals.ts";
 
 export type GivenIdentity = Partial<Omit<ResourceIdentity, "cluster">>;
 
@@ -29,6 +31,9 @@ interface Entry {
 }
 
 class RecordComponent extends pulumi.ComponentResource {
+  /** A command that runs nothing. A dependency on a component is one on its children, so without any it has no effect. */
+  readonly anchor: pulumi.Resource;
+
   constructor(
     { resourcePrefix, options }: Cluster,
     identities: Promise<Identities>,
@@ -36,6 +41,7 @@ class RecordComponent extends pulumi.ComponentResource {
   ) {
     const opts = { ...options, hideDiffs: ["identities", "volumes"] };
     super(resourceRecordType, `${resourcePrefix}resource-record`, {}, opts);
+    this.anchor = new local.Command(`${resourcePrefix}resource-record`, {}, { parent: this });
     this.registerOutputs({ identities, volumes });
   }
 }
@@ -44,9 +50,17 @@ export class ResourceRecord {
   /** Parents and providers come before the resources that use them. */
   readonly #declared: pulumi.ResourceTransformationArgs[] = [];
 
+  readonly #anchors = Promise.withResolvers<readonly pulumi.Resource[]>();
+
   /** @returns the cluster, whose resources this record covers. */
   watch(cluster: Cluster): Cluster {
-    return withTransformation(cluster, (args) => void this.#declared.push(args));
+    return withTransformation(cluster, (args) => {
+      this.#declared.push(args);
+      if (args.type !== protectionType) return undefined;
+      // Otherwise a destroy that its first step refuses would delete the record all the same.
+      const dependsOn = [promised(this.#anchors.promise)];
+      return { props: args.props, opts: pulumi.mergeOptions(args.opts, { dependsOn }) };
+    });
   }
 
   /**
@@ -55,7 +69,7 @@ export class ResourceRecord {
    */
   declare(cluster: Cluster, recorded: RecordedState, volumes?: VolumeRecord): Promise<Identities> {
     const written = Promise.withResolvers<Identities>();
-    new RecordComponent(cluster, written.promise, volumes);
+    this.#anchors.resolve([new RecordComponent(cluster, written.promise, volumes).anchor]);
     const kept = recorded.resources.flatMap(({ urn, identity }) =>
       identity ? [[urn, identity] as const] : [],
     );

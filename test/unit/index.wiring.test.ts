@@ -71,3 +71,12 @@ test("the first engine has rotated the gossip key before any other engine gets i
   for (const other of ["b", "c"])
     expect(wiring.before(`Command storage-${other}`)).toContain("Command storage-a");
 });
+
+test("a destroy that its first step refuses deletes nothing, not even the record of the resources", async () => {
+  const wiring = await Wiring.of({ config: configOf(stacks["one-engine"]) });
+  const afterFirstStep = wiring.deletedAfter("Command packages");
+  expect(wiring.titles.filter((title) => !afterFirstStep.has(title)).sort()).toEqual([
+    "Command packages",
+    "Notice to-destroy-set-protect-false-and-run-up",
+  ]);
+});

@@ -28,6 +28,12 @@ const set = (path: string, value: unknown, needs: Change = {}): Example => ({
   needs,
 });
 
+/** Without the volume, a program has it in `detachedVolumes`, so that the change can be reverted. */
+const attaching = (program: string, key: string, volumes: object, added: object): Example => ({
+  change: { [`${program}.${key}`]: volumes, [`${program}.detachedVolumes`]: undefined },
+  needs: { [`${program}.detachedVolumes`]: added },
+});
+
 /** What people change every week. Transitions draw these more often. */
 export const everyday = [
   "events",
@@ -229,10 +235,11 @@ function workloadExamples(place: Place): Examples {
     ...programExamples(place, "workload", workload),
     ...own("user", "0:1000"),
     ...own("ports", [`${port(place, 6)}:8000`], { "groups.db.count": 1 }),
-    ...own(
+    "workload.volumes": attaching(
+      workload,
       "volumes",
       { data: "/data", more: "/more" },
-      { [`${workload}.detachedVolumes`]: { more: "/more" } },
+      { more: "/more" },
     ),
     ...own("advertisePort", true, { advertise: place.address, hostAgent: false }),
     ...own("joinFirst", true, { [`${workload}.templates`]: undefined }),
@@ -260,7 +267,7 @@ function appExamples(place: Place): Examples {
   const ofJob = (key: string, value: unknown) => ({
     [`app.${key}`]: set(`groups.job.app.${key}`, value, { "groups.job": { count: 1, app: job } }),
   });
-  const detached = { [`${app}.detachedVolumes`]: { files: "/files" } };
+  const folder = { files: "/files" };
   return {
     ...programExamples(place, "app", app),
     ...own("user", "1000"),
@@ -277,8 +284,8 @@ function appExamples(place: Place): Examples {
     ),
     ...own("release", ["true"]),
     ...own("releaseTimeout", 100, { [`${app}.release`]: ["true"] }),
-    ...own("volumes", { files: "/files" }, detached),
-    ...own("sharedVolumes", { files: "/files" }, detached),
+    "app.volumes": attaching(app, "volumes", folder, folder),
+    "app.sharedVolumes": attaching(app, "sharedVolumes", folder, folder),
     ...own("hostFolders", { "/zone": "/etc/passwd:ro" }),
     ...own("assets", "/etc/ssl"),
     ...own("network", "front", routed()),

@@ -23,6 +23,7 @@ const parents: readonly (readonly [RegExp, string])[] = [
   [/^Command release($|\.)/, "cluster:Release"],
   [/^Command .+-templates$/, "cluster:RenderedTemplates"],
   [/^Command events$/, "cluster:MemberEvents"],
+  [/^Command resource-record$/, "cluster:ResourceRecord"],
   [/^Command packages$/, "cluster:Protection"],
   [/^Command formation$/, "swarm:Formation"],
   [/^Command key-rotation$/, "swarm:KeyRotation"],

@@ -7,11 +7,37 @@ import { type Deployment, deploy } from "./program.ts";
 const secretSignature = "1b47061264138c4ac30d75fd1eb44270";
 
 export class Wiring {
+  readonly #all: ReadonlyMap<string, RegisterResourceRequest>;
+  /** Without the components. */
   readonly #requests: ReadonlyMap<string, RegisterResourceRequest>;
 
   private constructor(requests: readonly RegisterResourceRequest[]) {
-    const custom = requests.filter((request) => request.getCustom());
-    this.#requests = new Map(custom.map((one) => [titleOf(one.getType(), one.getName()), one]));
+    this.#all = new Map(requests.map((one) => [titleOf(one.getType(), one.getName()), one]));
+    this.#requests = new Map([...this.#all].filter(([, request]) => request.getCustom()));
+  }
+
+  /** Also those of components. */
+  get titles(): string[] {
+    return [...this.#all.keys()];
+  }
+
+  /** A resource's dependencies, parent, `deletedWith` and provider, and theirs in turn. */
+  deletedAfter(title: string): Set<string> {
+    const found = new Set([title]);
+    for (const other of found) {
+      const request = this.#all.get(other);
+      if (request === undefined) continue;
+      const provider = request.getProvider().replace(/::[^:]*$/, "");
+      const urns = [
+        ...request.getDependenciesList(),
+        request.getParent(),
+        request.getDeletedwith(),
+        provider,
+      ];
+      for (const urn of urns.filter(Boolean)) found.add(titleOfUrn(urn));
+    }
+    found.delete(title);
+    return found;
   }
 
   static async of(deployment: Deployment): Promise<Wiring> {

@@ -45,7 +45,7 @@ function factsOf({ isRunning, report, inspected }: Unit): Record<string, unknown
     isRunning,
     Hostname: Id.startsWith(Config.Hostname) ? "<ID>" : Config.Hostname,
     Labels: Object.entries(Config.Labels ?? {}).filter(([label]) => !historyLabels.test(label)),
-    Mounts: Mounts.map(({ Name, Destination }) => `${Name ?? ""}:${Destination}`),
+    Mounts: Mounts.map(({ Name, Destination }) => `${Destination} from ${Name ?? "the host"}`),
     Networks: Object.entries(NetworkSettings.Networks ?? {}).map(([name, { Aliases }]) => [
       name,
       Aliases?.filter((alias) => !/^[\da-f]{12}$/.test(alias)),
@@ -92,6 +92,7 @@ function maskFor({ members, others }: Snapshot, settings: Config): (text: string
       .replaceAll(/serf-bed\d*-\d/g, "<node that Swarm has chosen>")
       .replaceAll(/("host":")[\da-f]{12}"/g, '$1<ID>"')
       .replaceAll(/("rpc_auth":")[^"]+/g, "$1<token>")
+      .replaceAll(/(serf\.state=)[\da-f-]{36}/g, "$1<state>")
       .replaceAll(/\b[\da-z]{25}\b/g, "<ID in the Swarm>")
       .replaceAll(/\b[\da-f]{64}\b/g, "<ID>");
 }
