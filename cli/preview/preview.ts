@@ -12,6 +12,7 @@ import {
   type Preview,
   reasonOf,
   violationsIn,
+  withoutReplacementHalves,
   withFacts,
 } from "../../lib/review/preview.ts";
 import { readText, sizeOf } from "../../lib/system/localFiles.ts";
@@ -64,8 +65,10 @@ export function previewForReview(
     const log = join(folder, "events");
     // Violations appear only in the event log, and --event-log requires this variable. Pulumi's Automation API uses both.
     const target = { stack, env: { ...env, PULUMI_DEBUG_COMMANDS: "true" } };
+    const allSteps = ["--show-sames", "--show-replacement-steps"];
+    const preview = await runPreview(target, [...allSteps, "--event-log", log, ...options]);
     return {
-      ...(await runPreview(target, ["--show-sames", "--event-log", log, ...options])),
+      ...withoutReplacementHalves(preview),
       violations: violationsIn(readText(log) ?? ""),
     };
   });

@@ -37,6 +37,21 @@ export function parsePreview(text: string): Preview | undefined {
   return parseJson(text.slice(text.indexOf("{"))) as Preview | undefined;
 }
 
+/**
+ * Leaves out the halves of replacements, in a preview with `--show-sames` and `--show-replacement-steps`. A resource that
+ * is removed while something that it depends on is replaced has only such a half, which is then its deletion.
+ */
+export function withoutReplacementHalves(preview: Preview): Preview {
+  const isHalf = ({ op }: PreviewStep) => op === "create-replacement" || op === "delete-replaced";
+  const staying = new Set(preview.steps?.filter((step) => !isHalf(step)).map(({ urn }) => urn));
+  const steps = preview.steps?.flatMap((step) => {
+    if (!isHalf(step)) return [step];
+    const isRemoved = step.op === "delete-replaced" && !staying.has(step.urn);
+    return isRemoved ? [{ ...step, op: "delete" }] : [];
+  });
+  return { ...preview, ...(steps && { steps }) };
+}
+
 /** Whether a value is Pulumi's placeholder for an unknown or secret value of any type. */
 export function isHidden(value: unknown): boolean {
   return value === unknownString || value === "[secret]";

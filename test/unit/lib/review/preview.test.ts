@@ -9,6 +9,7 @@ import {
   refusal,
   violationsIn,
   parsePreview,
+  withoutReplacementHalves,
 } from "../../../../lib/review/preview.ts";
 
 const read = (...path: string[]) => readFileSync(join(import.meta.dirname, ...path), "utf8");
@@ -30,6 +31,23 @@ const advisory = (policy: string, message: string): PolicyViolation => ({
   message,
   resource: undefined,
   isMandatory: false,
+});
+
+test("what is removed while its network is replaced counts as deleted, and a replacement counts once", () => {
+  const steps = [
+    { op: "delete-replaced", urn: "joiner-2" },
+    { op: "delete-replaced", urn: "network" },
+    { op: "replace", urn: "network" },
+    { op: "create-replacement", urn: "network" },
+    // A failed `up` has left the previous one in the state.
+    { op: "same", urn: "image" },
+    { op: "delete-replaced", urn: "image" },
+  ];
+  expect(withoutReplacementHalves({ steps }).steps).toEqual([
+    { op: "delete", urn: "joiner-2" },
+    { op: "replace", urn: "network" },
+    { op: "same", urn: "image" },
+  ]);
 });
 
 test("violations are found among the events of a real preview", () => {
