@@ -39,7 +39,7 @@ export async function loadSettings(
   cluster: Cluster,
   recorded: RecordedState,
 ): Promise<SettingsSource> {
-  const { values, locate = (error) => error } = cluster.configuration;
+  const { values, locate = (error: string) => error } = cluster.configuration;
   const { isReachable, facts } = await readFacts(cluster, recorded);
   const { allocation } = recorded;
   const { autoPorts } = withAutoPorts(readConfigured(values), cluster.stack);

@@ -36,7 +36,8 @@ export function showNotes(name: string, command: local.Command): void {
   pulumi.output({ stderr, create, stdin, environment, triggers }).apply((run) => {
     const keys = ["stderr", "create", "stdin", "environment", "triggers"] as const;
     const hasRun = keys.some((key) => !isDeepStrictEqual(run[key], previous?.[key]));
-    const notes = withoutWaits(run.stderr || "");
+    // A command that has not run has none.
+    const notes = withoutWaits((run.stderr as string | undefined) ?? "");
     if (notes !== "" && hasRun) void pulumi.log.info(notes, command);
   });
 }

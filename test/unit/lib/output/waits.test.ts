@@ -33,7 +33,7 @@ test("a series of short waits is silent", async () => {
 
 test("many members share a line, and a reason that keeps changing does not flood the log", async () => {
   const said = await saidWithin(20, (second) =>
-    Object.fromEntries([..."abcdef"].map((name) => [name, `it says\n${second}`])),
+    Object.fromEntries(["a", "b", "c", "d", "e", "f"].map((name) => [name, `it says\n${second}`])),
   );
   expect(said).toHaveLength(5);
   expect(said[0]).toMatch(/^8 a, b, c, d and 2 more: it says\S*8; waiting\.$/);

@@ -2,8 +2,15 @@ import { expect, test } from "vitest";
 import { observedSteps } from "../../../../lib/review/observedSteps.ts";
 
 const own = (name: string, more: object = {}, type = "docker:index/volume:Volume") => ({
-  ...{ urn: `urn:pulumi:dev::serf::${type}::${name}`, type, name, identity: undefined },
-  ...{ inputs: {}, outputs: {}, isNew: false, runs: false, ...more },
+  urn: `urn:pulumi:dev::serf::${type}::${name}`,
+  type,
+  name,
+  identity: undefined,
+  inputs: {},
+  outputs: {},
+  isNew: false,
+  runs: false,
+  ...more,
 });
 
 function stepsOf(previewed: ReturnType<typeof own>[], isWholeStack = true) {

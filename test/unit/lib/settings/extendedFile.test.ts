@@ -39,7 +39,7 @@ beforeEach(() => {
 
 /** Writes the stack's file, and returns what Pulumi passes on, with the defaults of Pulumi.yaml. */
 function stackWith(settings: object, defaults: Record<string, string> = {}) {
-  const entries = Object.entries({ extends: "./common.yaml", ...settings });
+  const entries = Object.entries<unknown>({ extends: "./common.yaml", ...settings });
   const config = Object.fromEntries(entries.map(([key, value]) => [`serf:${key}`, value]));
   writeFileSync(stackFile, stringify({ config }));
   const asText = (value: unknown) => (typeof value === "string" ? value : JSON.stringify(value));
