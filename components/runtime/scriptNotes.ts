@@ -37,7 +37,7 @@ export function showNotes(name: string, command: local.Command): void {
     const keys = ["stderr", "create", "stdin", "environment", "triggers"] as const;
     const hasRun = keys.some((key) => !isDeepStrictEqual(run[key], previous?.[key]));
     // A command that has not run has none.
-    const notes = withoutWaits((run.stderr as string | undefined) ?? "");
+    const notes = run.stderr ? withoutWaits(run.stderr) : "";
     if (notes !== "" && hasRun) void pulumi.log.info(notes, command);
   });
 }
