@@ -4,7 +4,7 @@ import { commandInputs } from "../cluster/state/commands.ts";
 import type { StateResource } from "../cluster/state/resources.ts";
 import { groupLabel } from "../naming/labels.ts";
 import { hostAgentType, labelIn, memberEventsType, type Outputs } from "../naming/resourceTypes.ts";
-import type { PreviewStep } from "./preview.ts";
+import { isResourceType, type PreviewStep } from "./preview.ts";
 import type { SettingChange } from "./settings.ts";
 
 export interface PreviewedResource extends StateResource {
@@ -36,7 +36,7 @@ export function observedSteps(
   const aliased = previewed.filter(({ hasAliases }) => hasAliases).map(({ type }) => type);
   const isKnown = ({ identity, type }: StateResource) =>
     identity !== undefined ||
-    (stack.isWholeStack === true && !/^(pulumi|serf):/.test(type) && !aliased.includes(type));
+    (stack.isWholeStack === true && isResourceType(type) && !aliased.includes(type));
   const [before, after] = [stack.recorded.filter(isKnown), previewed.filter(isKnown)];
   const recorded = new Map(before.map((resource) => [keyOf(resource), resource]));
   const declared = new Set(after.map(keyOf));

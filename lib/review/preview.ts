@@ -151,8 +151,12 @@ function isProperty(path: string): boolean {
 }
 
 /** Components are left out, because they change with their children. */
+export function isResourceType(type: string): boolean {
+  return !/^(pulumi|serf):/.test(type);
+}
+
 export function isResource(step: PreviewStep): boolean {
-  return !/^(pulumi|serf):/.test(typeOf(step));
+  return isResourceType(typeOf(step));
 }
 
 export function changesResource(step: PreviewStep): boolean {
