@@ -67,6 +67,11 @@ describeUnless(whyHostsUnavailable(), "the output of an app's service", () => {
     expectMasked(await project.refuse("start", "--stack", stack));
   });
 
+  test("is preceded by a line that says what `up` waits for", async () => {
+    await configure("sleep 2000", 30, 25);
+    expect(await project.refuse("start", "--stack", stack)).toMatch(/web\S*: .*; waiting\./);
+  });
+
   test("is quoted also after Swarm has removed the task that was seen running", async () => {
     await configure("sleep 2; exit 1", 60, 35);
     expectMasked(await project.refuse("start", "--stack", stack));
