@@ -11,7 +11,7 @@ import {
   scaleService,
   type SwarmTask,
 } from "../docker/swarm.ts";
-import { poll } from "../system/poll.ts";
+import { explainingWait, pollAloud } from "../output/waits.ts";
 import { quoted } from "../output/printable.ts";
 import { appRole, groupLabel, roleLabel } from "../naming/labels.ts";
 import { awaitServers, drainServers } from "./balancer/queries.ts";
@@ -43,8 +43,11 @@ export async function findServiceFailure(
   const [view] = (await localViews(engine, input.labels)) as [View];
   const [failure] =
     check === undefined
-      ? await awaitServers(engine, view, { backend: group, addresses, timeout: startTimeout })
-      : await probeInstances(engine, addresses, check, view.name, startTimeout);
+      ? await explainingWait(
+          awaitServers(engine, view, { backend: group, addresses, timeout: startTimeout }),
+          () => [[group, "not all instances pass the balancer's check"]],
+        )
+      : await probeInstances(engine, group, addresses, check, view.name, startTimeout);
   if (failure === undefined) return undefined;
   const checked = tasks.swarm.tasks.find(
     ({ isRunning, address }) => isRunning && addresses.includes(address!),
@@ -145,13 +148,15 @@ async function tryService(engine: Engine, input: ServiceTraffic): Promise<string
 /** The addresses of the instances that still fail their health check at the timeout, each with the failure. */
 async function probeInstances(
   engine: Engine,
+  group: string,
   addresses: readonly string[],
   check: AppCheck,
   from: string,
   seconds: number,
 ): Promise<(readonly [string, string])[]> {
   const probes = addresses.map(async (address) => {
-    const failure = await poll(() => probeApp(engine, address, check, from), {
+    const failure = await pollAloud(() => probeApp(engine, address, check, from), {
+      waitsFor: (failure) => (failure === undefined ? [] : [[group, `${address} ${failure}`]]),
       until: (failure) => failure === undefined,
       timeout: seconds * 1000,
       interval: pollInterval,
