@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"reflect"
 	"strings"
 	"testing"
@@ -328,4 +329,40 @@ func TestADeclaredEventWaitsForTheHandlerThatRuns(t *testing.T) {
 	expect.Equal(t, "meanwhile", m.versions(), "held")
 	m.write("/go", "", 0o644)
 	m.awaitEvents(results.Declared{})
+}
+
+// edit gives the group an edition, whose handlers note its name. The declared event is edited if its scripts are others.
+func (m *testMember) edit(edition, scripts string) *testMember {
+	folder := container.ConfigFolder + "/editions/" + edition
+	m.write(folder+"/deploy", "#!/bin/sh\n"+container.HandlerFolder+"/note\n", 0o755)
+	m.write(folder+"/note", "#!/bin/sh\necho "+edition+" >> /versions\n", 0o755)
+	events := deployEvents("deploy 1")
+	events[0].Scripts = scripts
+	m.write(container.ConfigFolder+"/seed.events", toJSON(events), 0o444)
+	m.write(container.ConfigFolder+"/seed.edition", "editions/"+edition+"\n", 0o444)
+	return m
+}
+
+func TestADeclaredEventKeepsItsEditionUntilTheMembersTurn(t *testing.T) {
+	inSandbox(t)
+	m := newDeployed(t, nil).edit("first", "same").start()
+	m.awaitFile(m.recordPath(keptEventsName))
+	m.edit("unrelated", "same").awaitEvents(results.Declared{})
+	m.edit("edited", "other")
+	m.succeed("remove-editions", "editions/first", "editions/unrelated")
+	expect.Equal(t, "the edition that no event needs", m.has(container.ConfigFolder+"/editions/first"), false)
+
+	m.crash()
+	m.boot().awaitEvents(results.Declared{Outdated: "deploy", Payload: "1", IsEdited: true})
+	expect.Equal(t, "after a restart", m.versions(), "first unrelated")
+	await(t, "the edited files for all else", func() bool {
+		target, _ := os.Readlink(m.root + container.HandlerFolder + "/.serf-edition")
+		return strings.HasSuffix(target, "/edited")
+	})
+
+	m.request(results.Take)
+	m.awaitEvents(results.Declared{})
+	expect.Equal(t, "in its turn", m.versions(), "first unrelated edited")
+	m.succeed("remove-editions", "editions/unrelated")
+	expect.Equal(t, "the previous edition", m.has(container.ConfigFolder+"/editions/unrelated"), false)
 }

@@ -93,12 +93,7 @@ export function hasFailed(state: KnownState): boolean {
 export function describeState(state: KnownState): string {
   if (state === undefined) return "it does not say whether it has run the declared events";
   const { Outdated: outdated, Payload: payload = "", Due: due, Failure: failure } = state;
-  if (hasFailed(state)) {
-    const edit = state.IsEdited
-      ? ". All members have the edited handlerFolder, and would fail alike after a restart, so fix or revert it now"
-      : "";
-    return onOneLine(`for the event ${due}, its ${failure}`) + edit;
-  }
+  if (hasFailed(state)) return onOneLine(`for the event ${due}, its ${failure}`);
   if (outdated === "") return onOneLine(`it has not finished the event ${due}`);
   if (state.WasSent)
     return onOneLine(

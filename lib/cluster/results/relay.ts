@@ -25,7 +25,7 @@ export interface EventState {
   readonly Outdated: string;
   /** The beginning of the payload that it has for that event. Default: none. */
   readonly Payload?: string;
-  /** Whether the outdated or due event has other scripts than when it last succeeded. Default: false. */
+  /** Whether it has taken that event with other scripts. Default: false. */
   readonly IsEdited?: boolean;
   /** Whether that payload is from an event that somebody has sent. Default: false. */
   readonly WasSent?: boolean;

@@ -69,7 +69,7 @@ test("a canary, its promotion, a bad version, its revert and a new image cost no
         await pulumi.succeed(...line.replaceAll("'", "").split(" ").slice(1));
       else if (!line.startsWith("pulumi up")) await inShell(line);
       else {
-        if (line.includes("# fails")) {
+        if (project.read(`Pulumi.${stack}.yaml`).includes("oops")) {
           const output = await pulumi.fail("up", ...atOnce);
           expect(output).toContain(`The change has stopped at ${named("web-1")}`);
           expect(output).not.toContain("startTimeout");
@@ -117,11 +117,18 @@ test("the up that breaks a handler fails at one member, which gets no traffic", 
       `${named("web-1")}: for the event deploy, its handler deploy has failed`,
     );
     expect(output).not.toContain(`${named("web-2")}: for the event`);
-    expect(output).toContain("All members have the edited handlerFolder");
-    project.write("handlers/deploy", `${handler}\n`);
-    await up();
   };
   expect(await failuresDuring(clients, attempt, /^1\.2\.4\n$/)).toEqual([]);
+}, 900_000);
+
+test("a member that restarts before the revert runs the previous handler", async () => {
+  await inMember("web-2", "rm /www/version");
+  await docker(["restart", named("web-2")], 60_000);
+  const served = async () => await (await fetch(`http://127.0.0.1:${port}/version`)).text();
+  await expect.poll(served, { timeout: 60_000 }).toBe("1.2.4\n");
+  project.write("handlers/deploy", `${handler}\n`);
+  const clients = [`127.0.0.1:${port}/version`];
+  expect(await failuresDuring(clients, up, /^1\.2\.4\n$/)).toEqual([]);
 }, 900_000);
 
 test("the manual's partial run gives a new image to one member", async () => {

@@ -61,6 +61,13 @@ func (l eventList) last(name string) (last group.Event) {
 	return last
 }
 
+// hasScriptsOf says whether handlerFolder is the same for these events as for their declared namesakes.
+func (l eventList) hasScriptsOf(declared eventList) bool {
+	return !slices.ContainsFunc(l.within(declared), func(event group.Event) bool {
+		return event.Scripts != declared.last(event.Name).Scripts
+	})
+}
+
 // undone returns the events of the names for which a handler has since been sent another payload.
 func (l eventList) undone() eventList {
 	return slices.DeleteFunc(slices.Clone(l), func(event group.Event) bool {
@@ -119,7 +126,7 @@ func HasTaskSucceeded() bool {
 const wrapperTimeout = 15 * time.Minute
 
 // runHandlers gives them what Serf would; see invokeEventScript in its cmd/serf/command/agent/invoke.go.
-func runHandlers(event group.Event) error {
+func runHandlers(event group.Event, editionFolder string) error {
 	stats, err := serfrpc.Local().Stats()
 	if err != nil {
 		return fmt.Errorf("handlers cannot run, since the agent does not answer: %w", err)
@@ -130,7 +137,7 @@ func runHandlers(event group.Event) error {
 		variables = append(variables, "SERF_TAG_"+regexp.MustCompile(`[^A-Z0-9_]`).ReplaceAllString(strings.ToUpper(key), "_")+"="+value)
 	}
 	for _, name := range slices.Sorted(maps.Keys(event.Handlers)) {
-		command := exec.Command(container.OwnPath, "handle-declared", name, strconv.Itoa(event.Handlers[name]))
+		command := exec.Command(container.OwnPath, "handle-declared", name, strconv.Itoa(event.Handlers[name]), editionFolder)
 		command.Env = variables
 		if err := runWithPayload(command, event.Payload); err != nil {
 			return fmt.Errorf("handler %s has failed: %w", name, err)

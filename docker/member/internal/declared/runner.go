@@ -3,11 +3,11 @@
 package declared
 
 import (
-	"cmp"
 	"sync"
 	"time"
 
 	"serf-member/internal/disk"
+	"serf-member/internal/edition"
 	"serf-member/internal/group"
 	"serf-member/internal/logs"
 	"serf-member/internal/results"
@@ -34,8 +34,8 @@ type Runner struct {
 	// Whether the workload leaves the traffic before the next attempt.
 	withdraws bool
 	hasBegun  bool
-	// Of each name, the events that have last succeeded, even if others have been taken since.
-	proven eventList
+	// The edition with which the events were taken, or a later one that does not change them.
+	edition *edition.Kept
 	// Of the last attempt; empty once a deployment has asked for another.
 	failure string
 }
@@ -44,7 +44,7 @@ type Runner struct {
 func New(file, member string, program *workload.Workload) (*Runner, error) {
 	declared, err := group.ReadEvents(file, member)
 	r := &Runner{
-		file: file, member: member, program: program, taken: keptOr(declared),
+		file: file, member: member, program: program, taken: keptOr(declared), edition: edition.ReadKept(),
 		Tried: make(chan struct{}), Succeeded: make(chan struct{}), requests: make(chan struct{}, 1),
 	}
 	r.holdWorkloadBack(r.taken)
@@ -71,6 +71,7 @@ func (r *Runner) Answer(request results.Action, wanted []group.Event) (*results.
 	if (request == results.Take || request == results.WithdrawAndTake) && eventList(written).matches(wanted) {
 		r.take(written, request == results.WithdrawAndTake)
 	}
+	r.followEdition()
 	due := r.done.missing(r.taken.within(wanted))
 	if request != "" && (len(due) > 0 || r.failure != "") {
 		r.failure = ""
@@ -80,14 +81,23 @@ func (r *Runner) Answer(request results.Action, wanted []group.Event) (*results.
 	if outdated := r.taken.digested().missing(wanted); len(outdated) > 0 {
 		state.Outdated = outdated.firstName()
 		state.Payload = results.Beginning(r.taken.last(state.Outdated).Payload)
+		state.IsEdited = !r.taken.named(state.Outdated).hasScriptsOf(wanted)
 	} else if undone := r.done.within(wanted).undone(); len(undone) > 0 {
 		state.Outdated = undone.firstName()
 		state.Payload, state.WasSent = results.SentInstead(undone.last(state.Outdated))
 	}
-	if name := cmp.Or(state.Outdated, state.Due); len(r.proven.named(name)) > 0 {
-		state.IsEdited = r.proven.last(name).Scripts != eventList(wanted).last(name).Scripts
-	}
 	return state, nil
+}
+
+// followEdition keeps the declared edition, unless it has an edit for which the member's turn has not come.
+func (r *Runner) followEdition() {
+	written, err := group.ReadEvents(r.file, r.member)
+	switch {
+	case len(r.taken) == 0:
+		r.edition.Replace("")
+	case err == nil && r.taken.hasScriptsOf(written):
+		r.edition.Replace(edition.Declared())
+	}
 }
 
 // take makes the events due that have changed, or that a sent event has undone.
@@ -120,12 +130,14 @@ func (r *Runner) Run() {
 
 // attempt runs the events that are due, in order.
 func (r *Runner) attempt() bool {
-	due, withdraws := r.begin()
+	due, editionFolder, withdraws := r.begin()
+	// The member's other scripts are those of the declared edition.
+	defer edition.Restore(editionFolder)
 	if withdraws && r.program != nil {
 		r.program.Withdraw()
 	}
 	for index, event := range due {
-		err := runHandlers(event)
+		err := runHandlers(event, editionFolder)
 		r.end(due[:index+1], due[index+1:], err)
 		if err != nil {
 			return false
@@ -135,7 +147,7 @@ func (r *Runner) attempt() bool {
 	return true
 }
 
-func (r *Runner) begin() (due eventList, withdraws bool) {
+func (r *Runner) begin() (due eventList, editionFolder string, withdraws bool) {
 	declared, err := group.ReadEvents(r.file, r.member)
 	logs.WarnOf(err, "an event that is no longer declared may run again")
 	r.mutex.Lock()
@@ -143,6 +155,7 @@ func (r *Runner) begin() (due eventList, withdraws bool) {
 	if err == nil {
 		r.taken = r.taken.within(declared)
 	}
+	r.followEdition()
 	due, withdraws = r.done.missing(r.taken), r.withdraws
 	r.hasBegun, r.withdraws = true, false
 	// From here on, what an earlier payload or a removed event has done may be undone.
@@ -154,7 +167,7 @@ func (r *Runner) begin() (due eventList, withdraws bool) {
 	if r.failure == "" {
 		r.holdWorkloadBack(due)
 	}
-	return due, withdraws
+	return due, r.edition.Folder, withdraws
 }
 
 // end records the result of the last event that was run. A name is done with the last of its events.
@@ -164,7 +177,6 @@ func (r *Runner) end(run, rest eventList, err error) {
 	switch name := run[len(run)-1].Name; {
 	case err == nil && len(rest.named(name)) == 0:
 		r.done, r.failure = append(r.done, run.named(name)...), ""
-		r.proven = append(r.proven.without(run.named(name)), run.named(name)...)
 		logs.Printf("INFO", "the declared event %s has succeeded", name)
 	// A deployment that has asked meanwhile waits for the next attempt.
 	case err != nil && len(r.requests) == 0:

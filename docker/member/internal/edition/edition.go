@@ -27,8 +27,8 @@ const currentPath = container.HandlerFolder + "/.serf-edition"
 // pointerPath returns the file that names the edition which the member should have.
 func pointerPath() string { return container.RunPath("edition") }
 
-// declared returns that edition's folder. It is empty without a handlerFolder, and while a deployment rewrites the file.
-func declared() string {
+// Declared returns that edition's folder. It is empty without a handlerFolder, and while a deployment rewrites the file.
+func Declared() string {
 	content, _ := os.ReadFile(pointerPath())
 	if name, isComplete := strings.CutSuffix(string(content), "\n"); isComplete {
 		return filepath.Join(container.ConfigFolder, name)
@@ -38,7 +38,7 @@ func declared() string {
 
 // DeclaredName returns the name of that folder within the configuration volume; empty if there is none.
 func DeclaredName() string {
-	name := strings.TrimPrefix(declared(), container.ConfigFolder+"/")
+	name := strings.TrimPrefix(Declared(), container.ConfigFolder+"/")
 	// See pointerTo in lib/cluster/editions/volume.ts.
 	if name == "none" {
 		return ""
@@ -69,13 +69,12 @@ func Switch() error {
 		return err
 	}
 	defer folder.Close()
-	return link(declared())
+	return link(Declared())
 }
 
-// Hold switches to the declared edition for a handler that is about to start. Until release, the member keeps that
+// Hold switches to the edition in the folder next, for a handler that is about to start. Until release, the member keeps that
 // edition, and no deployment removes it.
-func Hold(handler string) (release func()) {
-	next := declared()
+func Hold(handler, next string) (release func()) {
 	// Serf keeps starting a removed or renamed script until it has reloaded.
 	isRemoved := disk.Exists(filepath.Join(currentPath, handler)) && !disk.Exists(filepath.Join(next, handler))
 	// Without waiting, since this may be the child of a running handler.
@@ -113,7 +112,7 @@ func Remove(names []string) int {
 // Before returns a command that first switches to the declared edition, for a container without an agent.
 func Before(command func([]string) int) func([]string) int {
 	return func(arguments []string) int {
-		if declared() != "" {
+		if Declared() != "" {
 			if err := Switch(); err != nil {
 				return exit.Of(fmt.Errorf("cannot add the scripts of handlerFolder: %w", err))
 			}

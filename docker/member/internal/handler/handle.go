@@ -51,17 +51,23 @@ func Run(arguments []string) int {
 	if err != nil {
 		return fail(&result, name, exit.NotRun, "", []string{err.Error()})
 	}
+	defer edition.Hold(name, edition.Declared())()
 	code := execute(&result, name, timeout, input)
 	noteIfDeclared(result, payload)
 	return code
 }
 
 // RunDeclared runs a handler for a declared event, which does not come from Serf. It prints why the handler has failed.
+// The last argument is the folder of the edition to run it in, or empty for the declared one.
 func RunDeclared(arguments []string) int {
-	name, timeout := parseArguments(arguments)
+	if len(arguments) != 3 {
+		return exit.Usage("handle-declared NAME SECONDS EDITION")
+	}
+	name, timeout := parseArguments(arguments[:2])
 	defer events.BeginHandler()()
 	defer events.TakeTurn(syscall.LOCK_EX)()
 	results.NoteDeclared(name, os.Getenv("SERF_USER_EVENT"))
+	defer edition.Hold(name, cmp.Or(arguments[2], edition.Declared()))()
 	var result results.Run
 	code := execute(&result, name, timeout, os.Stdin)
 	os.Stderr.Write(result.Output)
@@ -82,7 +88,6 @@ func parseArguments(arguments []string) (name string, timeout time.Duration) {
 
 // execute runs the script, notes in the result how it has ended, and returns its exit code.
 func execute(result *results.Run, name string, timeout time.Duration, input *os.File) int {
-	defer edition.Hold(name)()
 	run, err := startHandler(filepath.Join(container.HandlerFolder, name), input)
 	if err != nil {
 		return fail(result, name, exit.NotRun, "", []string{err.Error()})

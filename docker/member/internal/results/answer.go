@@ -67,7 +67,7 @@ type Declared struct {
 	Outdated, Due string
 	// The beginning of the payload that it has for the outdated event; empty if it has none.
 	Payload string
-	// Whether the scripts of the outdated or due event differ from those with which the member has last succeeded.
+	// Whether it has taken the outdated event with other scripts.
 	IsEdited bool
 	// Whether that payload is from an event that somebody has sent.
 	WasSent bool
