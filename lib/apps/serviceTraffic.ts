@@ -16,6 +16,7 @@ import { quoted } from "../output/printable.ts";
 import { appRole, groupLabel, roleLabel } from "../naming/labels.ts";
 import { awaitServers, drainServers } from "./balancer/queries.ts";
 import { type AppCheck, probeApp } from "./instances.ts";
+import { whyDraining } from "./release/drain.ts";
 import type { AppRelease } from "./release/input.ts";
 
 export interface ServiceTraffic
@@ -98,12 +99,13 @@ export async function waitForTraffic(engine: Engine, input: ServiceTraffic): Pro
 /** Makes the balancers send no more requests to these instances. Those that are open at the deadline fail when they stop. */
 async function drain(
   engine: Engine,
-  { labels, stopTimeout }: ServiceTraffic,
+  { labels, group, stopTimeout }: ServiceTraffic,
   instances: readonly SwarmTask[],
 ): Promise<void> {
   const [view] = (await localViews(engine, labels)) as [View];
   const addresses = instances.map(({ address }) => address!);
-  await drainServers(engine, view, { addresses, timeout: stopTimeout });
+  const drained = drainServers(engine, view, { addresses, timeout: stopTimeout });
+  await explainingWait(drained, () => [[group, whyDraining]]);
 }
 
 /**

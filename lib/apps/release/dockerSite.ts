@@ -8,7 +8,8 @@ import { mapParallel, serializeByKey } from "../../system/run.ts";
 import { groupLabel, memberLabel, stopFirstLabel } from "../../naming/labels.ts";
 import { switchTraffic } from "./balancing.ts";
 import { CandidateChecks } from "./candidateChecks.ts";
-import { drain } from "./drain.ts";
+import { drain, whyDraining } from "./drain.ts";
+import { explainingWait } from "../../output/waits.ts";
 import { retiredProxies, routeTo } from "../groupProxy.ts";
 import { type CheckedInstance, checkedInstances } from "../health.ts";
 import { installHealthAgent } from "../healthAgent.ts";
@@ -294,14 +295,16 @@ export class DockerSite implements Site {
     const { group, engine, labels } = this.#found.get(id)!;
     const { address, stopTimeout } = await instanceState(engine, id);
     if (address === "") return;
-    const open = await drain(address, stopTimeout, {
+    const member = labels[memberLabel]!;
+    const drained = drain(address, stopTimeout, {
       balancers: this.#args.input.balancing?.balancers ?? [],
       proxies: this.#proxiesOf(group),
       switchedAt: this.#switchedAt,
     });
+    const open = await explainingWait(drained, () => [[member, whyDraining]]);
     if (open === undefined) return;
     printNote(
-      `groups.${group}.app.stopTimeout: after ${stopTimeout} s the outgoing container of ${labels[memberLabel]!} is stopped ` +
+      `groups.${group}.app.stopTimeout: after ${stopTimeout} s the outgoing container of ${member} is stopped ` +
         `with ${open}, whose requests may fail.`,
     );
   }

@@ -18,6 +18,8 @@ export interface Senders {
   readonly switchedAt: number;
 }
 
+export const whyDraining = "its outgoing container is finishing its open connections";
+
 /** Milliseconds that a client has for the first request of a connection: HAProxy's `timeout http-request`. */
 const requestTime = 10_000;
 

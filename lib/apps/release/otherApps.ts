@@ -1,7 +1,7 @@
 /** What a release does about the apps of the stack's other releases: it leaves them as they are. */
 import type { FoundContainer } from "../../docker/found.ts";
 import { groupLabel, memberLabel } from "../../naming/labels.ts";
-import { compareNames } from "../../serf/members.ts";
+import { compareNames } from "../../output/names.ts";
 import { instanceIn } from "../instances.ts";
 import { toBalancedInstance } from "./balancing.ts";
 import type { Balancing, OtherApp, ReleaseInput } from "./input.ts";

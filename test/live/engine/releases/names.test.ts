@@ -66,7 +66,8 @@ describe("for a client that has resolved it once", () => {
   });
 
   test("all instances get connections, and an unhealthy one gets none until it recovers", async () => {
-    await bed.release(groups("4", `VERSION=$(hostname); ${serve(8000, 9000)}`), settings);
+    const script = `VERSION=$(hostname); ${serve(8000, 9000)}`;
+    await bed.release(groups("4", script, { stopTimeout: 10 }), settings);
     expect(await answers("api:8000")).toEqual(["api-1", "api-2"]);
     const ill = await bed.exec("api", "mv /www/index.html /kept; hostname");
     const others = ["api-1", "api-2"].filter((name) => name !== ill);
@@ -83,9 +84,9 @@ describe("for a client that has resolved it once", () => {
 
   test("a connection that outlasts stopTimeout is reported", async () => {
     await bed.exec("front", "(sleep 50 | nc api 8000) > /dev/null 2>&1 &");
-    expect(await bed.release(groups("5", serve(8000), {}, 1), settings)).toMatch(
-      /stopTimeout: after 2 s .* with 1 open connection/,
-    );
+    const notes = await bed.release(groups("5", serve(8000), {}, 1), settings);
+    expect(notes).toContain("its outgoing container is finishing its open connections; waiting.");
+    expect(notes).toMatch(/stopTimeout: after 10 s .* with 1 open connection/);
   });
 });
 
