@@ -14,7 +14,6 @@ const common = {
 
 /** Those on one engine, by name. */
 export const onOneEngine = {
-  "released-ip": { ...common, joiners: 2 },
   "released-dns": { ...common, joiners: 1, join: "dns" },
   "released-gateway": { ...common, joiners: 1, join: "gateway" },
   "released-groups": {
