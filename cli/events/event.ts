@@ -2,7 +2,7 @@
 import { upCommand } from "../../lib/output/advice.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { onOneLine, print, printNote } from "../../lib/output/printable.ts";
-import { summarizeNames } from "../../lib/serf/members.ts";
+import { summarizeNames } from "../../lib/output/names.ts";
 import type { Agent } from "../stack/agents.ts";
 import type { Stack } from "../stack/state.ts";
 import {

@@ -10,7 +10,7 @@ import type { Reply } from "../../lib/cluster/results/relay.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { onOneLine } from "../../lib/output/printable.ts";
 import { responseError } from "../../lib/serf/eventLimits.ts";
-import { summarizeNames } from "../../lib/serf/members.ts";
+import { summarizeNames } from "../../lib/output/names.ts";
 import type { QueryRecord } from "../../lib/serf/messages.ts";
 import type { Recipients } from "./recipients.ts";
 

@@ -10,7 +10,7 @@ import { readSwarm } from "../../lib/docker/swarm.ts";
 import { groupLabel, labelsOf, taskLabel } from "../../lib/naming/labels.ts";
 import { namesOf, withoutSuffix } from "../../lib/naming/names.ts";
 import { rpcPort } from "../../lib/serf/config.ts";
-import { compareNames } from "../../lib/serf/members.ts";
+import { compareNames } from "../../lib/output/names.ts";
 import type { Agent } from "../stack/agents.ts";
 import { currentProject, type Stack } from "../stack/state.ts";
 

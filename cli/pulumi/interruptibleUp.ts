@@ -1,7 +1,7 @@
 import type { ChildProcess } from "node:child_process";
 import { interruptionVariable, requestInterruption } from "../../lib/system/interruption.ts";
 import { printNote } from "../../lib/output/printable.ts";
-import { summarizeNames } from "../../lib/serf/members.ts";
+import { summarizeNames } from "../../lib/output/names.ts";
 import { withTemporaryFolder } from "../../lib/system/writtenFiles.ts";
 import { pulumi } from "./run.ts";
 

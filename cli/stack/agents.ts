@@ -9,7 +9,7 @@ import { parseJson } from "../../lib/system/json.ts";
 import { groupLabel, labelsOf } from "../../lib/naming/labels.ts";
 import { type AgentOptions, configFile, configFolder } from "../../lib/serf/config.ts";
 import { RpcError } from "../../lib/serf/connection.ts";
-import { compareNames } from "../../lib/serf/members.ts";
+import { compareNames } from "../../lib/output/names.ts";
 import { openWithFiles } from "../../lib/serf/open.ts";
 import type { SerfRpc } from "../../lib/serf/rpc.ts";
 import { currentProject } from "./state.ts";

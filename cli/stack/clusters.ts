@@ -10,7 +10,7 @@ import {
   memberLabel,
   releaseRole,
 } from "../../lib/naming/labels.ts";
-import { compareNames } from "../../lib/serf/members.ts";
+import { compareNames } from "../../lib/output/names.ts";
 import { namesOf, withoutSuffix } from "../../lib/naming/names.ts";
 import { agentsAmong, type FoundContainer } from "../../lib/docker/found.ts";
 import { listContainers } from "../../lib/docker/inventory.ts";

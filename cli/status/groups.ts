@@ -2,7 +2,8 @@
 import type { BalancedServer } from "../../lib/apps/balancer/control.ts";
 import { hasWorkload } from "../../lib/cluster/containers/readiness.ts";
 import { appLabel, appRole, groupLabel, memberLabel, roleLabel } from "../../lib/naming/labels.ts";
-import { type Member, summarizeNames } from "../../lib/serf/members.ts";
+import { summarizeNames } from "../../lib/output/names.ts";
+import type { Member } from "../../lib/serf/members.ts";
 import { appTag } from "../../lib/settings/apps/groups.ts";
 import { isServerOf, type ObservedMembers, workloadOf } from "./members.ts";
 

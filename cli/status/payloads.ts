@@ -1,7 +1,7 @@
 /** Which members run which payload of the declared events. */
 import type { MemberReport } from "../../lib/cluster/observe/differences.ts";
 import { onOneLine } from "../../lib/output/printable.ts";
-import { compareNames, summarizeNames } from "../../lib/serf/members.ts";
+import { compareNames, summarizeNames } from "../../lib/output/names.ts";
 
 export interface RunningPayload {
   readonly event: string;

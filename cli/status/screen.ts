@@ -8,7 +8,8 @@ import { describeTemplateProblems } from "../../lib/cluster/templates/report.ts"
 import { byUsage, ownCommand, stackTitle, upCommand } from "../../lib/output/advice.ts";
 import { onOneLine } from "../../lib/output/printable.ts";
 import { formatTable } from "../../lib/output/table.ts";
-import { type Member, summarizeNames } from "../../lib/serf/members.ts";
+import { summarizeNames } from "../../lib/output/names.ts";
+import type { Member } from "../../lib/serf/members.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { uncheckable } from "../drift/health.ts";
 import { withData } from "../drift/rows.ts";

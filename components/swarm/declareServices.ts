@@ -4,7 +4,7 @@ import type { PlannedService } from "../../lib/cluster/swarm/plan.ts";
 import { keyRotationType } from "../../lib/naming/resourceTypes.ts";
 import { rpcPort } from "../../lib/serf/config.ts";
 import { imageRef } from "../../lib/serf/image.ts";
-import { compareNames } from "../../lib/serf/members.ts";
+import { compareNames } from "../../lib/output/names.ts";
 import { gossipEndpoint } from "../../lib/serf/start.ts";
 import { ClusterSecrets } from "../cluster/clusterSecrets.ts";
 import { declareImages, type Images } from "../cluster/images.ts";

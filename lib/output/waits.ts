@@ -1,5 +1,6 @@
 /** Says whom a long wait is for and why, so that a bad deployment is not silent until its timeout. */
 import { poll, type PollOptions } from "../system/poll.ts";
+import { summarizeNames } from "./names.ts";
 import { onOneLine, printNote, shortened, withoutColours } from "./printable.ts";
 
 /** By the name of a member, an instance or a service: a sentence about it, without its period. */
@@ -13,7 +14,7 @@ const silentTime = 8;
 /** Seconds between two lines, since a reason may have a program's output that changes with each check. */
 const minGap = 3;
 
-const [maxNames, maxReasons, maxReasonLength] = [4, 3, 300];
+const [maxReasons, maxReasonLength] = [3, 300];
 
 /** The name and the reason come first, since Pulumi cuts the line at the edge of a terminal. */
 const ending = "; waiting.";
@@ -45,10 +46,8 @@ export async function explainingWait<Result>(
 function linesOf(reasons: readonly (readonly [string, string])[]): string[] {
   const alike = [...Map.groupBy(reasons, ([, reason]) => reason)].slice(0, maxReasons);
   return alike.map(([reason, entries]) => {
-    const names = entries.slice(0, maxNames).map(([name]) => name);
-    const more = entries.length > maxNames ? ` and ${entries.length - maxNames} more` : "";
-    const text = `${names.join(", ")}${more}: ${shortened(reason, maxReasonLength)}`;
-    return onOneLine(text) + ending;
+    const names = summarizeNames(entries.map(([name]) => name));
+    return onOneLine(`${names}: ${shortened(reason, maxReasonLength)}`) + ending;
   });
 }
 

@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { parse } from "yaml";
 import { UserError } from "../system/errors.ts";
-import { parseJson } from "../system/json.ts";
+import { isMap, parseJson } from "../system/json.ts";
 import { decodedText, readText } from "../system/localFiles.ts";
 import { findUpwards } from "../system/packageManager.ts";
 import { parseStackName } from "./organization.ts";
@@ -102,4 +102,9 @@ export function readYaml(file: string): string {
     `${file} is not in UTF-8: line ${lineNumber} has characters in another encoding, such as a code ` +
       "page of Windows; save the file in UTF-8.",
   );
+}
+
+/** Whether a value of a stack's file is one that Pulumi has encrypted. */
+export function isCiphertext(value: unknown): boolean {
+  return isMap(value) && Object.keys(value).length === 1 && typeof value["secure"] === "string";
 }

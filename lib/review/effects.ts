@@ -1,5 +1,5 @@
 /** Completes a verdict with what a preview does besides changing members. With several stacks, a reviewer sees only that line. */
-import { summarizeNames } from "../serf/members.ts";
+import { summarizeNames } from "../output/names.ts";
 import { payloadChange, rollingEvents } from "./events.ts";
 import { changedSettings, factsOf } from "./facts.ts";
 import { changedScripts } from "./members.ts";
@@ -59,7 +59,7 @@ export function verdictOf(
       eventDetail(payloadChange(changed, name), members.eventSteps),
     ]),
     ...restored.map((name): Effect => ["The file", name, "is restored"]),
-    ...changed.filter(isUsersResource).flatMap(resourceEffect),
+    ...changed.filter(isUsersResource).map(resourceEffect),
   ];
   if (effects.length === 0 && !members.hasChanges) {
     if (settings.length + changed.length === 0) return nothingChanges;
@@ -108,16 +108,13 @@ function programEffects(program: ProgramChange, settings: readonly string[]): Ef
   return isReconfigured ? [...scaled, ...effect("is reconfigured")] : scaled;
 }
 
-function resourceEffect(step: PreviewStep): Effect[] {
-  const { op } = step;
-  // Both halves of a replacement have a step of their own.
-  if (op === "create-replacement" || op === "delete-replaced") return [];
+function resourceEffect(step: PreviewStep): Effect {
   const predicates: Readonly<Record<string, Predicate>> = {
     create: "is created",
     replace: "is replaced",
     delete: "is deleted",
   };
-  return [["Your own resource", nameOf(step), predicates[op] ?? "changes"]];
+  return ["Your own resource", nameOf(step), predicates[step.op] ?? "changes"];
 }
 
 function sentencesOf(effects: readonly Effect[]): string[] {

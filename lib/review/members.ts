@@ -11,7 +11,7 @@ import {
   hostAgentType,
   type Outputs,
 } from "../naming/resourceTypes.ts";
-import { compareNames, summarizeNames } from "../serf/members.ts";
+import { compareNames, summarizeNames } from "../output/names.ts";
 import {
   actionOf,
   changedProperties,

@@ -4,7 +4,7 @@ import { identityOf } from "../cluster/state/resources.ts";
 import type { ResourceIdentity, Role } from "../naming/identity.ts";
 import { groupLabel, labelsIn } from "../naming/labels.ts";
 import { partsOf } from "../naming/urn.ts";
-import { compareNames, summarizeNames } from "../serf/members.ts";
+import { compareNames, summarizeNames } from "../output/names.ts";
 import { type RecordedResource, unknownString, type Outputs } from "../naming/resourceTypes.ts";
 import { parseJson } from "../system/json.ts";
 import { onOneLine } from "../output/printable.ts";

@@ -2,7 +2,7 @@
 import type { Graph } from "../cluster/rollout/graph.ts";
 import type { Health } from "../cluster/rollout/member.ts";
 import { simulate } from "../cluster/rollout/simulate.ts";
-import { summarizeNames } from "../serf/members.ts";
+import { summarizeNames } from "../output/names.ts";
 import type { MemberChange } from "./members.ts";
 
 const healthBefore: Partial<Record<MemberChange["outcome"], Health>> = {

@@ -1,7 +1,7 @@
 /** What a preview does to the services of a stack whose members are run by Swarm. */
 import { identityOf } from "../cluster/state/resources.ts";
 import { appRole, roleLabel } from "../naming/labels.ts";
-import { compareNames } from "../serf/members.ts";
+import { compareNames } from "../output/names.ts";
 import { keyRotationType, serviceType } from "../naming/resourceTypes.ts";
 import {
   actionOf,

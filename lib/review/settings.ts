@@ -5,7 +5,7 @@
 import { hashOf } from "../cluster/containers/description.ts";
 import { isMap, parseJson } from "../system/json.ts";
 import { protectionType, type RecordedResource } from "../naming/resourceTypes.ts";
-import { compareNames } from "../serf/members.ts";
+import { compareNames } from "../output/names.ts";
 import type { DeclaredEvent } from "../settings/events.ts";
 import { table } from "../settings/table.ts";
 import type { Setting } from "../settings/values/kinds.ts";

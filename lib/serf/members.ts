@@ -23,11 +23,6 @@ export interface ExpectedMember {
   readonly tags: Readonly<Record<string, string>>;
 }
 
-/** Orders names so that `joiner-2` comes before `joiner-10`. */
-export function compareNames(a: string, b: string): number {
-  return a.localeCompare(b, "en", { numeric: true });
-}
-
 /** A member in a list for users. */
 export interface ListedMember extends Member {
   /** Whether it belongs to the stack. Only set in a cluster across machines, and then `port` is set too. */
@@ -51,10 +46,4 @@ export function formatMembers(members: readonly ListedMember[]): string {
         .join(","),
     ]),
   ]);
-}
-
-/** The first few names, in natural order. */
-export function summarizeNames(names: readonly string[], maxNames = 4): string {
-  const shown = names.toSorted(compareNames).slice(0, maxNames).join(", ");
-  return names.length > maxNames ? `${shown} and ${names.length - maxNames} more` : shown;
 }

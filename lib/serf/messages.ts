@@ -7,7 +7,8 @@
 import { Decoder, encode } from "@msgpack/msgpack";
 import { SocketAddress } from "node:net";
 import { gossipPort } from "./config.ts";
-import { compareNames, type Member } from "./members.ts";
+import { compareNames } from "../output/names.ts";
+import type { Member } from "./members.ts";
 
 /** Encodes a request. Strings are sent as strings, `Uint8Array` as binary data. */
 export function encodeRequest(command: string, seq: number, body?: object): Buffer {

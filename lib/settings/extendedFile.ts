@@ -2,7 +2,13 @@
 import { resolve } from "node:path";
 import { type Document, parseDocument, visit } from "yaml";
 import { unsetAdvice } from "../output/advice.ts";
-import { configFiles, declaredKeys, readYaml, stackOfFile } from "../pulumi/projectFiles.ts";
+import {
+  configFiles,
+  declaredKeys,
+  isCiphertext,
+  readYaml,
+  stackOfFile,
+} from "../pulumi/projectFiles.ts";
 import { UserError } from "../system/errors.ts";
 import { isMap, isNestedTooDeeply, nestingError, parseJson } from "../system/json.ts";
 import { expandHome, sizeOf } from "../system/localFiles.ts";
@@ -94,9 +100,7 @@ function whyNotShared(key: string, value: unknown): string | undefined {
 
 function isEncrypted(value: unknown): boolean {
   if (typeof value !== "object" || value === null) return false;
-  if (isMap(value) && Object.keys(value).join() === "secure")
-    return typeof value["secure"] === "string";
-  return Object.values(value).some(isEncrypted);
+  return isCiphertext(value) || Object.values(value).some(isEncrypted);
 }
 
 /** Maps merge at every depth, other values replace, and `null` removes. Pulumi turns a whole setting's `null` into "". */

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { type Document, parseDocument } from "yaml";
 import { UserError } from "../system/errors.ts";
 import { isMap, parseJson } from "../system/json.ts";
-import { readYaml, stackFileOf } from "../pulumi/projectFiles.ts";
+import { isCiphertext, readYaml, stackFileOf } from "../pulumi/projectFiles.ts";
 import { unknownString } from "../naming/resourceTypes.ts";
 import { imageSettings } from "./image.ts";
 import { programsOf } from "./program/program.ts";
@@ -30,8 +30,7 @@ export function readWrittenConfig(file: string): WrittenConfig {
 }
 
 function configIn(document: Document): WrittenConfig {
-  const reviver = (_: unknown, value: unknown) =>
-    isMap(value) && Object.keys(value).join() === "secure" ? unknownString : value;
+  const reviver = (_: unknown, value: unknown) => (isCiphertext(value) ? unknownString : value);
   const content = document.toJS({ reviver }) as { readonly config?: WrittenConfig } | null;
   const entries = Object.entries(content?.config ?? {});
   return Object.fromEntries(

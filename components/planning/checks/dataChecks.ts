@@ -30,7 +30,7 @@ import {
 } from "../../../lib/cluster/data/firstStarts.ts";
 import { type VolumeRecord } from "../../../lib/cluster/data/usedVolumes.ts";
 import { lastingVolumesOf } from "../../../lib/cluster/containers/workloadStates.ts";
-import { summarizeNames } from "../../../lib/serf/members.ts";
+import { summarizeNames } from "../../../lib/output/names.ts";
 
 /**
  * Refuses what follows from the settings alone, before any resource is declared. One error names the losses of workloads

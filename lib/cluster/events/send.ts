@@ -7,7 +7,7 @@ import type { Labels } from "../../naming/labels.ts";
 import { onOneLine, printNote } from "../../output/printable.ts";
 import { rpcPort } from "../../serf/config.ts";
 import { withoutGuests } from "../../serf/guests.ts";
-import { summarizeNames } from "../../serf/members.ts";
+import { summarizeNames } from "../../output/names.ts";
 import type { DeclaredEvent } from "../../settings/events.ts";
 import { mapParallel } from "../../system/run.ts";
 import { hashOf } from "../containers/description.ts";

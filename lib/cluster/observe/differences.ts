@@ -7,7 +7,8 @@ import { type FoundContainer, runningAgentContainers } from "../../docker/found.
 import { groupLabel } from "../../naming/labels.ts";
 import { onOneLine } from "../../output/printable.ts";
 import { type GroupSettings, rpcPort } from "../../serf/config.ts";
-import { type Member, summarizeNames } from "../../serf/members.ts";
+import { summarizeNames } from "../../output/names.ts";
+import type { Member } from "../../serf/members.ts";
 import { roleTag } from "../../serf/tags.ts";
 import { isCopyOf } from "../editions/volume.ts";
 import { ownEvents, withEvents } from "../events/declared.ts";

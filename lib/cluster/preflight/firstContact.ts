@@ -4,7 +4,7 @@ import { configFile, type ReloadableConfig } from "../../serf/config.ts";
 import { gossipEndpoint } from "../../serf/start.ts";
 import { agentOptionsOf } from "../../settings/groups.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
-import { summarizeNames } from "../../serf/members.ts";
+import { summarizeNames } from "../../output/names.ts";
 import type { ObservedCluster } from "../observe/observedCluster.ts";
 
 /** Says what docker/member/internal/agent/contact.go cannot prevent, before the seed gets a peer that it does not have yet. */

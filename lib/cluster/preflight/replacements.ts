@@ -10,7 +10,7 @@ import {
   networkType,
   volumeType,
 } from "../../naming/resourceTypes.ts";
-import { summarizeNames } from "../../serf/members.ts";
+import { summarizeNames } from "../../output/names.ts";
 import type { StateResource } from "../state/resources.ts";
 
 /** The command line of a helper script, in a clone or in the installed package; see `scriptCommand`. */

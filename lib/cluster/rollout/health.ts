@@ -1,6 +1,7 @@
 /** Judges the members' health from their containers, and from how they see each other. */
 import { keepsExiting } from "../../docker/restarts.ts";
-import { type Member, summarizeNames } from "../../serf/members.ts";
+import { summarizeNames } from "../../output/names.ts";
+import type { Member } from "../../serf/members.ts";
 import {
   notRunning,
   type WorkloadState,

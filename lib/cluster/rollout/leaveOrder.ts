@@ -4,7 +4,7 @@ import { parseJson } from "../../system/json.ts";
 import { labelIn, containerType, type Outputs } from "../../naming/resourceTypes.ts";
 import { groupLabel, type Labels, roleLabel, workloadLabel } from "../../naming/labels.ts";
 import { leaveResourceName } from "../../naming/names.ts";
-import { compareNames } from "../../serf/members.ts";
+import { compareNames } from "../../output/names.ts";
 import type { Workload } from "../../settings/program/workload.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import type { Dependency } from "../containers/dependencies.ts";

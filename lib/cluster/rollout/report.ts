@@ -1,7 +1,7 @@
 /** Puts the progress and the failures of a schedule into words. */
 import { howOften } from "../../docker/restarts.ts";
 import { byUsage, upCommand } from "../../output/advice.ts";
-import { summarizeNames } from "../../serf/members.ts";
+import { summarizeNames } from "../../output/names.ts";
 import {
   adviceOnFailure,
   adviceOnLateWorkload,

@@ -1,7 +1,8 @@
 /** Which members a Swarm's tasks should be, and which tasks are missing. */
 import type { Engine } from "../../docker/engine.ts";
 import { specLabel, type Labels, roleLabel } from "../../naming/labels.ts";
-import { type ExpectedMember, compareNames } from "../../serf/members.ts";
+import { compareNames } from "../../output/names.ts";
+import type { ExpectedMember } from "../../serf/members.ts";
 import { runningAgentContainers, type FoundContainer } from "../../docker/found.ts";
 import { listContainers } from "../../docker/inventory.ts";
 import { type View, containerView } from "../membership/views.ts";

@@ -1,4 +1,5 @@
-import { compareNames, type Member } from "../../../lib/serf/members.ts";
+import { compareNames } from "../../../lib/output/names.ts";
+import type { Member } from "../../../lib/serf/members.ts";
 
 /**
  * Parses the output of `serf members -format=json`, sorted by name.

@@ -145,7 +145,7 @@ test("a change that touches no program is named by its setting, or else by its r
   const steps = preview.steps!.filter(({ op }) => op === "same");
   // This resource belongs to no component, like those of a user.
   const cleanup = steps.find(({ urn }) => urn.endsWith("::cleanup"))!;
-  for (const op of ["update", "delete-replaced"]) {
+  for (const op of ["update", "replace"]) {
     expect(verdictOf({ steps: [...steps, { ...cleanup, op }] })).toBe(
       "The resource cleanup changes. No member is touched.",
     );

@@ -4,7 +4,7 @@ import {
   type MembersView,
   type PresentMember,
 } from "../../../../../lib/cluster/rollout/health.ts";
-import { type Member, summarizeNames } from "../../../../../lib/serf/members.ts";
+import type { Member } from "../../../../../lib/serf/members.ts";
 
 const names = ["seed", "a", "b", "c"];
 
@@ -100,12 +100,6 @@ test("does not blame the new member for another member's failure, or for members
 test("judges each of several new members by itself", () => {
   const views = [look("seed", { b: "left" }), look("a", { b: "left" }), silent("b")];
   expect(problems(views, present(), ["a", "b"])).toEqual(["b unknown: its agent does not answer"]);
-});
-
-test("summarizeNames lists the first of many, ordered by index", () => {
-  const many = [10, 2, 1, 4, 3].map((index) => `joiner-${index}`);
-  expect(summarizeNames(many)).toBe("joiner-1, joiner-2, joiner-3, joiner-4 and 1 more");
-  expect(summarizeNames(many.slice(0, 2))).toBe("joiner-2, joiner-10");
 });
 
 test("a member that is cut off does not count against new ones, which have never heard of it", () => {
