@@ -5,3 +5,6 @@
 for (const name of Object.keys(process.env)) {
   if (/^(GITHUB_|RUNNER_|SUDO_USER$)/.test(name)) Reflect.deleteProperty(process.env, name);
 }
+
+// Pulumi and its plugins need a tenth less CPU time with fewer garbage collections.
+process.env["GOGC"] ??= "400";

@@ -112,8 +112,7 @@ export class Deployment {
   /** The command has a process group of its own, as in a terminal. */
   #start([file, ...args]: readonly string[]) {
     const cwd = this.setup.dir;
-    // Pulumi and its plugins need a tenth less CPU time with fewer garbage collections.
-    const env = { ...this.setup.env, GOGC: "400" };
+    const { env } = this.setup;
     const child = spawn(file!, args, {
       cwd,
       env,
