@@ -35,7 +35,7 @@ export class EventStates {
 
   /** @returns the states after the request, in the order of the members. */
   async read(members: readonly EventMember[], request: Request = {}): Promise<KnownState[]> {
-    return (await this.ask(members, request)).map((answer) => answer?.Declared);
+    return (await this.ask(members, request)).map((answer) => answer?.Declared ?? undefined);
   }
 
   /** Like {@link read}, for all that the members say. */

@@ -117,7 +117,7 @@ function compare(answer: Answer | undefined, declared: DeclaredGroup | undefined
   }
   const { Declared: state, Loaded: loaded } = answer;
   const found = loaded && declared ? compareLoaded(loaded, declared) : [];
-  if (state === undefined || hasSucceeded(state)) return found;
+  if (!state || hasSucceeded(state)) return found;
   const event = state.Outdated || state.Due;
   return [...found, { key: "events", event, reason: describeState(state) }];
 }

@@ -72,9 +72,9 @@ export interface Answer {
   /** Whether it runs a handler, for any event. */
   readonly IsBusy?: boolean;
   readonly ResponseLimit: number;
-  readonly Declared?: EventState;
-  /** An earlier version does not report it. */
-  readonly Loaded?: Loaded;
+  /** An earlier version reports neither of these. During an upgrade, a relay of this version then makes them null. */
+  readonly Declared?: EventState | null;
+  readonly Loaded?: Loaded | null;
   /** The answer to the action `reload`, which an earlier version does not know. */
   readonly IsReloading?: boolean;
 }

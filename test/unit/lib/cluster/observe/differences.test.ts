@@ -86,6 +86,11 @@ test("a member that does not answer is neither as declared nor a reason for a re
   expect(withoutDiff(found, [web], [web])).toEqual([]);
 });
 
+test("a member of 0.6.0 that an unfinished upgrade has left reports nothing to compare", async () => {
+  const { found } = await differencesOf(() => ({ Declared: null, Loaded: null }));
+  expect(found).toEqual([]);
+});
+
 test("a changed setting accounts for a difference in its own key only", async () => {
   const answer = { Declared: succeeded, Loaded: { ...loaded, Tags: {}, LogLevel: "" } };
   const { found } = await differencesOf(() => answer);
