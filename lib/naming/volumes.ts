@@ -1,5 +1,5 @@
 import { imageFolderLabel } from "./labels.ts";
-import type { VolumeNames } from "./names.ts";
+import { joinerId, type VolumeNames } from "./names.ts";
 
 export interface LabelledVolume {
   readonly name: string;
@@ -9,6 +9,14 @@ export interface LabelledVolume {
 /** The volume that only the balancers mount. With a dot, which no stack's name has. */
 export function privateVolumeOf({ config }: Pick<VolumeNames, "config">): string {
   return `${config}.private`;
+}
+
+/** The names for an entry of `sharedVolumes`, given the group's first instance. If only the second exists, the entry takes that. */
+export function sharedVolumeIds(
+  { group, id }: { readonly group: string; readonly id: string },
+  key: string,
+): [own: string, ofFirstInstance: string] {
+  return [`${joinerId(group, 0)}-${key}`, `${id}-${key}`];
 }
 
 /** The volume for a folder that only the image declares. `instance` is the name prefix of the instance's volumes. */

@@ -6,13 +6,12 @@ import type { PlacedMember } from "../../cluster/plan/members.ts";
 import { engineNamed } from "../../docker/engine.ts";
 import { dataAmong, isHostFolder, type Mount, scratchIn } from "../../docker/mounts.ts";
 import { appLabel, groupLabel, scratchLabel } from "../../naming/labels.ts";
-import { joinerId } from "../../naming/names.ts";
 import { hostFoldersOf, sharedVolumesOf } from "../../settings/apps/mounts.ts";
 import { scratchFolders } from "../../settings/program/volumes.ts";
 import type { InstanceData } from "../../cluster/data/dataGuard.ts";
 import { entryOf } from "../../cluster/data/detachedVolumes.ts";
 import type { GroupVolume, KnownVolume } from "../../cluster/data/groupVolumes.ts";
-import { imageVolumeName } from "../../naming/volumes.ts";
+import { imageVolumeName, sharedVolumeIds } from "../../naming/volumes.ts";
 import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
 import { imageRefOf } from "./images.ts";
@@ -22,15 +21,11 @@ import { unchangedContainer, withSameSettings } from "./instanceSpec.ts";
  * The volumes that all instances of a group share. A volume that the first instance already has keeps its name,
  * and so its data.
  */
-export function sharedMounts(
-  context: AppContext,
-  { group, app, instances }: GroupApp,
-): DeclaredMount[] {
+export function sharedMounts(context: AppContext, { app, instances }: GroupApp): DeclaredMount[] {
   const { names, nameOf, data } = context;
   const own = sharedVolumesOf(app).filter(({ owner }) => owner === undefined);
   return own.map(({ key, path }) => {
-    const sharedName = `${joinerId(group, 0)}-${key}`;
-    const firstInstanceName = `${instances[0]!.id}-${key}`;
+    const [sharedName, firstInstanceName] = sharedVolumeIds(instances[0]!, key);
     const exists = (volume: string) => data.exists(`${names.prefix}-${volume}`);
     return !exists(sharedName) && exists(firstInstanceName) && !Object.hasOwn(app.volumes, key)
       ? { key, path, name: `${names.prefix}-${firstInstanceName}`, resource: firstInstanceName }

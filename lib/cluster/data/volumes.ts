@@ -11,7 +11,7 @@ import {
   pathLabel,
   workloadLabel,
 } from "../../naming/labels.ts";
-import { joinerName } from "../../naming/names.ts";
+import { sharedVolumeIds } from "../../naming/volumes.ts";
 import { type DeclaredMount, ownMounts } from "../containers/volumes.ts";
 import type { Generations } from "../observe/generations.ts";
 import type { PlacedMember } from "../plan/members.ts";
@@ -88,11 +88,11 @@ export function volumeConflicts(
   const names = [...new Set(wanted.map(({ name }) => name))];
   const stored = storedVolumes(inventory).map(({ name }) => name);
   const shared = groups.flatMap(({ name: group, app }) => {
-    if (!joiners.some((joiner) => joiner.group === group)) return [];
+    const first = joiners.find((joiner) => joiner.group === group);
+    if (first === undefined) return [];
     return Object.keys(app?.sharedVolumes ?? {}).flatMap((key) => {
-      const nameAt = (index: number) => `${joinerName(prefix, group, index)}-${key}`;
-      // Without a volume of its own, an entry takes that of the first instance.
-      return stored.includes(nameAt(0)) ? [] : [nameAt(0), nameAt(1)];
+      const candidates = sharedVolumeIds(first, key).map((id) => `${prefix}-${id}`);
+      return stored.includes(candidates[0]!) ? [] : candidates;
     });
   });
   const needed = [...new Set([...names, ...shared])];
