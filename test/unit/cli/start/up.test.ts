@@ -41,7 +41,7 @@ function released(stack: string, host?: string): RecordedResource[] {
   );
 }
 
-test.each(["ip", "engines"])(
+test.each(["dns", "engines"])(
   "Pulumi does not read container contents, and no Swarm is queried (%s)",
   async (stack) => {
     expect(await refreshOptions(engine, released(stack))).toEqual([]);
