@@ -30,7 +30,11 @@ const site = {
     job: { count: 1, app: { image: "job:1", schedule: "0 3 * * *" } },
   },
 };
-const withWorkload = { ...site, groups: { ...site.groups, db: { count: 1, workload } } };
+const workloads = {
+  db: { count: 1, workload },
+  api: { count: 1, workload: { image: "api:1", volumes: { cache: "/cache" }, after: ["db"] } },
+};
+const withWorkload = { ...site, groups: { ...site.groups, ...workloads } };
 const remote = { gossipPort: "auto", rpcPort: "auto", registry: "registry.example:5000/serf" };
 const engines = ["a", "b", "c"].map((name) => ({ name, host: `tcp://${name}.example:2375` }));
 

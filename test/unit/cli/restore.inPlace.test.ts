@@ -13,6 +13,7 @@ import { labels as stackLabels } from "../support/cluster.ts";
 import { memberIn, runAgent } from "../support/fakeMembers.ts";
 import { type FakeContainer, refusal } from "../support/fakeEngine.ts";
 import { stateOf, types } from "../support/mocks.ts";
+import { setTerminal } from "../support/terminal.ts";
 
 vi.mock(import("../../../lib/apps/release/lock.ts"), () => ({
   betweenChanges: <T>(_: unknown, work: (claim: typeof noClaim) => Promise<T>) => work(noClaim),
@@ -21,6 +22,9 @@ vi.mock(import("../../../cli/backup/attributesImage.ts"), () => ({
   attributesImage: () => Promise.resolve("attributes"),
 }));
 vi.mock(import("../../../lib/apps/siteHealth.ts"));
+vi.mock("node:readline/promises", () => ({
+  createInterface: () => ({ question: () => Promise.resolve("no"), close: vi.fn() }),
+}));
 // A restore that a test has killed would never remove its listeners.
 vi.mock(import("../../../lib/system/interruptible.ts"), () => ({
   interruptible: <T>(work: (signal: AbortSignal) => Promise<T>) =>
@@ -89,6 +93,12 @@ test("without the option the refusal names it, and without a terminal it needs -
   await expectRefusal(restore(["--yes"]), "--yes needs --in-place");
   await expectRefusal(restore(["--in-place"]), `db ${file} --in-place --yes\` does not ask.`);
   expect(engine.printed.join()).toContain("Stopped meanwhile: db.");
+});
+
+test("a restore that the user declines is no success", async () => {
+  setTerminal(true);
+  expect(await restore(["--in-place"])).toBe(1);
+  expect(engine.changes).toEqual([]);
 });
 
 test("a damaged backup stops nothing", async () => {

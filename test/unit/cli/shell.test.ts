@@ -1,9 +1,10 @@
-import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
 import { invoke } from "../../support/invoke.ts";
 import "../../../cli/shell.ts";
 import { foreground } from "../../../lib/system/foreground.mjs";
 import { labels } from "../support/cluster.ts";
 import { FakeEngine } from "../support/fakeEngine.ts";
+import { setTerminal } from "../support/terminal.ts";
 
 vi.mock(import("../../../lib/system/foreground.mjs"), async (original) => ({
   ...(await original()),
@@ -25,12 +26,6 @@ beforeEach(() => {
 const shell = (...args: string[]) => invoke("shell", args, { engines: [engine] });
 const dockerArguments = () => vi.mocked(foreground).mock.calls[0]![1];
 
-function setTerminal(stream: { isTTY: boolean }, isTTY: boolean): void {
-  const before = stream.isTTY;
-  stream.isTTY = isTTY;
-  onTestFinished(() => void (stream.isTTY = before));
-}
-
 test.each([
   [true, true, true],
   [true, false, false],
@@ -38,8 +33,8 @@ test.each([
 ])(
   "with a terminal as input (%s) and as output (%s), the command gets a TTY: %s",
   async (input, output, hasTty) => {
-    setTerminal(process.stdin, input);
-    setTerminal(process.stdout, output);
+    setTerminal(input, [process.stdin]);
+    setTerminal(output, [process.stdout]);
     await shell("db-1", "cat", "/dumps/Mon.dump");
     expect(dockerArguments().includes("--tty")).toBe(hasTty);
   },

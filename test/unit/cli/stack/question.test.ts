@@ -1,8 +1,9 @@
-import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { confirmAtTerminal, confirmDefaultStack } from "../../../../cli/stack/question.ts";
 import { runPulumi } from "../../../../cli/backend/runPulumi.ts";
 import { stackWith } from "../../../support/invoke.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
+import { setTerminal } from "../../support/terminal.ts";
 
 const user = vi.hoisted(() => ({ answer: "" }));
 
@@ -14,14 +15,6 @@ vi.mock("node:readline/promises", () => ({
 beforeEach(() => void vi.spyOn(console, "log").mockReturnValue());
 
 afterEach(() => vi.restoreAllMocks());
-
-function setTerminal(isTTY: boolean): void {
-  for (const stream of [process.stdin, process.stdout]) {
-    const before = stream.isTTY;
-    stream.isTTY = isTTY;
-    onTestFinished(() => void (stream.isTTY = before));
-  }
-}
 
 test.each([
   ["y", {}, true],

@@ -40,6 +40,15 @@ test("a new container runs its command through the agent, with the image's own t
   });
 });
 
+test("the command gets the app's secret variables, with the agent and without", async () => {
+  const secret = { ...configured, secretEnvironment: { PASSWORD: "database" } };
+  const readsSecret = expect.stringContaining("PASSWORD=$(cat /run/secrets/database") as string;
+  for (const readOnly of [false, true])
+    expect(await checkOf({ ...secret, containerOptions: { readOnly } })).toMatchObject({
+      tests: expect.arrayContaining([readsSecret, "ping"]) as unknown,
+    });
+});
+
 test("not if the command does not count, or the agent cannot be copied", async () => {
   expect(await checkOf({ check: "/" })).toBeUndefined();
   expect(await checkOf({ checkCommand: ["none"] })).toMatchObject({ tests: ["NONE"] });

@@ -130,6 +130,7 @@ describe("the app of a group", () => {
       release: ["migrate"],
       releaseTimeout: 5,
       environment: { A: "1" },
+      sharedVolumes: { uploads: "/uploads" },
       stopFirst: true,
     };
     const two = JSON.stringify({
@@ -141,6 +142,7 @@ describe("the app of a group", () => {
     expect(container.inputs).toMatchObject({
       command: ["migrate"],
       envs: ["A=1"],
+      volumes: [{ volumeName: "serf-test-web-0-uploads", containerPath: "/uploads" }],
       start: false,
       restart: "no",
       networksAdvanced: [{ name: "serf-test" }],
