@@ -44,11 +44,13 @@ export class EventStates {
     request: Request = {},
   ): Promise<(Answer | undefined)[]> {
     const answers = members.length > 0 ? await this.#ask(this.#hub, members, request) : [];
-    const askDirectly = async (member: EventMember) =>
-      member.container && (await this.#ask(member.container, [member], request))[0];
-    return await Promise.all(
-      members.map(async (member, index) => answers[index] ?? (await askDirectly(member))),
-    );
+    const complete = async (member: EventMember, index: number) => {
+      const answer = answers[index];
+      // During an upgrade, a hub of 0.7.0 or earlier passes a new member's answer on without the events.
+      if (answer?.Declared || member.container === undefined) return answer;
+      return (await this.#ask(member.container, [member], request))[0] ?? answer;
+    };
+    return await Promise.all(members.map(complete));
   }
 
   async close(): Promise<void> {
