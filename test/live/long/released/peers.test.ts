@@ -8,7 +8,7 @@ import {
   checkOutReleased,
   installReleasedTools,
   installTimeout,
-  releasedWithDeclaredEvents,
+  releasedWithEventRollouts,
   releasedWithWorkloads,
   updateWithImage,
 } from "../../support/released.ts";
@@ -16,10 +16,10 @@ import { census, type Machine, machines, stack } from "../peers/machines.ts";
 
 // The tests run in order.
 
-/** The oldest release with peers, and the first whose members have a position in the events. */
+/** The oldest release with peers, and the newest, whose members have a position in the events. */
 const releases = {
   "0.3.0": releasedWithWorkloads,
-  "0.7.0": releasedWithDeclaredEvents,
+  "0.8.0": releasedWithEventRollouts,
 };
 
 for (const [version, commit] of Object.entries(releases)) {

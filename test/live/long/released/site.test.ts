@@ -13,7 +13,7 @@ import {
   checkOutReleased,
   installReleasedTools,
   installTimeout,
-  releasedWithDeclaredEvents,
+  releasedWithEventRollouts,
   releasedWithTemplates,
   updateWithImage,
 } from "../../support/released.ts";
@@ -111,8 +111,8 @@ function testSiteUpgrade(commit: string, { keepsProxy }: { keepsProxy: boolean }
   return project;
 }
 
-describe("a site of 0.7.0", () => {
-  testSiteUpgrade(releasedWithDeclaredEvents, { keepsProxy: true });
+describe("a site of 0.8.0", () => {
+  testSiteUpgrade(releasedWithEventRollouts, { keepsProxy: true });
 });
 
 // handlers.test.ts has the apps and the data of 0.5.0 and 0.6.0, and certificate.test.ts the balancers of 0.6.0.
