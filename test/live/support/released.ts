@@ -3,6 +3,7 @@ import { join, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { run } from "../../../lib/system/run.ts";
 import { Project } from "./project.ts";
+import { madeOnce } from "./run/once.ts";
 
 /** The first released version. What it and those below deployed must keep working with every later version. */
 export const releasedFirst = "18215ca";
@@ -39,18 +40,25 @@ const root = resolve(import.meta.dirname, "../../..");
 /** Milliseconds for {@link installReleasedTools}. */
 export const installTimeout = 1_800_000;
 
+/** The `node_modules` that {@link installReleasedTools} has provided, by commit. */
+const installedPackages = new Map<string, string>();
+
 /**
- * Installs the Pulumi version that a released version pins. Where it cannot be downloaded it is compiled, once, which
- * takes longer than a test may.
+ * Installs the packages and the Pulumi version that a released version pins, once in a run. Where Pulumi cannot be downloaded
+ * it is compiled, which takes longer than a test may.
  */
 export async function installReleasedTools(commit = releasedFirst): Promise<void> {
-  const clone = new Project(installTimeout);
-  try {
-    await checkOutReleased(clone, commit);
-    await clone.succeed("setup");
-  } finally {
-    await clone.remove();
-  }
+  const folder = await madeOnce(`released-${commit}`, async (folder) => {
+    const clone = new Project(installTimeout);
+    try {
+      await checkOutReleased(clone, commit);
+      await clone.succeed("setup");
+      await run("mv", [clone.path("node_modules"), folder], { timeout: installTimeout });
+    } finally {
+      await clone.remove();
+    }
+  });
+  installedPackages.set(commit, join(folder, "node_modules"));
 }
 
 /**
@@ -61,10 +69,10 @@ export async function installReleasedTools(commit = releasedFirst): Promise<void
 export async function checkOutReleased(project: Project, commit = releasedFirst): Promise<void> {
   removeCode(project);
   await extract(project, commit, ".");
-  // If its lock file lists different packages, the clone installs its own.
-  if (isDeepStrictEqual(packagesOf(root), packagesOf(project.dir))) {
-    symlinkSync(join(root, "node_modules"), project.path("node_modules"));
-  }
+  const isAsToday = isDeepStrictEqual(packagesOf(root), packagesOf(project.dir));
+  const packages = isAsToday ? join(root, "node_modules") : installedPackages.get(commit);
+  // Without them, the clone installs its own.
+  if (packages !== undefined) symlinkSync(packages, project.path("node_modules"));
 }
 
 /** The packages that a clone's lock file names. Its other entries are the project itself and its workspace. */
