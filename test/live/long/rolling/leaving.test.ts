@@ -17,8 +17,8 @@ const wait = { timeout: 60_000, interval: 300 };
 
 let image: string;
 
-function configure(groups: Record<string, object>): void {
-  project.configure(stack, { joiners: 0, hostAgent: false, groups });
+function configure(groups: Record<string, object>, more: object = {}): void {
+  project.configure(stack, { joiners: 0, hostAgent: false, groups, ...more });
 }
 
 const group = (count: number, more: object = {}) => ({
@@ -87,7 +87,8 @@ test("one `up` removes groups that have never been ready", async () => {
 test("members that have been ready stay, also after a broken version, and one command gives all of them up", async () => {
   configure({ q: group(2, { leaveCommand: "exit 1" }) });
   await pulumi.succeed(...up);
-  configure({ q: group(2, { leaveCommand: "exit 1", port: 9, startTimeout: 5 }) });
+  const broken = group(2, { leaveCommand: "exit 1", port: 9, startTimeout: 5 });
+  configure({ q: broken }, { maxUnavailable: "all" });
   await pulumi.fail(...up);
   configure({});
   const output = await pulumi.fail(...up);
