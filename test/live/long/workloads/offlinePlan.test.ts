@@ -3,16 +3,25 @@ import { beforeAll, expect, test } from "vitest";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { containersOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
+import { startSshHost } from "../workflows/sshHost.ts";
 
 const stack = "e2e-offline-plan";
 const project = projectWith({ [stack]: {} }, { isUp: false });
+// Only the plan for a named engine can be saved offline.
+const host = await startSshHost();
+project.variables = { PATH: `${host.clientFolder}:${process.env["PATH"]!}` };
 const command = (name: string, ...args: string[]) =>
   project.succeed(name, "--stack", stack, ...args);
 
 async function configure(joiners: number, count: number): Promise<void> {
   const program = { image: await busyboxImage(), command: "sleep 100000", stopTimeout: 1 };
   const workload = { ...program, minUptime: 0, volumes: { data: "/data" } };
-  project.configure(stack, { joiners, hostAgent: false, groups: { db: { count, workload } } });
+  project.configure(stack, {
+    dockerHost: host.address,
+    joiners,
+    hostAgent: false,
+    groups: { db: { count, workload } },
+  });
 }
 
 async function saveAndApply(): Promise<string[]> {
