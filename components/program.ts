@@ -27,7 +27,7 @@ import { UpLock } from "./rollout/upLock.ts";
 import { watchResources, withUserTasks } from "./rollout/userResources.ts";
 import { ResourceRecord } from "./runtime/resourceRecord.ts";
 import { type DeclareOnServices, serviceTopology } from "./swarm/topology.ts";
-import { volumeRecordOf } from "./planning/checks/dataChecks.ts";
+import { volumesToRecord } from "./planning/checks/dataChecks.ts";
 
 /** What is built on top of the cluster. */
 interface LayerProgram<Plan> {
@@ -71,7 +71,7 @@ export function stackProgram<Plan extends StackPlan>(
       );
       const { identities, ...declared } = atomic.declare(() => ({
         ...topology.declare(plan),
-        identities: record.declare(plan.cluster, plan.recorded, volumeRecordOf(plan)),
+        identities: record.declare(plan.cluster, plan.recorded, volumesToRecord(plan)),
       }));
       const isDone = Promise.all([identities, declared.isDone]).then(([all]) =>
         review.print(plan, all),

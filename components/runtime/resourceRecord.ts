@@ -8,7 +8,11 @@ import {
   labelledIdentity,
   type ResourceIdentity,
 } from "../../lib/naming/identity.ts";
-import { protectionType, resourceRecordType } from "../../lib/naming/resourceTypes.ts";
+import {
+  protectionType,
+  resourceRecordType,
+  type unknownString,
+} from "../../lib/naming/resourceTypes.ts";
 import { recordFact } from "../../lib/review/facts.ts";
 import { type Cluster, withTransformation } from "./cluster.ts";
 import { knownValue } from "./outputValues.ts";
@@ -25,6 +29,8 @@ export function identify<T extends pulumi.Resource>(resource: T, identity: Given
   return resource;
 }
 
+type Volumes = VolumeRecord | typeof unknownString | undefined;
+
 interface Entry {
   readonly urn: pulumi.Output<string>;
   readonly identity: GivenIdentity;
@@ -37,7 +43,7 @@ class RecordComponent extends pulumi.ComponentResource {
   constructor(
     { resourcePrefix, options }: Cluster,
     identities: Promise<Identities>,
-    volumes: VolumeRecord | undefined,
+    volumes: Volumes,
   ) {
     const opts = { ...options, hideDiffs: ["identities", "volumes"] };
     super(resourceRecordType, `${resourcePrefix}resource-record`, {}, opts);
@@ -67,7 +73,7 @@ export class ResourceRecord {
    * Call it when everything is declared. As the outputs of a component, the record is no change of a resource, and Pulumi
    * writes it at the start of any `up`, even a partial one. So it keeps the resources that this `up` may fail to delete.
    */
-  declare(cluster: Cluster, recorded: RecordedState, volumes?: VolumeRecord): Promise<Identities> {
+  declare(cluster: Cluster, recorded: RecordedState, volumes?: Volumes): Promise<Identities> {
     const written = Promise.withResolvers<Identities>();
     this.#anchors.resolve([new RecordComponent(cluster, written.promise, volumes).anchor]);
     const kept = recorded.resources.flatMap(({ urn, identity }) =>

@@ -1,5 +1,6 @@
 /** Applies `lib/cluster/data/dataGuard.ts` to a run. A refresh and a destroy start nothing, and so are not checked. */
 import * as pulumi from "@pulumi/pulumi";
+import { unknownString } from "../../../lib/naming/resourceTypes.ts";
 import {
   dataLosses,
   deletedMounts,
@@ -89,12 +90,7 @@ export function refuseLosses(losses: readonly string[]): void {
 }
 
 /** What this `up` records about volumes for the next one. */
-export function volumeRecordOf({
-  agents,
-  data,
-  recorded,
-  settings,
-}: StackPlan): VolumeRecord | undefined {
+function volumeRecordOf({ agents, data, recorded, settings }: StackPlan): VolumeRecord | undefined {
   const record = data.nextRecord(settings.groups);
   const unconfirmed = unconfirmedStarts(recorded.resources, recorded.declared.expected);
   const firstStarts = agents.joiners
@@ -102,6 +98,12 @@ export function volumeRecordOf({
     .map(({ name }) => name)
     .filter((name) => unconfirmed.includes(name) || data.startsEmpty(name));
   return record && { ...record, firstStarts };
+}
+
+/** The record depends on the engine's volumes, and Pulumi compares it with a saved plan. So an offline plan leaves it open. */
+export function volumesToRecord(plan: StackPlan): VolumeRecord | typeof unknownString | undefined {
+  const isUnknown = pulumi.runtime.isDryRun() && plan.generations.isOffline;
+  return isUnknown ? unknownString : volumeRecordOf(plan);
 }
 
 /** Refuses to go on with a workload whose first start has failed, unless it is removed or gets `joinFirst`. */
