@@ -78,6 +78,11 @@ test("an incomplete rotation can be taken back, until the first engine has compl
   await expect(run({ config, state: stateWith(second) })).rejects.toThrow(retired);
 });
 
+test("after an interrupted destroy that has left only the secrets, the stack's key is not retired", async () => {
+  const after = await run({ config: { gossipKey: first }, state: stateOf([remembered]) });
+  expect(JSON.stringify(after)).toContain(first);
+});
+
 test("a generated key that a failed `up` has left in the state is refused, and another keyRotation is not", async () => {
   const generator = [
     types.command,

@@ -22,11 +22,16 @@ const fingerprintOf = (key: string): string => createHash("sha256").update(key).
  *
  * @param engine default: those of all engines.
  */
-function deployedKeys({ resources }: RecordedState, engine?: string): string[] {
+function writtenKeys({ resources }: RecordedState, engine?: string): string[] {
   const written = commandInputs(resources, storageType, { engine }).map(
     ({ gossipKey }) => gossipKey,
   );
-  return [...written, ...commandInputs(resources, keyRotationType)].filter((key) => key !== noKey);
+  return [...written, ...commandInputs(resources, keyRotationType)];
+}
+
+/** Without the placeholder for unencrypted gossip. */
+function deployedKeys(recorded: RecordedState, engine?: string): string[] {
+  return writtenKeys(recorded, engine).filter((key) => key !== noKey);
 }
 
 /** The hashes of all keys that the stack has had. They depend on the state alone, so that a saved plan applies. */
@@ -42,6 +47,8 @@ function isRetired(
   { recorded, engines }: KeyedStack,
   listed: readonly string[],
 ): boolean {
+  // An interrupted destroy may have left only the hashes. A complete one forgets them too.
+  if (writtenKeys(recorded).length === 0) return false;
   // The first engine rotates the key. The others only write it afterwards.
   const rotated = deployedKeys(recorded, engines[0].name);
   const present = rotated.length > 0 ? rotated : deployedKeys(recorded);
