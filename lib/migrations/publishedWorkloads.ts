@@ -19,13 +19,15 @@ export function undecidedPortErrors(
       ({ memberName, tags }) =>
         memberName !== undefined && tags[roleTag] === group && endpointTag in tags,
     );
+  const hasTemplates = groups.some(({ workload }) => workload?.templates.length);
   return groups.flatMap(({ name, workload }) => {
-    if (workload?.port === undefined || workload.advertisePort !== undefined || !wasPublished(name))
-      return [];
+    if (workload?.port === undefined || workload.advertisePort || !wasPublished(name)) return [];
     const setting = `groups.${name}.workload.advertisePort`;
-    return (
-      `groups.${name}.workload.port is open to other machines, which now takes a setting. To keep it open, ` +
-      `${setAdvice(setting, true)}. To close it, ${setAdvice(setting, false)}.`
-    );
+    const problem = `groups.${name}.workload.port is open to other machines, which now takes a setting.`;
+    // A template of an earlier version leaves out the members whose endpoint is not published.
+    if (hasTemplates)
+      return `${problem} The running templates need it until they are upgraded, so ${setAdvice(setting, true)}. A later \`up\` can close it, with false.`;
+    if (workload.advertisePort === false) return [];
+    return `${problem} To keep it open, ${setAdvice(setting, true)}. To close it, ${setAdvice(setting, false)}.`;
   });
 }
