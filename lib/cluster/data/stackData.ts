@@ -175,6 +175,8 @@ export class StackData {
 
   /** Whether a member would start on volumes that are new, or that this state has created and never used. */
   startsEmpty(member: string): boolean {
+    // An upgrade copies that data into its new volumes.
+    if (this.unnamedIn(member).length > 0) return false;
     const own = this.stored.filter(({ name }) => name.startsWith(`${member}-`));
     const hasRun = this.#containers.some(({ name }) => name === member);
     return own.every(({ name }) => !hasRun && this.#unused.includes(name));
