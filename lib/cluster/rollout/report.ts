@@ -16,6 +16,9 @@ import { patience, type UserTasks } from "./userTasks.ts";
 import { adviceOnFailedStarts, failedStart } from "../data/firstStarts.ts";
 import { type Reasons } from "../../output/waits.ts";
 
+/** Milliseconds. Docker stamps a line when it reads it, which may be after the exit, and restarts no container sooner than this. */
+const logDelay = 100;
+
 type Members = readonly ScheduledMember[];
 
 const namesOf = (members: Members): string => summarizeNames(members.map(({ name }) => name));
@@ -286,7 +289,7 @@ function describeMembers(
     const { engine, exitedAt, reason = fallback } = observed.get(name) ?? {};
     const hasExited = haveExited || failure === "exited" || keepsExiting;
     return [
-      { name, engine, since, until: hasExited ? exitedAt : undefined },
+      { name, engine, since, until: hasExited && exitedAt ? exitedAt + logDelay : undefined },
       hasExited ? `its container exited ${howOften(restarts)}` : reason,
     ] as const;
   });
