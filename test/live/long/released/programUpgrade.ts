@@ -73,7 +73,8 @@ export function testProgramUpgrade(commit: string, project: string, port: number
     expect((await fetch(`http://127.0.0.1:${port}/`)).status).toBe(200);
     await program.pulumi("destroy", "--yes", "--skip-preview");
     const remains = await program.remains();
-    expect(remains).toEqual([expect.stringMatching(/-db-1-data$/)]);
+    const prefix = `${project}-test-site`;
+    expect(remains).toEqual([`${prefix}-site-db-1-data`, `${prefix}.last-use`]);
     await docker(["volume", "rm", ...remains]);
   });
 }
