@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { undecidedPortErrors } from "../../../../lib/migrations/publishedWorkloads.ts";
+import type { ClusterSettings } from "../../../../lib/settings/types.ts";
 
 const expected = [{ memberName: "web-1.a", tags: { role: "web", endpoint: "192.0.2.10:25001" } }];
 
@@ -8,7 +9,7 @@ function errorsFor(advertisePort?: boolean, templates: object[] = [], hasEarlier
     { name: "web", workload: { port: 80, advertisePort, templates: [] } },
     { name: "lb", workload: { templates } },
   ];
-  const settings = { advertise: "192.0.2.10", groups } as never;
+  const settings = { advertise: "192.0.2.10", groups } as unknown as ClusterSettings;
   return undecidedPortErrors(settings, { hasEarlierImage, expected });
 }
 
