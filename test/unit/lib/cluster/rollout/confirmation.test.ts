@@ -33,6 +33,7 @@ function stackWith({ specs = {}, behind }: Running) {
     const { tags, eventHandlers = [] } = declaredGroups(agents).find((one) => one.group === group)!;
     const LogLevel = behind?.name === name && behind.questions-- > 0 ? "debug" : "";
     return {
+      Declared: { Outdated: "", Due: "", Failure: "", HasBegun: true },
       Loaded: { Tags: tags, EventHandlers: eventHandlers, LogLevel, Edition: "", Templates: null },
     };
   };
