@@ -10,6 +10,7 @@ import { isOnPath } from "../../../lib/system/searchPath.ts";
 import { hasPackage, installPackages, whyPackagesUnavailable } from "../tools/debian.ts";
 import { during } from "../tools/progress.ts";
 import type { Part, Provider } from "./part.ts";
+import { removeStalePidFiles } from "./pidFiles.ts";
 
 const documentation = "https://docs.docker.com/engine/install";
 const engineLog = "/var/log/dockerd.log";
@@ -122,6 +123,7 @@ export async function startEngine(
   const startDaemon = () => {
     // An engine that is still stopping has its files locked, so a new one exits at once: try again.
     if (hasSystemd || daemon?.exitCode === null) return;
+    removeStalePidFiles();
     const log = openSync(engineLog, "a");
     const [file, ...args] = command;
     daemon = spawn(file!, args, { detached: true, stdio: ["ignore", log, log] });
