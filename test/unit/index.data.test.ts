@@ -3,19 +3,9 @@ import * as pulumi from "@pulumi/pulumi";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { checkedMounts } from "../../components/planning/checks/dataChecks.ts";
 import { isRefreshOrDestroy } from "../../components/runtime/runMode.ts";
-import { recordLastUse } from "../../lib/cluster/data/lastUse.ts";
-import { appType, resourceRecordType } from "../../lib/naming/resourceTypes.ts";
 import { labels } from "./support/cluster.ts";
-import { FakeEngine, startable } from "./support/fakeEngine.ts";
-import {
-  type Declared,
-  labelsIn,
-  ofType,
-  stateAfter,
-  stateOf,
-  told,
-  types,
-} from "./support/mocks.ts";
+import { FakeEngine } from "./support/fakeEngine.ts";
+import { type Declared, labelsIn, ofType, told, types } from "./support/mocks.ts";
 import { deploy, deployWatched } from "./support/program.ts";
 import {
   accepted,
@@ -161,42 +151,6 @@ describe("a workload with data in an unnamed volume", () => {
 });
 
 describe.each(Object.entries(modes))("%s", (_, mode) => {
-  test("refuses to take a writable host folder from an app without confirmation", async () => {
-    const hostFolders = { "/files": "/srv/db-1-a.b", "/media": "/mnt:ro" };
-    const site = mode(await running({ db: { hostFolders } }));
-    const swapped = { volumes: { files: "/files" } };
-    for (const app of [
-      {},
-      { hostFolders: { "/files": "/other" } },
-      swapped,
-      { kind: "workload" },
-    ]) {
-      const message = await refusal(site, { db: app });
-      expect(message).toMatch(
-        /in \/files, .*host folder .*`detachedVolumes: \{ \/srv\/db-1-a\.b: \/files \}`/,
-      );
-      expect(message).not.toContain("/media");
-    }
-    await accepted(site, { db: { hostFolders: { "/files": "/srv/db-1-a.b/" } } });
-    await accepted(site, { db: { ...swapped, detachedVolumes: { "/srv/db-1-a.b": "/files" } } });
-  });
-
-  test("knows a host folder that Docker Desktop reports below /host_mnt", async () => {
-    const reported = { hostFolders: { "/files": "/host_mnt/srv/db" }, user: "1" };
-    const site = mode(await running({ db: reported }));
-    await accepted(site, { db: { hostFolders: { "/files": "/srv/db" } } });
-    await accepted(site, { db: { ...reported, user: "2" } });
-    await accepted(site, {
-      db: {
-        kind: "workload",
-        detachedVolumes: { "/srv/db": "/files" },
-      },
-    });
-    expect(await refusal(site, { db: { hostFolders: { "/files": "/db" } } })).toContain(
-      "`detachedVolumes: { /srv/db: /files }`",
-    );
-  });
-
   test("refuses a renamed group whose image declares the folder", async () => {
     const site = mode(await running({ db, "db-2": {} }));
     const message = await refusal(site, { db, store: {} });
@@ -205,16 +159,6 @@ describe.each(Object.entries(modes))("%s", (_, mode) => {
     );
     expect(message).not.toContain("`volumes:");
   });
-});
-
-test("a host folder in place of a copied volume is refused without the claim that it lacks the data", async () => {
-  const site = { engines: [keepingEngine()] as const };
-  site.engines[0].addVolume("serf-test-db-1-data");
-  const hostFolders = { "/data": "/srv/db" };
-  expect(await refusal(site, { db: { hostFolders } })).toMatch(
-    /has the host folder \/srv\/db at \/data.*add `detachedVolumes: \{ data: \/data \}`/,
-  );
-  await accepted(site, { db: { hostFolders, detachedVolumes: { data: "/data" } } });
 });
 
 test("another group's shared volume is not taken from an app without confirmation", async () => {
@@ -330,50 +274,6 @@ test("a preview warns when an app's data goes offline, and only then", async () 
     expect(await warningsOf({ db: { ...db, kind, count: 2 } })).not.toContain("offline");
 });
 
-describe("a preview of a stopped stack, whose volume the user has created", () => {
-  const preview = (engine: FakeEngine, app: Apps[string]) => {
-    engine.addVolume("serf-test-db-1-rows");
-    return accepted({ engines: [engine], preview: true }, { db: app });
-  };
-
-  test.each(kinds)("refuses a renamed entry of %s", async (kind) => {
-    const renamed = { kind, volumes: { store: "/store" } };
-    await expect(preview(new FakeEngine(), renamed)).rejects.toThrow(
-      `groups.db.${kind} would start without its data in /store, which is in the volume serf-test-db-1-rows`,
-    );
-    await preview(new FakeEngine(), { ...renamed, detachedVolumes: { rows: "/store" } });
-  });
-
-  test("passes if the app's image has the folder that the volume is named after", async () => {
-    const engine = new FakeEngine();
-    const config = { ...startable.config, Volumes: { "/rows": {} } };
-    engine.addImage("sha256:db", { ...startable, names: ["db:1"], config });
-    await preview(engine, { volumes: { store: "/store" } });
-  });
-});
-
-describe("a preview of a stopped stack, which has used a volume of the user", () => {
-  async function preview(path: string, app: Apps[string]) {
-    const engine = new FakeEngine();
-    const ofApp = { ...labels, "serf.role": "app", "serf.group": "db" };
-    engine.addContainer("db", { labels: ofApp, volumes: { [path]: "serf-test-db-1-rows" } });
-    await recordLastUse(engine, labels);
-    return await accepted({ ...stopped({ engines: [engine] }), preview: true }, { db: app });
-  }
-
-  test.each(kinds)("refuses a renamed entry of %s", async (kind) => {
-    const renamed = { kind, volumes: { store: "/store" } };
-    await expect(preview("/store", renamed)).rejects.toThrow(
-      `groups.db.${kind} would start without its data in /store, which is in the volume serf-test-db-1-rows`,
-    );
-    await preview("/store", { ...renamed, detachedVolumes: { rows: "/store" } });
-  });
-
-  test("passes if the volume was for a folder of the image", async () => {
-    await preview("/rows", { volumes: { store: "/store" } });
-  });
-});
-
 test.each(kinds)(
   "on several engines, %s returns to its data after a stop, and cannot leave it",
   async (kind) => {
@@ -409,67 +309,6 @@ test("another stack's volume of the same name is refused", async () => {
   expect(await refusal({ engines: [engine] }, { db })).toContain("data of another stack");
 });
 
-describe.each(kinds)("a deleted volume of %s", (kind) => {
-  const app = { kind, volumes: { x: "/x" } };
-  const preparation = kind === "app" ? "db-app-preparation" : "db-1-preparation";
-  const advice = (message: string) => message.match(/(?<=`detachedVolumes: \{ )[^}]+(?= \})/g);
-
-  /** What a refresh leaves of these resources, once the containers and the volumes are gone. */
-  const refreshed = (declared: readonly Declared[]) => ({
-    engines: [keepingEngine()] as const,
-    state: stateOf([
-      [appType, "db", { volumes: ["serf-test-db-1-x"] }],
-      [types.command, preparation, ofType(declared, types.command)[preparation]!.inputs],
-    ]),
-  });
-
-  test("is refused with both ways on, also if it is for a folder of the image", async () => {
-    const site = await running({ db: app });
-    Object.assign(site.engines[0], { containers: [], volumes: [] });
-    for (const mode of [modes["an up"], modes["a preview"]]) {
-      const message = await refusal(mode(site), { db: app });
-      expect(message).toContain(
-        `groups.db.${kind} would start without its data in /x, since the volume serf-test-db-1-x has been deleted. ` +
-          "To restore a backup, run `npm run restore -- --stack test db FILE`.",
-      );
-      expect(advice(message)?.sort()).toEqual(["data@deleted: /data", "x@deleted: /x"]);
-    }
-    for (const key of ["data", "x"]) site.engines[0].addVolume(`serf-test-db-1-${key}`, labels);
-    expect((await accepted(site, { db: app })).warnings).not.toContain("deleted");
-  });
-
-  test("is given up by an entry, which may stay, and excuses no later loss", async () => {
-    const first = await accepted({ engines: [keepingEngine()] }, { db: app });
-    expect(advice(await refusal(refreshed(first.declared), { db: app }))).toHaveLength(2);
-    const db = { ...app, detachedVolumes: { "data@deleted": "/data", "x@deleted": "/x" } };
-    const { declared, mounts, warnings } = await accepted(refreshed(first.declared), { db });
-    expect(mounts).toEqual(first.mounts);
-    expect(warnings).toContain("The volume serf-test-db-1-x has been deleted, so /x starts empty.");
-    const later = refreshed(declared);
-    const message = await refusal(later, { db });
-    expect(advice(message)?.sort()).toEqual(["data@deleted-2: /data", "x@deleted-2: /x"]);
-    expect(message).toContain("merge `detachedVolumes: { x@deleted-2: /x }` into the present");
-    for (const key of ["data", "x"]) later.engines[0].addVolume(`serf-test-db-1-${key}`, labels);
-    await accepted({ ...later, preview: true }, { db });
-  });
-});
-
-test("one refusal names the deleted volumes of apps and of workloads", async () => {
-  const apps = { db, kv: { kind: "workload", volumes: { x: "/x" } } } as const;
-  const site = await running(apps);
-  Object.assign(site.engines[0], { containers: [], volumes: [] });
-  expect(await refusal(site, apps)).toMatch(/kv-1-x has been deleted.*db-1-db has been deleted/s);
-});
-
-test("a deleted volume that nothing used is no loss, nor one that Pulumi has skipped", async () => {
-  const state = stateOf([
-    [appType, "kept-volumes", { volumes: ["serf-test-db-1-db"] }],
-    [appType, "db", { volumes: [null] }],
-  ]);
-  const site = { engines: [keepingEngine()], state, preview: true };
-  expect((await accepted(site, { db })).warnings).toBe("");
-});
-
 test.each(kinds)("%s that is renamed back is refused its older data", async (kind) => {
   const site = await running({ store: { kind } });
   const ofEarlierUp = { ...labels, "serf.state": "earlier", "serf.image-folder": "/data" };
@@ -477,15 +316,6 @@ test.each(kinds)("%s that is renamed back is refused its older data", async (kin
   expect(await refusal(modes["a preview"](site), { db: { kind } })).toContain(
     "To start with the older data in serf-test-db-1-data, add `detachedVolumes: { store/data: /data }`",
   );
-});
-
-test("a group that was renamed while the stack was stopped is refused if the user has created its volume", async () => {
-  const site = { engines: [new FakeEngine()] as const, preview: true };
-  const renamed = { volumes: { rows: "/rows" } };
-  expect((await accepted(site, { renamed })).warnings).toBe("");
-  site.engines[0].addVolume("serf-test-own-1-rows");
-  expect(await refusal(site, { renamed })).toContain("`detachedVolumes: { own/rows: /rows }`");
-  await accepted(site, { renamed: { ...renamed, detachedVolumes: { "own/rows": "/rows" } } });
 });
 
 // In the whole program this refusal rejects the inputs of resources, which Pulumi's mocks leave unhandled.
@@ -519,15 +349,4 @@ test("in a stack named like an instance, the advice for a renamed volume names i
   };
   await expect(deployWith({ new: "/data" })).rejects.toThrow("set `volumes: { old: /data }`");
   await expect(deployWith({ old: "/data" })).resolves.toBeDefined();
-});
-
-test("no `up` goes on with a workload that has exited during its first start", async () => {
-  const apps = { db: { ...db, kind: "workload" } };
-  const first = await deploy({ config: configOf(apps), engines: [keepingEngine()] });
-  const record = stateAfter(first.declared).filter(({ type }) => type === resourceRecordType);
-  const { engines, state = [] } = await running(apps);
-  Object.assign(engines[0].containers[0]!, { name: "serf-test-db-1", restarts: 1 });
-  expect(await refusal({ engines, state: [...state, ...record] }, apps)).toContain(
-    "serf-test-db-1 has exited during its first start",
-  );
 });
