@@ -87,7 +87,9 @@ test("a preview without an engine leaves the record open, so that its saved plan
   const apps = { db: { ...db, kind: "workload" } };
   const recordIn = async (mode: keyof typeof modes) => {
     const { declared } = await accepted(modes[mode](await running(apps)), apps);
-    return stateAfter(declared).find(({ type }) => type === resourceRecordType)!.outputs["volumes"];
+    return stateAfter(declared).find(({ type }) => type === resourceRecordType)!.outputs![
+      "volumes"
+    ];
   };
   expect(await recordIn("a preview")).toBeTypeOf("object");
   expect(await recordIn("a preview without an engine")).toBe(unknownString);
