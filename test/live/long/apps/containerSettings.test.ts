@@ -137,12 +137,14 @@ test("a preview shows no change, even after a refresh", async () => {
 });
 
 test("a release brings a changed env file, and files of 11 MB with a warning, and the ports lead to the new version", async () => {
-  project.write("big", "x".repeat(11 * 2 ** 20));
+  // The warning counts the app's other files too, and rounds up.
+  const size = 10.5 * 2 ** 20;
+  project.write("big", "x".repeat(size));
   const variables = '\uFEFFA=pa#ss\r\nB=#fff\r\nC="say \\"hi\\""\r\nD: 1\r\nVERSION=2\r\n';
   declare(variables, { "/big": "./big" });
   expect(await site.start()).toContain("groups.web.app.files has 11 MB");
   expect(await site.exec("web", 'stat -c %s /big; echo "$A|$B|$C|$D"')).toBe(
-    `${11 * 2 ** 20}\npa#ss|#fff|say "hi"|1`,
+    `${size}\npa#ss|#fff|say "hi"|1`,
   );
   expect(await overTcp()).toBe("2");
   await expectUdpToArrive();
