@@ -51,6 +51,8 @@ export interface FakeContainer {
   /** The UDP ports that it publishes. Default: none. */
   udpPorts?: readonly number[];
   log: string;
+  /** When the engine has read the log, in milliseconds. Default: before any time that is asked for. */
+  loggedAt?: number;
   /** What its program does when the container starts. Default: it keeps running. */
   onStart?: () => void;
   /** Runs a command in it, and returns the output. An error is a command that fails. */

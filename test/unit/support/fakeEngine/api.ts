@@ -105,7 +105,11 @@ function routesOf(
     "GET /containers/json": () =>
       engine.containers.filter(isListed).map((found) => forms.listedContainer(engine, found)),
     "GET /containers/ID/json": (id) => forms.inspectedContainer(engine, container(id)),
-    "GET /containers/ID/logs": (id) => frame(1, Buffer.from(container(id).log)),
+    "GET /containers/ID/logs": (id) => {
+      const { log, loggedAt = 0 } = container(id);
+      const until = Number(parameters.get("until") ?? Infinity) * 1000;
+      return frame(1, Buffer.from(loggedAt <= until ? log : ""));
+    },
     "HEAD /containers/ID/archive": (id) =>
       statHeaders(engine, container(id), parameters.get("path")!) ?? refuse(404, "no such file"),
     "GET /containers/ID/archive": (id) =>

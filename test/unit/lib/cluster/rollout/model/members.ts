@@ -175,7 +175,11 @@ export class Members {
       if (container.isPaused) return "paused";
       return this.isRunning(container) ? "running" : "restarting";
     };
+    const exitedAt = () => (container.restarts > 0 ? (container.startedAt - 1) * 1000 : 0);
     Object.defineProperties(found, {
+      finishedAt: { get: () => new Date(exitedAt()).toISOString() },
+      // Docker may read a process's last line after its exit.
+      loggedAt: { get: () => exitedAt() + 10 },
       state: { get: state },
       restarts: { get: () => container.restarts },
       startedAt: { get: () => new Date(container.startedAt * 1000).toISOString() },
