@@ -17,10 +17,12 @@ import {
   describeFailures,
   describeInterruption,
   describeLeftDown,
+} from "../../lib/cluster/rollout/failures.ts";
+import {
   describeProgress,
   reasonsToWait,
   waitExplainer,
-} from "../../lib/cluster/rollout/report.ts";
+} from "../../lib/cluster/rollout/progress.ts";
 import { Schedule } from "../../lib/cluster/rollout/schedule.ts";
 import { type StopRequest, StopRequests } from "../../lib/cluster/rollout/stopRequests.ts";
 import { MemberUpdates } from "../../lib/cluster/rollout/update.ts";
