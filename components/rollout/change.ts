@@ -32,7 +32,7 @@ import { ignoreEngineError } from "../../lib/docker/api.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import { isInterruptionRequested, recordUnderWay } from "../../lib/system/interruption.ts";
 import { recordFact } from "../../lib/review/facts.ts";
-import { messageOfRunError, throwInputError } from "../runtime/inputError.ts";
+import { describeTaskError, throwInputError } from "../runtime/inputError.ts";
 import {
   haveResourcesSucceeded,
   pulumiCommand,
@@ -336,7 +336,7 @@ export class Change {
       await this.slotOf(name).open();
       return true;
     } catch (error) {
-      this.#errors.add(messageOfRunError(error));
+      this.#errors.add(describeTaskError(error));
       return false;
     }
   }

@@ -24,8 +24,12 @@ export function throwInputError(error: unknown): never {
   throw error instanceof UserError ? runError(error.message) : error;
 }
 
-/** For combining errors that are meant for the user. Any other error is thrown again, with its stack. */
-export function messageOfRunError(error: unknown): string {
+/**
+ * What a combined error says of a task's failure. It does not repeat the error of an input, which Pulumi prints with the
+ * resource. An error that is not meant for the user is thrown again, with its stack.
+ */
+export function describeTaskError(error: unknown): string {
   if (!pulumi.RunError.isInstance(error)) throw error;
-  return error.message;
+  const isOfInput = errors.get(error.message) === error;
+  return isOfInput ? "The change has stopped at the error above." : error.message;
 }

@@ -63,7 +63,9 @@ let model: Model;
 let run: Run;
 
 vi.mock("@pulumi/pulumi", () => ({
-  RunError: class extends Error {},
+  RunError: class RunError extends Error {
+    static isInstance = (error: unknown) => error instanceof RunError;
+  },
   log: {
     info: (message: string) => model.announced.push(message.replaceAll(prefix, "")),
     warn: (message: string) => model.announced.push(message.replaceAll(prefix, "")),
@@ -301,11 +303,12 @@ class Model extends Members {
   }
 
   async #deploy(run: Run): Promise<void> {
-    const { groups, targets, userResources = [] } = run.config;
+    const { groups, targets, userResources = [], changedSettings, taskError } = run.config;
     const plan = await this.plan(run);
     const { seed, joiners } = plan.agents;
     const userTasks = new UserTasks();
-    const change = new Change(plan, new UpLock(), userTasks);
+    const change = new Change({ ...plan, changedSettings }, new UpLock(), userTasks);
+    if (taskError) change.addTask({ name: "release", after: [] }).report(Promise.reject(taskError));
     const base = pause(this.buildTime).then(() => {
       Object.assign(this.groups, groups);
       for (const { container } of this.hasImages ? [seed, ...joiners] : [])

@@ -78,6 +78,9 @@ export interface Config {
   /** The file of a saved plan that lets Pulumi change no member. */
   readonly violatedPlan?: string;
   readonly userResources?: readonly UserResource[];
+  readonly changedSettings?: string;
+  /** With which a task of the layer fails. */
+  readonly taskError?: Error;
   /** Until the first Ctrl-C under `npm start`, and until one that reaches Pulumi. */
   readonly interruptAt?: number | undefined;
   readonly cancelAt?: number | undefined;
