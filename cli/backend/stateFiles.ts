@@ -54,12 +54,13 @@ export function localStateText(stack: string, env: NodeJS.ProcessEnv): string | 
   }
 }
 
+function backupFolder(stack: string): string {
+  return join(stateFolder, "backups", project, stack);
+}
+
 /** The newest of Pulumi's backups of the state that can be read and has resources. */
 export function newestBackup(stack: string): string | undefined {
-  const files = [
-    `${stateFile(stack)}.bak`,
-    ...filesIn(join(stateFolder, "backups", project, stack)),
-  ];
+  const files = [`${stateFile(stack)}.bak`, ...filesIn(backupFolder(stack))];
   const time = (file: string) => statSync(file).mtimeMs;
   return files.filter(hasResources).sort((a, b) => time(b) - time(a))[0];
 }
@@ -80,10 +81,11 @@ function decompress(data: Buffer): string {
   return (magicBytes === "28b52ffd" ? zstdDecompressSync(data) : data).toString();
 }
 
-/** Removes the backups that Pulumi keeps next to the state after it has removed a stack. */
+/** Removes the backups of the state that Pulumi keeps after it has removed a stack. */
 export async function removeCopies(stack: string): Promise<void> {
   const copies = filesOf(stack).filter((file) => basename(file).includes(".bak"));
-  for (const file of copies) await rm(file, { force: true });
+  for (const path of [...copies, backupFolder(stack)])
+    await rm(path, { recursive: true, force: true });
 }
 
 /**
