@@ -8,6 +8,8 @@ const errors = new Map<string, pulumi.RunError>();
 /** An error that Pulumi prints once, made printable, and without a stack trace or a prefix. */
 export function runError(text: string): pulumi.RunError {
   const message = printable(text);
+  // Pulumi reports a failed input as an unhandled rejection. Without a listener, Node.js warns of each later handler.
+  if (errors.size === 0) process.on("rejectionHandled", () => undefined);
   if (!errors.has(message)) {
     // The SDK would put `error serializing property` before the message.
     const fixed = { get: () => message, set: () => undefined };
