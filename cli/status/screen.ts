@@ -137,8 +137,8 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
   for (const text of describeTemplateProblems(templateProblems)) addNote(text);
   if (eventProblems.length > 0) {
     addNote(
-      `These members do not run the declared events, which ${upCommand()} rolls out. If a member fails a payload, or is ` +
-        "not ready with it, first fix or revert that:",
+      `These members do not run the events of the last \`up\`. ${upCommand()} rolls out those that the settings declare now. ` +
+        "If a member fails a payload, or is not ready with it, first fix or revert that:",
       eventProblems.map(({ member, reason }) => `${member}: ${reason}`),
     );
   }

@@ -140,7 +140,7 @@ export function compareLoaded(loaded: Loaded, declared: DeclaredGroup): Found[] 
   ];
   return checks
     .filter(([, isAsDeclared]) => !isAsDeclared)
-    .map(([key, , found]) => ({ key, reason: `it has ${found} than the settings declare` }));
+    .map(([key, , found]) => ({ key, reason: `it has ${found} than the last \`up\` declared` }));
 }
 
 /**

@@ -107,7 +107,7 @@ test("healthy members that a payload has not reached are listed with the reason,
   const [note, ...others] = statusNotes({ ...statusOf([healthy]), eventProblems }, false);
   expect(others).toEqual([]);
   expect(note?.text).toMatch(
-    /which `npm start` rolls out\. If a member fails a payload.* revert that:$/,
+    /of the last `up`\. `npm start` rolls out .* If a member fails a payload.* revert that:$/,
   );
   expect(note?.details).toEqual(["web-1: it still has v1"]);
 });

@@ -41,6 +41,6 @@ test("an `up` reloads only a member that has missed a reload", async () => {
 
 test("an `up` fails if a member keeps reporting something else, although all resources have succeeded", async () => {
   await expect(up(() => true)).rejects.toThrow(
-    "serf-test-seed: it has another log level than the settings declare.",
+    "serf-test-seed: it has another log level than the last `up` declared.",
   );
 });

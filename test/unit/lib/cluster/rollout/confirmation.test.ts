@@ -55,7 +55,7 @@ test("a partial run names the members that it has left out, and those that lack 
   expect((await readDifferences(stack)).map(({ member, reason }) => [member, reason])).toEqual([
     [first, "it still has its previous container"],
     [second, "it has no container"],
-    [names.seed, "it has another log level than the settings declare"],
+    [names.seed, "it has another log level than the last `up` declared"],
   ]);
   expect(await readDifferences(stackWith({}).stack)).toEqual([]);
 });
