@@ -1,10 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
+import { hashOf } from "../../lib/cluster/containers/description.ts";
 import { readyTimeouts } from "../../lib/cluster/containers/readiness.ts";
 import { plannedMembers } from "../../lib/cluster/events/members.ts";
 import { hubOf } from "../../lib/cluster/results/addressees.ts";
 import { guestPatternsOf } from "../../lib/cluster/membership/own.ts";
 import type { Presence } from "../../lib/cluster/membership/presence.ts";
-import { type Agents, withJoiners } from "../../lib/cluster/plan/agents.ts";
+import { type Agents, declaredGroups, withJoiners } from "../../lib/cluster/plan/agents.ts";
 import { agentsCheck, finalCheck, hasStartOrder } from "../../lib/cluster/rollout/plan.ts";
 import { removedEngines, storedEngine } from "../../lib/docker/storedEngines.ts";
 import type { StackPlan } from "../planning/model/stackPlan.ts";
@@ -71,6 +72,7 @@ export function declareConvergence(
         ...checked.containers.map(({ resource }) => resource.id),
         ...(host?.revision === undefined ? [] : [host.revision]),
         ...engines.map(({ storage }) => storage.files.generation),
+        ...(checked === all ? eventsRevision(agents) : []),
       ]),
     };
     return new ConvergenceCheck(plan.nameOf(name), args, plan);
@@ -89,6 +91,13 @@ export function declareConvergence(
     agents: early ?? whole,
     resources: [early, whole, events].filter((step) => step !== undefined),
   };
+}
+
+/** A handler may set tags, which the output `members` has. So the check runs again if the declared events do. */
+function eventsRevision(agents: Agents): string[] {
+  const handling = declaredGroups(agents).filter(({ events }) => events !== undefined);
+  if (handling.length === 0) return [];
+  return [hashOf(handling.map(({ events, edition }) => [events, edition?.hash]))];
 }
 
 /** They stay in the check's input after Pulumi has deleted them, or the next preview would show a change. */

@@ -43,6 +43,19 @@ test("the check is a command, whose result is the stack's output", async () => {
   expect(namesIn(outputs["members"])).toEqual(["a"]);
 });
 
+test("the check runs again for a new payload, since a handler may set tags for it", async () => {
+  const inputFor = async (payload: string) => {
+    const events = JSON.stringify([{ name: "deploy", payload }]);
+    const { declared } = await deploy({
+      config: { ...config, events, handlers: '{"hosts":"user"}' },
+    });
+    return ofType(declared, types.command)["convergence"]!.inputs["stdin"];
+  };
+  const first = await inputFor("1");
+  expect(await inputFor("1")).toEqual(first);
+  expect(await inputFor("2")).not.toEqual(first);
+});
+
 test.each([
   "up --target **::joiner-1",
   "up --exclude **::joiner-2 --exclude-dependents",
