@@ -117,6 +117,9 @@ export function declareServices(
   );
   const route = { ...eventRoute(formation.result, services), containers: [check.generation] };
   const events = declareEvents(plan, route, formation);
+  // A handler may set tags, which the output `members` has.
+  const final =
+    events && new Formation(nameOf("final-formation"), { check, planned: services, events }, link);
   const { resources, isDone } = layer.finish(formation);
   new Protection(nameOf("protection"), plan, [
     ...images.all,
@@ -126,9 +129,10 @@ export function declareServices(
     network,
     formation,
     events,
+    final,
     ...resources,
   ]);
-  const outputs = { ...outputsOf(formation.result, images), network: network.name };
+  const outputs = { ...outputsOf((final ?? formation).result, images), network: network.name };
   return { outputs, stableSeed: outputs.seed, isDone };
 }
 

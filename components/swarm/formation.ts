@@ -13,6 +13,8 @@ export interface FormationArgs {
   readonly check: ScriptInput<SwarmFormationInput>;
   /** The same services as planned, from which a unit test gets its members. */
   readonly planned: readonly PlannedService[];
+  /** The last step of the declared events, after which the members are listed again. Default: this is the first check. */
+  readonly events?: pulumi.Resource;
 }
 
 /** Waits until the tasks of all services see each other alive. */
@@ -21,7 +23,7 @@ export class Formation extends ScriptComponent {
   readonly result: pulumi.Output<SwarmFormationResult>;
 
   constructor(name: string, args: FormationArgs, opts: pulumi.ComponentResourceOptions) {
-    const { check: input, planned } = args;
+    const { check: input, planned, events } = args;
     const resultIn = (printed: ScriptOutput) =>
       printed.apply((text) =>
         text === undefined ? plannedMembers(planned) : (JSON.parse(text) as SwarmFormationResult),
@@ -32,8 +34,9 @@ export class Formation extends ScriptComponent {
       create: "swarmFormation form",
       input,
       outputs,
+      commandOptions: { dependsOn: events ?? [] },
     };
-    super(formationType, name, run, opts);
+    super(events ? "serf:swarm:FinalFormation" : formationType, name, run, opts);
     this.result = resultIn(this.printed);
   }
 }

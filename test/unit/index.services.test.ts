@@ -109,6 +109,17 @@ test("events are sent through an agent on the manager", async () => {
   });
 });
 
+test("the output members has the tags that the events' handlers have set", async () => {
+  const host = { name: "host.1", address: "10.5.0.4", tags: { role: "host" } };
+  const seed = { name: "seed.1", address: "10.5.0.7", tags: { role: "seed", version: "2" } };
+  const stdout = JSON.stringify({ members: [host, seed], view: host });
+  const { outputs } = await deploy({
+    config: { ...config, events: '[{"name": "deploy"}]', handlers: '{"hosts": "user"}' },
+    outputsOf: ({ name }) => (name === "final-formation" ? { id: name, stdout } : undefined),
+  });
+  expect(outputs["members"]).toEqual([host, seed]);
+});
+
 test("the stack's owner is recorded on a config that every manager has", async () => {
   vi.stubEnv("PULUMI_BACKEND_URL", "s3://states");
   const { declared } = await services({ owner: "anna", ttl: "8h" });
