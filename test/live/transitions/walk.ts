@@ -8,6 +8,7 @@ import { type Attempt, attemptUp, isWhole } from "./attempt.ts";
 import { payloadOf } from "./baseStack.ts";
 import { announcedFindings } from "./checks/announced.ts";
 import { containedFindings } from "./checks/contained.ts";
+import { outputFindings } from "./checks/outputs.ts";
 import { differences, type Fingerprint, fingerprintOf } from "./checks/pathIndependent.ts";
 import { reachableFindings } from "./checks/reachable.ts";
 import { leakFindings } from "./checks/secrets.ts";
@@ -215,6 +216,7 @@ export class Walk {
       failed.map(([title, result]) => `after the \`up\`, ${title} ${reasonOf(result)}`),
     );
     const snapshot = await this.#snapshot(true);
+    this.#note("Settled", await outputFindings(deployment, snapshot));
     const lost = [...snapshot.members].filter(
       ([name, { report }]) => marks.has(name) && marks.get(name) !== report["data"],
     );
