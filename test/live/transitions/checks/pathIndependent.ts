@@ -23,7 +23,11 @@ export function fingerprintOf(snapshot: Snapshot, settings: Config): Fingerprint
         value,
       ]),
     ),
-    ...[...alive].map(([name, tags]): [string, unknown] => [`${name} as the seed sees it`, tags]),
+    // No `up` waits for the gossip of the handler's tag. The member's own report has it.
+    ...[...alive].map(([name, tags]): [string, unknown] => [
+      `${name} as the seed sees it`,
+      { ...tags, version: "" },
+    ]),
     ...[...files]
       .filter(([name]) => !historyFiles.test(name))
       .map(([name, text]): [string, unknown] => [`file ${name}`, text]),
