@@ -59,8 +59,10 @@ export function describeTask(service: PlannedService, settings: TaskSettings) {
     order: "stop-first",
     monitor: "10s",
     maxFailureRatio: "0",
-    delay: "0s",
   };
+  // Swarm ends a step also when its task fails, and without a pause begins the next before it has noticed the failure; see
+  // `worker` in swarmkit's manager/orchestrator/update/updater.go.
+  const delay = updatePolicy.parallelism > 0 ? "1s" : "0s";
   return {
     command: [...(extension?.command ?? ["/usr/local/bin/task"])],
     arguments: [
@@ -84,8 +86,8 @@ export function describeTask(service: PlannedService, settings: TaskSettings) {
     logDriver: { name: logging.driver, options: logging.options },
     constraints: constraintsOf(service),
     healthcheck: healthcheckOf(service, atOnce),
-    update: { ...updatePolicy, failureAction: "rollback" },
-    rollback: { ...updatePolicy, failureAction: "pause" },
+    update: { ...updatePolicy, delay, failureAction: "rollback" },
+    rollback: { ...updatePolicy, delay: "0s", failureAction: "pause" },
   };
 }
 

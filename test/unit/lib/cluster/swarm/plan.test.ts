@@ -96,6 +96,8 @@ test.each([
     const service = { ...joiner!, replicas, conduct: { ...joiner!.conduct, events } };
     const { healthcheck, update } = describeTask(service, { ...tasks, maxUnavailable });
     expect(update.parallelism).toBe(parallelism);
+    // Without it, a bad version also gets the next step.
+    expect(update.delay !== "0s").toBe(parallelism > 0);
     expect(healthcheck.tests.includes("--events")).toBe(parallelism > 0);
   },
 );
