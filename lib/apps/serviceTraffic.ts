@@ -36,19 +36,15 @@ export async function findServiceFailure(
   engine: Engine,
   input: ServiceTraffic,
 ): Promise<string | undefined> {
-  const { group, isBalanced, check, startTimeout } = input;
+  const { isBalanced, check } = input;
   const tasks = await waitForTasks(engine, input).catch((error: unknown) => error as Error);
   if (tasks instanceof Error) return tasks.message;
   if (!isBalanced && check === undefined) return undefined;
   const addresses = tasks.expected.map(({ address }) => address);
-  const [view] = (await localViews(engine, input.labels)) as [View];
   const [failure] =
     check === undefined
-      ? await explainingWait(
-          awaitServers(engine, view, { backend: group, addresses, timeout: startTimeout }),
-          () => [[group, "not all instances pass the balancer's check"]],
-        )
-      : await probeInstances(engine, group, addresses, check, view.name, startTimeout);
+      ? await askBalancers(engine, input, addresses)
+      : await probeInstances(engine, input, addresses, check);
   if (failure === undefined) return undefined;
   const checked = tasks.swarm.tasks.find(
     ({ isRunning, address }) => isRunning && addresses.includes(address!),
@@ -147,20 +143,37 @@ async function tryService(engine: Engine, input: ServiceTraffic): Promise<string
   return failure;
 }
 
+/** The balancers that send no requests to some of these addresses at the timeout, each with its reason. */
+async function askBalancers(
+  engine: Engine,
+  { labels, group, startTimeout }: ServiceTraffic,
+  addresses: readonly string[],
+): Promise<Map<string, string>> {
+  const [view] = (await localViews(engine, labels)) as [View];
+  const asked = awaitServers(engine, view, { backend: group, addresses, timeout: startTimeout });
+  return await explainingWait(asked, () => [
+    [group, "not all instances pass the balancer's check"],
+  ]);
+}
+
 /** The addresses of the instances that still fail their health check at the timeout, each with the failure. */
 async function probeInstances(
   engine: Engine,
-  group: string,
+  { labels, group, startTimeout }: ServiceTraffic,
   addresses: readonly string[],
   check: AppCheck,
-  from: string,
-  seconds: number,
 ): Promise<(readonly [string, string])[]> {
+  // The same `up` may be replacing the members, so each check is sent from one that runs then.
+  const probe = async (address: string) => {
+    const [member] = await localViews(engine, labels);
+    if (member === undefined) return "cannot be checked, since no member runs on the manager";
+    return await probeApp(engine, address, check, member.name);
+  };
   const probes = addresses.map(async (address) => {
-    const failure = await pollAloud(() => probeApp(engine, address, check, from), {
+    const failure = await pollAloud(() => probe(address), {
       waitsFor: (failure) => (failure === undefined ? [] : [[group, `${address} ${failure}`]]),
       until: (failure) => failure === undefined,
-      timeout: seconds * 1000,
+      timeout: startTimeout * 1000,
       interval: pollInterval,
     });
     return failure === undefined ? [] : [[address, failure] as const];

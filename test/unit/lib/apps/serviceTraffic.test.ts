@@ -1,5 +1,9 @@
 import { expect, test, vi } from "vitest";
-import { type ServiceTraffic, waitForTraffic } from "../../../../lib/apps/serviceTraffic.ts";
+import {
+  findServiceFailure,
+  type ServiceTraffic,
+  waitForTraffic,
+} from "../../../../lib/apps/serviceTraffic.ts";
 import { waitForTasks } from "../../../../lib/cluster/swarm/convergence.ts";
 import type { EngineRequest } from "../../../../lib/docker/api.ts";
 import { labels } from "../../support/cluster.ts";
@@ -63,4 +67,19 @@ test("the next `up` starts a service again that a failure has stopped", async ()
   const replicas = { old: 3, new: 0 };
   await waitForTraffic(swarmWith(replicas), input);
   expect(replicas).toEqual({ old: 3, new: 2 });
+});
+
+test("an instance is checked from another member when the same `up` replaces the first", async () => {
+  const tasks = { expected: [{ address: "10.0.0.9" }], swarm: { tasks: [] } };
+  vi.mocked(waitForTasks).mockResolvedValue(tasks as never);
+  const engine = new FakeEngine();
+  const ofHost = { ...labels, "serf.role": "host" };
+  const first = engine.addContainer("host.1", { labels: ofHost });
+  first.serve = (_, stdio) => {
+    stdio.end("tunnel: failed: connection refused\n");
+    first.state = "exited";
+    const second = engine.addContainer("host.2", { labels: ofHost });
+    second.serve = (_, stdio) => stdio.write("tunnel: connected\n");
+  };
+  expect(await findServiceFailure(engine, { ...input, check: { port: 80 } })).toBeUndefined();
 });
