@@ -63,8 +63,13 @@ function stopCommands(attempt: Attempt): string[] {
 function payloads(attempt: Attempt): string[] {
   const { before, after, settings } = attempt;
   const runs = ofMembers(attempt).filter(({ what }) => what.startsWith("deployed "));
-  const isNew = ({ name, what }: Happening) =>
-    what !== `deployed ${before.members.get(name)?.report["version"] ?? ""}`;
+  const isNew = ({ id, name, what }: Happening) => {
+    const member = before.members.get(name);
+    const version = member?.report["version"];
+    // A container that keeps crashing has not said what it runs, and runs that again at each start.
+    if (member?.id === id && version === undefined) return false;
+    return what !== `deployed ${version ?? ""}`;
+  };
   // A partial run may start a member with the previous files, and Swarm may roll a service back.
   const abandoned = isWhole(attempt)
     ? runs.filter((run) => run.what !== `deployed ${payloadOf(settings, run.name)}` && isNew(run))
