@@ -101,7 +101,7 @@ async function describeStop(
   const { wanted, done } = progressOf(schedule);
   const edit = describeEdit(failed);
   const progress = failed.some(({ planned }) => planned.isExpected)
-    ? `: ${done} of ${wanted} ${wanted === 1 ? "member was" : "members were"} replaced successfully`
+    ? `: ${done} of ${wanted} ${wanted === 1 ? "member was" : "members were"} changed successfully`
     : ` at ${namesOf(failed)}${edit === undefined ? "" : `, where ${edit}`}`;
   // A workload that was running has not been slow to start.
   const late = culprits.find(

@@ -136,7 +136,7 @@ test("a member that cannot join stops the change, and no other member is touched
   expect(stopped).toHaveLength(1);
   expect(unseen).toHaveLength(1);
   expect(output).toMatch(
-    /The change has stopped: 1 of 6 members were replaced successfully, and no further member was/,
+    /The change has stopped: 1 of 6 members were changed successfully, and no further member was/,
   );
   expect(output).toMatch(/joiner-2: .*seed sees it as left/);
   expect(output).toMatch(/no installed keys could decrypt the message/);

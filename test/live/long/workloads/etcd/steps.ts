@@ -34,7 +34,7 @@ export const steps = {
     await etcd.expectQuorumDuring(async () => {
       // It takes part in the cluster, and exits before `minUptime`.
       etcd.version = { command: ["timeout", "4", "start-etcd"] };
-      await expect(etcd.run("start")).rejects.toThrow(`0 of ${etcd.count} members were replaced`);
+      await expect(etcd.run("start")).rejects.toThrow(`0 of ${etcd.count} members were changed`);
       etcd.version = version;
       await etcd.run("start");
     });

@@ -58,7 +58,7 @@ test("stops at a member that does not come up, and shows its log", async () => {
   model().onTake = (name) =>
     name === "a-2" && Object.assign(version, { exitsAfter: 0, only: name });
   expect(await up(version)).toMatch(
-    /^The change has stopped: 1 of 5 members were replaced .*\na-2: its container exited 3 times\. Its log ends:\n {2}log of a-2\nThe next `up` repairs .*\na-3, a-4, a-5 were not replaced\.$/s,
+    /^The change has stopped: 1 of 5 members were changed .*\na-2: its container exited 3 times\. Its log ends:\n {2}log of a-2\nThe next `up` repairs .*\na-3, a-4, a-5 were not replaced\.$/s,
   );
   expect(steps()).toBe("a-1 a-2");
 });

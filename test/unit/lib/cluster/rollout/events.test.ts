@@ -163,7 +163,7 @@ test("a preStopCommand that fails keeps its member, and stops the change", async
   await model().up({ maxUnavailable: Infinity, groups: groups() });
   model().onPreStop = (name) => name === "db-2" && expect.fail("no replica");
   const error = await model().up({ maxUnavailable: Infinity, groups: groups() });
-  expect(error).toMatch(/^db-2 stays, .*no replica\n.*1 of 3 members were replaced/s);
+  expect(error).toMatch(/^db-2 stays, .*no replica\n.*1 of 3 members were changed/s);
   expect(model().steps).toBe("db-1");
 });
 
