@@ -48,7 +48,9 @@ function factsOf({ isRunning, report, inspected }: Unit): Record<string, unknown
     ...reported,
     isRunning,
     Hostname: Id.startsWith(Config.Hostname) ? "<ID>" : Config.Hostname,
-    Labels: Object.entries(Config.Labels ?? {}).filter(([label]) => !historyLabels.test(label)),
+    Labels: Object.fromEntries(
+      Object.entries(Config.Labels ?? {}).filter(([label]) => !historyLabels.test(label)),
+    ),
     Mounts: Mounts.map(({ Name, Destination }) => `${Destination} from ${Name ?? "the host"}`),
     Networks: Object.entries(NetworkSettings.Networks ?? {}).map(([name, { Aliases }]) => [
       name,
@@ -72,7 +74,7 @@ function maskFor({ members, others }: Snapshot, settings: Config): (text: string
     declared.includes(found) ? found : placeholder;
   const owners = new Map(
     [...members, ...others].flatMap(([name, { container }]) =>
-      Object.values(container?.addresses ?? {}).map((address) => [address, `<address of ${name}>`]),
+      Object.values(container?.addresses ?? {}).map((address) => [address, name]),
     ),
   );
   const seed = [...members.values()].find(({ role }) => role === "seed");
@@ -80,16 +82,25 @@ function maskFor({ members, others }: Snapshot, settings: Config): (text: string
   const configured = Object.entries(secretValues).find(([, value]) => value === key)?.[0];
   // A joiner stays on the engine that it got when it was added, unless its group chooses one.
   const hasPlacement = Object.values(settings["groups"] as object).some((group) => "on" in group);
+  const ofEngine = /(?<=-config-|-data-|serf\.engine=)[ab]\b/g;
+  // A proxy or a scheduler follows its members, unless each engine has one.
+  const isOnOne = (name: string) => others.has(`${name}-a`) !== others.has(`${name}-b`);
   const withoutEngine = (text: string) =>
     hasPlacement
       ? text
-      : text.replaceAll(/(?<=-config-|-data-)[ab]\b|(?<=\[)[ab](?=, serf\.engine)/g, "<engine>");
+      : text
+          .replaceAll(ofEngine, "<engine>")
+          .replaceAll(/([\w-]+)-[ab]\b/g, (found, name: string) =>
+            isOnOne(name) ? `${name}-<engine>` : found,
+          );
   // The tag of a workload's image also hashes whether its `image` has moved, or has followed another one.
   const isPulled = valueAt(settings, "groups.db.workload.image") !== undefined;
   return (text) =>
     withoutEngine(isPulled ? text.replaceAll(/(?<=:db\.workload-)[\da-f]{12}/g, "<hash>") : text)
       .replaceAll(key ?? "<no key>", `<key ${configured ?? "generated"}>`)
-      .replaceAll(/\b10\.(83|213)\.\d+\.\d+\b/g, (address) => owners.get(address) ?? address)
+      .replaceAll(/\b10\.(83|213)\.\d+\.\d+\b/g, (address) =>
+        owners.has(address) ? `<address of ${withoutEngine(owners.get(address)!)}>` : address,
+      )
       .replaceAll(/\b10\.(83|213)\.\d+\./g, unlessDeclared("<subnet>."))
       .replaceAll(/\b2[3-7]\d{3}\b/g, unlessDeclared("<port>"))
       .replaceAll(/(editions\/[\da-f]{12})-[\da-f]{12}/g, "$1-<copy>")
