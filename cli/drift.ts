@@ -13,9 +13,10 @@ import { unrecorded } from "./drift/inspect.ts";
 import { plannedChanges } from "./drift/plannedChanges.ts";
 import { eventRows, peerRows, templateRows } from "./drift/rows.ts";
 import { topologyOf } from "./drift/topology.ts";
-import { command, type CommandStack } from "./stack/arguments.ts";
+import { command } from "./stack/command.ts";
+import type { CommandStack } from "./stack/load.ts";
 import { refuseLargeConfig } from "./stack/settings.ts";
-import { notUpError } from "./stack/state.ts";
+import { notUpError } from "./stack/refusals.ts";
 import { refreshOptions } from "./start/up.ts";
 
 await command(inspectCommands.drift, async ({ options: { json }, ...target }) => {

@@ -7,7 +7,7 @@ import { requireOwnCluster } from "./stack/engineOfStack.ts";
 import { payloadFrom } from "./events/events.ts";
 import { timeoutFrom } from "./events/queryTally.ts";
 import { sendAndWait } from "./events/event.ts";
-import { command } from "./stack/arguments.ts";
+import { command } from "./stack/command.ts";
 import { print, printNote } from "../lib/output/printable.ts";
 
 await command(

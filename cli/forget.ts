@@ -3,7 +3,7 @@ import { forgetMembers, namesIn } from "../lib/cluster/membership/failedMembers.
 import { print } from "../lib/output/printable.ts";
 import { serfCommands } from "./commandLines/cluster.ts";
 import { runningAgents } from "./stack/agents.ts";
-import { command } from "./stack/arguments.ts";
+import { command } from "./stack/command.ts";
 import { requireOwnCluster } from "./stack/engineOfStack.ts";
 
 await command(serfCommands.forget, async ({ positionals, ...target }) => {

@@ -19,7 +19,8 @@ import {
 } from "./import/importedStack.ts";
 import { importReport, list } from "./import/importReport.ts";
 import { starterStack } from "./init/newProject.ts";
-import { command, resolveUserPath } from "./stack/arguments.ts";
+import { resolveUserPath } from "./stack/arguments.ts";
+import { command } from "./stack/command.ts";
 import type { Stack } from "./stack/state.ts";
 
 await command(appCommands.import, async ({ positionals, options, ...target }) => {

@@ -13,7 +13,7 @@ import { inspectCommands } from "./commandLines/cluster.ts";
 import { hostProcessFiles, printHostLog } from "./logs/hostProcess.ts";
 import { type LogLine, logLines } from "./logs/logLines.ts";
 import { masksOf } from "./logs/logMasks.ts";
-import { command } from "./stack/arguments.ts";
+import { command } from "./stack/command.ts";
 import { type StackContainer, stackContainers } from "./stack/clusters.ts";
 import { warnIfForeignCluster } from "./stack/engineOfStack.ts";
 import type { Stack } from "./stack/state.ts";

@@ -4,7 +4,7 @@ import { formatMembers } from "../lib/serf/members.ts";
 import { UserError } from "../lib/system/errors.ts";
 import { inspectCommands, statuses } from "./commandLines/cluster.ts";
 import { explained, tagFilters, throughAgent } from "./stack/agents.ts";
-import { command } from "./stack/arguments.ts";
+import { command } from "./stack/command.ts";
 import { warnIfForeignCluster } from "./stack/engineOfStack.ts";
 import { print, printHighlighted } from "../lib/output/printable.ts";
 

@@ -1,7 +1,7 @@
 /** `npm run monitor`: prints the cluster's events as they happen, until it is interrupted. */
 import { serfCommands } from "./commandLines/cluster.ts";
 import { clusterEvents, eventJson, eventLine } from "./events/events.ts";
-import { command } from "./stack/arguments.ts";
+import { command } from "./stack/command.ts";
 import { warnIfForeignCluster } from "./stack/engineOfStack.ts";
 import { stopSignals } from "../lib/system/foreground.mjs";
 import { print, printHighlighted, printNote } from "../lib/output/printable.ts";

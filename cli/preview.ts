@@ -22,7 +22,9 @@ import {
   policyFlags,
   reviewWriter,
 } from "./preview/preview.ts";
-import { type Arguments, command, type CommandStack } from "./stack/arguments.ts";
+import type { Arguments } from "./stack/arguments.ts";
+import { command } from "./stack/command.ts";
+import type { CommandStack } from "./stack/load.ts";
 import { pulumiEnvironment } from "./stack/engineOfStack.ts";
 import { requirePassphrase } from "./backend/passphrase.ts";
 import { announceNewStack } from "./stack/selection.ts";

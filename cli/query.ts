@@ -14,7 +14,7 @@ import { expectationFrom, timeoutFrom } from "./events/queryTally.ts";
 import { outcomeJson } from "../lib/cluster/results/outcomes.ts";
 import { queryRecipients } from "./events/addressees.ts";
 import { runQuery } from "./events/query.ts";
-import { command } from "./stack/arguments.ts";
+import { command } from "./stack/command.ts";
 import { print, printNote, onOneLine } from "../lib/output/printable.ts";
 
 await command(

@@ -21,9 +21,10 @@ import { appCommands } from "./commandLines/deploy.ts";
 import { interruptible } from "../lib/system/interruptible.ts";
 import { restoreSiteOf, withSettledData } from "./backup/killedRestore.ts";
 import { confirmReplacement, previousFileFor, replaceData } from "./backup/restoreInPlace.ts";
-import { command, resolveUserPath } from "./stack/arguments.ts";
+import { resolveUserPath } from "./stack/arguments.ts";
+import { command } from "./stack/command.ts";
 import { requireOwnCluster } from "./stack/engineOfStack.ts";
-import { currentProject } from "./stack/state.ts";
+import { currentProject } from "./stack/owner.ts";
 import { withTargets } from "../lib/cluster/data/backup/targets.ts";
 import { removeIfEmpty } from "../lib/cluster/data/backup/restore.ts";
 

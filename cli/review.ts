@@ -20,7 +20,7 @@ import { readText } from "../lib/system/localFiles.ts";
 import { deployCommands } from "./commandLines/deploy.ts";
 import { writeStackFile } from "./import/importedStack.ts";
 import { reviewWriter } from "./preview/preview.ts";
-import { command } from "./stack/arguments.ts";
+import { command } from "./stack/command.ts";
 import { defaultStack } from "./stack/selection.ts";
 import type { Stack } from "./stack/state.ts";
 import { startStack } from "./start/start.ts";

@@ -21,7 +21,7 @@ import {
   versionRows,
 } from "./rollback/history.ts";
 import { preparePins } from "./rollback/pins.ts";
-import { command } from "./stack/arguments.ts";
+import { command } from "./stack/command.ts";
 import { confirmDefaultStack } from "./stack/question.ts";
 import { recover } from "./stack/recovery.ts";
 import type { Stack } from "./stack/state.ts";

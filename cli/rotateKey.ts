@@ -18,11 +18,13 @@ import { readAgentFile } from "../lib/serf/open.ts";
 import { replaceFile } from "../lib/system/writtenFiles.ts";
 import { serfCommands } from "./commandLines/cluster.ts";
 import { hasPendingKeyChange } from "./rotateKey/otherChanges.ts";
-import { command } from "./stack/arguments.ts";
+import { command } from "./stack/command.ts";
 import { recover } from "./stack/recovery.ts";
 import { refuseLargeConfig } from "./stack/settings.ts";
 import { runPulumi } from "./backend/runPulumi.ts";
-import { notUpError, ownerOf, readState, refuseUnusable, type Stack } from "./stack/state.ts";
+import { ownerOf } from "./stack/owner.ts";
+import { notUpError, refuseUnusable } from "./stack/refusals.ts";
+import { readState, type Stack } from "./stack/state.ts";
 import { bringUp } from "./start/up.ts";
 
 await command(serfCommands.rotateKey, async (initial) => {

@@ -15,7 +15,7 @@ import { secretsFolder } from "../lib/docker/secrets.ts";
 import { inspectCommands } from "./commandLines/cluster.ts";
 import { hostProcessFiles } from "./logs/hostProcess.ts";
 import { stackContainers } from "./stack/clusters.ts";
-import { command } from "./stack/arguments.ts";
+import { command } from "./stack/command.ts";
 import { warnIfForeignCluster } from "./stack/engineOfStack.ts";
 
 /** The host settings that a new container copies from the app's container. */

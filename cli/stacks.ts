@@ -3,7 +3,7 @@ import { requireEngine } from "../lib/docker/engine.ts";
 import { UserError } from "../lib/system/errors.ts";
 import { keptVolumeNotes } from "../lib/cluster/observe/leftovers.ts";
 import { deployCommands } from "./commandLines/deploy.ts";
-import { command } from "./stack/arguments.ts";
+import { command } from "./stack/command.ts";
 import { prune, readStacks, tableOf } from "./stacks/stacks.ts";
 import { print, printNote } from "../lib/output/printable.ts";
 

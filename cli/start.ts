@@ -1,6 +1,7 @@
 /** `npm start`: brings the stack up and prints the members. */
 import { deployCommands } from "./commandLines/deploy.ts";
-import { resolveUserPath, command } from "./stack/arguments.ts";
+import { resolveUserPath } from "./stack/arguments.ts";
+import { command } from "./stack/command.ts";
 import { checkPlan, originOf } from "./start/plan.ts";
 import { announceNewStack } from "./stack/selection.ts";
 import { startStack } from "./start/start.ts";

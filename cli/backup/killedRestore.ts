@@ -12,7 +12,8 @@ import type { Claim } from "../../lib/cluster/data/claim.ts";
 import { printNote } from "../../lib/output/printable.ts";
 import { namesOf } from "../../lib/naming/names.ts";
 import { attributesImage } from "./attributesImage.ts";
-import { currentProject, ownerOf, type Stack } from "../stack/state.ts";
+import { currentProject, ownerOf } from "../stack/owner.ts";
+import type { Stack } from "../stack/state.ts";
 
 export function findKilledRestore({ stack, engines }: Stack): Promise<Journal | undefined> {
   return readJournal(engines, namesOf(currentProject(), stack).prefix);

@@ -49,7 +49,8 @@ import type { ExpectedMember, Member } from "../../lib/serf/members.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { throughAgent } from "../stack/agents.ts";
 import { unlabelledData } from "../stack/data.ts";
-import { currentProject, keptVolumes, ownerOf, type Stack } from "../stack/state.ts";
+import { currentProject, keptVolumes, ownerOf } from "../stack/owner.ts";
+import type { Stack } from "../stack/state.ts";
 import { swarmRows } from "./swarmRows.ts";
 import {
   differenceRows,

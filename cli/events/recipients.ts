@@ -12,7 +12,8 @@ import { namesOf, withoutSuffix } from "../../lib/naming/names.ts";
 import { rpcPort } from "../../lib/serf/config.ts";
 import { compareNames } from "../../lib/output/names.ts";
 import type { Agent } from "../stack/agents.ts";
-import { currentProject, type Stack } from "../stack/state.ts";
+import { currentProject } from "../stack/owner.ts";
+import type { Stack } from "../stack/state.ts";
 
 export interface Recipients {
   readonly own: readonly Recipient[];

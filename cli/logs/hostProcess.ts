@@ -8,7 +8,7 @@ import { print } from "../../lib/output/printable.ts";
 import { namesOf } from "../../lib/naming/names.ts";
 import { type AgentFiles, agentFiles } from "../../lib/serf/process.ts";
 import { shortNameOf } from "../stack/clusters.ts";
-import { currentProject } from "../stack/state.ts";
+import { currentProject } from "../stack/owner.ts";
 
 /** Undefined unless the member is that process. */
 export function hostProcessFiles(stack: string, member: string): AgentFiles | undefined {

@@ -1,7 +1,8 @@
 /** Checks a destroy, for which Pulumi does not run the program. */
 import { matchesUrn, variableOf } from "../../lib/pulumi/pulumiCommand.ts";
 import { UserError } from "../../lib/system/errors.ts";
-import { readState, refuseOtherProject } from "../stack/state.ts";
+import { refuseOtherProject } from "../stack/refusals.ts";
+import { readState } from "../stack/state.ts";
 import { parseArguments } from "./arguments.ts";
 import { pulumi } from "./run.ts";
 

@@ -13,7 +13,8 @@ import { listOwnContainers } from "../../lib/docker/inventory.ts";
 import { upCommand } from "../../lib/output/advice.ts";
 import { UserError } from "../../lib/system/errors.ts";
 import { engineLabel, groupLabel, memberLabel, stopFirstLabel } from "../../lib/naming/labels.ts";
-import { ownerOf, type Stack } from "../stack/state.ts";
+import { ownerOf } from "../stack/owner.ts";
+import type { Stack } from "../stack/state.ts";
 import { recordedStopsFirst, stopRuleOf } from "../../lib/apps/stopFirst.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 

@@ -12,7 +12,7 @@ import { RpcError } from "../../lib/serf/connection.ts";
 import { compareNames } from "../../lib/output/names.ts";
 import { openWithFiles } from "../../lib/serf/open.ts";
 import type { SerfRpc } from "../../lib/serf/rpc.ts";
-import { currentProject } from "./state.ts";
+import { currentProject } from "./owner.ts";
 
 /** How many agents are tried before a command gives up. */
 const maxAttempts = 5;

@@ -15,7 +15,8 @@ import { namesOf, withoutSuffix } from "../../lib/naming/names.ts";
 import { agentsAmong, type FoundContainer } from "../../lib/docker/found.ts";
 import { listContainers } from "../../lib/docker/inventory.ts";
 import { UserError } from "../../lib/system/errors.ts";
-import { currentProject, type Stack } from "./state.ts";
+import { currentProject } from "./owner.ts";
+import type { Stack } from "./state.ts";
 
 /**
  * Finds a running cluster on the Docker engine by its `serf.stack` label.

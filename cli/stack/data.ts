@@ -2,7 +2,8 @@
 import { type GroupVolume, readGroupVolumes } from "../../lib/cluster/data/groupVolumes.ts";
 import { isAnonymous } from "../../lib/docker/mounts.ts";
 import { stackLabel } from "../../lib/naming/labels.ts";
-import { ownerOf, type Stack } from "./state.ts";
+import { ownerOf } from "./owner.ts";
+import type { Stack } from "./state.ts";
 
 /** @param namedGroup a group that the user has named, which counts even if the settings no longer have it. */
 export function stackData(target: Stack, namedGroup?: string): Promise<GroupVolume[]> {

@@ -24,7 +24,8 @@ import { runPulumi } from "../backend/runPulumi.ts";
 import { isCalled, selectCluster } from "./clusters.ts";
 import { enginesOf } from "./engineOfStack.ts";
 import { stackSettings } from "./settings.ts";
-import { currentProject, readSelectedState, type Stack } from "./state.ts";
+import { currentProject } from "./owner.ts";
+import { readSelectedState, type Stack } from "./state.ts";
 
 interface DeclaredCluster {
   /** The value of its label `serf.stack`. */

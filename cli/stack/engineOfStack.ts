@@ -17,7 +17,8 @@ import { decodedText } from "../../lib/system/localFiles.ts";
 import { stackFileOf } from "../../lib/pulumi/projectFiles.ts";
 import type { ImageNeeds } from "../setup/toolchain.ts";
 import type { StackSettings } from "./settings.ts";
-import { ownerOf, readState, type Stack } from "./state.ts";
+import { ownerOf } from "./owner.ts";
+import { readState, type Stack } from "./state.ts";
 
 type StackEngines = Pick<Stack, "engines" | "engine">;
 

@@ -34,15 +34,8 @@ import { ttlSeconds } from "../../lib/settings/ownership.ts";
 import { listSwarmOwnershipRecords } from "../../lib/cluster/swarm/inventory.ts";
 import { interruptible } from "../../lib/system/interruptible.ts";
 import { confirmAtTerminal } from "../stack/question.ts";
-import {
-  keptVolumes,
-  noState,
-  ownerOf,
-  readStack,
-  readState,
-  type StackState,
-  stacksThatAreUp,
-} from "../stack/state.ts";
+import { keptVolumes, ownerOf } from "../stack/owner.ts";
+import { noState, readStack, readState, type StackState, stacksThatAreUp } from "../stack/state.ts";
 import { foreignAmong, ownObjects } from "../stop/destroy.ts";
 
 /** A stack as the command lists it. */

@@ -1,6 +1,6 @@
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import type { UpListener } from "./afterUp.ts";
-import type { CommandStack } from "../stack/arguments.ts";
+import type { CommandStack } from "../stack/load.ts";
 import { removeEmptyStack, recover } from "../stack/recovery.ts";
 import { createStack } from "../stack/selection.ts";
 import { readState } from "../stack/state.ts";

@@ -27,11 +27,10 @@ import { keepAppData, printDeletedData, printKeptVolumes } from "./keptData.ts";
 import { mayRemove, unidentified } from "./lostState.ts";
 import { refuseLargeConfig } from "../stack/settings.ts";
 import { deploy } from "../pulumi/deploy.ts";
+import { keptVolumes, ownerOf } from "../stack/owner.ts";
 import {
   type ConfiguredStack,
   editDeployment,
-  keptVolumes,
-  ownerOf,
   type Stack,
   stillHasResources,
 } from "../stack/state.ts";

@@ -14,7 +14,8 @@ import {
 } from "../../lib/cluster/preflight/severalEngines.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
-import { ownerOf, type Stack } from "../stack/state.ts";
+import { ownerOf } from "../stack/owner.ts";
+import type { Stack } from "../stack/state.ts";
 import { hasMoved } from "../start/up.ts";
 
 /**

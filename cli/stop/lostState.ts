@@ -26,7 +26,8 @@ import { refuseGuests } from "./destroyChecks.ts";
 import { keepAppData, printKeptVolumes } from "./keptData.ts";
 import { confirmAtTerminal } from "../stack/question.ts";
 import { knownStacksHint } from "../stack/selection.ts";
-import { keptVolumes, type Stack } from "../stack/state.ts";
+import { keptVolumes } from "../stack/owner.ts";
+import type { Stack } from "../stack/state.ts";
 
 /** What the user has confirmed on the command line. */
 interface Consent {

@@ -1,17 +1,18 @@
 /** Runs a command on a stack that the test describes, without reading it through Pulumi. */
 import { vi } from "vitest";
-import type * as commandLines from "../../cli/stack/arguments.ts";
+import { type Arguments, parseCommandLine } from "../../cli/stack/arguments.ts";
+import type { command } from "../../cli/stack/command.ts";
+import type { CommandStack } from "../../cli/stack/load.ts";
 import { stackSettings } from "../../cli/stack/settings.ts";
 import type { Stack } from "../../cli/stack/state.ts";
 import type { Engines } from "../../lib/docker/engine.ts";
 
-type Command = Parameters<typeof commandLines.command>;
+type Command = Parameters<typeof command>;
 
 /** The commands that have been imported, by name. */
 const loaded = vi.hoisted(() => new Map<string, Command>());
 
-vi.mock(import("../../cli/stack/arguments.ts"), async (original) => ({
-  ...(await original()),
+vi.mock(import("../../cli/stack/command.ts"), () => ({
   command: (...args: unknown[]) => {
     loaded.set((args as Command)[0].name, args as Command);
     return Promise.resolve();
@@ -52,14 +53,10 @@ export async function invoke(
   args: readonly string[],
   given: GivenStack,
 ): Promise<number> {
-  const { parseCommandLine } = await import("../../cli/stack/arguments.ts");
   const [line, work] = loaded.get(name)!;
   const target = stackWith(given);
-  const parsed = parseCommandLine(line, [
-    `--stack=${target.stack}`,
-    ...args,
-  ]) as commandLines.Arguments;
-  const stack: commandLines.CommandStack = {
+  const parsed = parseCommandLine(line, [`--stack=${target.stack}`, ...args]) as Arguments;
+  const stack: CommandStack = {
     ...target,
     withTools: () => Promise.resolve(stack),
     readAgain: () => Promise.resolve(stack),

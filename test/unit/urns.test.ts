@@ -45,7 +45,7 @@ test("only the readers of the state, and code that has no state, get the parts o
     "policy/rules/secrets.ts",
   ];
   const printingNames = [
-    "cli/stack/state.ts",
+    "cli/stack/refusals.ts",
     "cli/start/plan.ts",
     "lib/cluster/preflight/replacements.ts",
   ];

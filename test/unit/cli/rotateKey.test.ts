@@ -1,11 +1,11 @@
 import { expect, test, vi } from "vitest";
-import type { CommandStack } from "../../../cli/stack/arguments.ts";
+import type { CommandStack } from "../../../cli/stack/load.ts";
 
 type Work = (given: Pick<CommandStack, "stack" | "resources">) => Promise<number>;
 
 const rotateKey = vi.hoisted((): { work?: Work } => ({}));
 
-vi.mock("../../../cli/stack/arguments.ts", () => ({
+vi.mock("../../../cli/stack/command.ts", () => ({
   command: (_: unknown, work: Work) => {
     rotateKey.work = work;
   },

@@ -2,7 +2,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import { inspectCommands } from "../../../../cli/commandLines/cluster.ts";
 import { deployCommands, appCommands } from "../../../../cli/commandLines/deploy.ts";
 import type { CommandLine } from "../../../../cli/commandLines/types.ts";
-import { command } from "../../../../cli/stack/arguments.ts";
+import { command } from "../../../../cli/stack/command.ts";
 import { runPulumi } from "../../../../cli/backend/runPulumi.ts";
 import { labelList } from "../../../../lib/naming/labels.ts";
 import { commandStackVariable } from "../../../../lib/pulumi/organization.ts";

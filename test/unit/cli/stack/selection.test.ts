@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { commandsByTopic } from "../../../../cli/commandLines/help.ts";
-import { command } from "../../../../cli/stack/arguments.ts";
+import { command } from "../../../../cli/stack/command.ts";
 import { ask } from "../../../../cli/stack/question.ts";
 import { removeEmptyStack } from "../../../../cli/stack/recovery.ts";
 import { createStack, selectedStack } from "../../../../cli/stack/selection.ts";

@@ -3,7 +3,8 @@ import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { runPulumi } from "../../../../cli/backend/runPulumi.ts";
-import { readState, refuseUnusable, type Stack } from "../../../../cli/stack/state.ts";
+import { refuseUnusable } from "../../../../cli/stack/refusals.ts";
+import { readState, type Stack } from "../../../../cli/stack/state.ts";
 import { run } from "../../../../lib/system/run.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
