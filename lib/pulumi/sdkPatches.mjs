@@ -80,16 +80,23 @@ function lazyModule(path) {
  */
 export function patchLoadedSdk({ log, Resource }) {
   skipPromiseStacks();
+  skipResourceStacks(Resource);
   // Debug messages contain the outputs of resources, with secrets in plain text. Pulumi prints them with `--debug`, and
   // with `--logtostderr` from `--verbose=3` on.
   // Source: "RPC finished" in https://github.com/pulumi/pulumi/blob/v3.259.0/sdk/nodejs/runtime/resource.ts
-  const isQuiet = replaceFunction(log, "debug", () => () => Promise.resolve());
-  // The state would hold a stack trace of each resource's declaration, with local paths. Pulumi writes the state after
-  // each resource, so a 10% smaller state also speeds up `up`.
+  return replaceFunction(log, "debug", () => () => Promise.resolve());
+}
+
+/**
+ * The state would hold a stack trace of each resource's declaration, with local paths. Pulumi writes the state after
+ * each resource, so a 10% smaller state also speeds up `up`.
+ *
+ * @param {object} Resource the SDK's class.
+ */
+export function skipResourceStacks(Resource) {
   replaceFunction(internalModule("runtime/stackTrace"), "getStackTrace", () => () => []);
   // Where the SDK collects them up to 3.276.
   replaceFunction(Resource, "callsites", () => () => []);
-  return isQuiet;
 }
 
 /**

@@ -22,11 +22,20 @@ const programs = ["attributes", "balancer", "proxy", "scheduler"] as const;
 
 type Program = (typeof programs)[number];
 
+/** A plan asks for the same hash many times, and each would read the whole build context. */
+const hashes = new Map<string, string>();
+
 /** Hashes only the files of one image, so that an edit of the balancer replaces no other member. */
 export function hashOwnImage(program: Program | undefined, args: BuildArgs): string {
+  const key = JSON.stringify([program, args]);
+  const hash = hashes.get(key) ?? hashBuild(buildContext, args, {}, filesOf(program));
+  hashes.set(key, hash);
+  return hash;
+}
+
+function filesOf(program: Program | undefined): string[] {
   const programOf = (file: string) => programs.find((name) => file.startsWith(`${name}/`));
-  const files = contextFiles(buildContext).filter((file) => programOf(file) === program);
-  return hashBuild(buildContext, args, {}, files);
+  return contextFiles(buildContext).filter((file) => programOf(file) === program);
 }
 
 /** Fills in the fallbacks for base images that are not set. */

@@ -15,7 +15,10 @@ export function groupVariable(group: string, key: string): string {
  */
 export function configurationsIn(environment: unknown): Partial<ConfigurationsInput> | undefined {
   const variables = (environment ?? {}) as Record<string, unknown>;
-  const read = (name: string) => parseJson(String(variables[name]));
+  const read = (name: string) => {
+    const value = variables[name];
+    return typeof value === "string" ? parseJson(value) : undefined;
+  };
   const groups = new Map<string, Partial<GroupConfig>>();
   for (const name of Object.keys(variables)) {
     const [, group, key] = /^SERF_GROUP_(\w+)_(\w+)$/.exec(name) ?? [];

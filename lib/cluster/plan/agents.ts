@@ -168,7 +168,7 @@ export function imageOnEngines(settings: ClusterSettings, ref: string): string {
   return hasEngineList(settings) ? orUnknown(registryImageName(registryOf(settings), ref)) : ref;
 }
 
-/** Returns a function that gives a member its container, and its group's tags. Each image is hashed only once. */
+/** Returns a function that gives a member its container, and its group's tags. */
 export function memberPlanner(input: MemberPlanInput) {
   const { settings, names, fallbacks, extension, workloadImages } = input;
   const { groups, tags, limits, profile } = settings;

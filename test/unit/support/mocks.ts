@@ -3,7 +3,7 @@ import { MockMonitor } from "@pulumi/pulumi/runtime/mocks.js";
 import { afterAll } from "vitest";
 import { decodeSecret } from "../../../lib/cluster/state/secrets.ts";
 import { partsOf } from "../../../lib/naming/urn.ts";
-import { skipPromiseStacks } from "../../../lib/pulumi/sdkPatches.mjs";
+import { skipPromiseStacks, skipResourceStacks } from "../../../lib/pulumi/sdkPatches.mjs";
 import type { Outputs, RecordedResource } from "../../../lib/naming/resourceTypes.ts";
 import type { ConfigurationsInput } from "../../../lib/cluster/configuration/configurations.ts";
 import { configurationsIn as readVariables } from "../../../lib/cluster/configuration/configurationVariables.ts";
@@ -11,6 +11,7 @@ import { urnOf } from "./urns.ts";
 
 // Vitest translates each stack with source maps, which would be half of the time of the tests that declare a whole stack.
 skipPromiseStacks();
+skipResourceStacks(pulumi.Resource);
 
 // The SDK keeps the configuration for the next file in this process.
 afterAll(() => pulumi.runtime.setAllConfig({}));

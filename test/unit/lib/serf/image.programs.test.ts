@@ -1,19 +1,16 @@
 import { appendFileSync, cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { instructionsOf } from "../../../../lib/docker/images/dockerfile.ts";
-import {
-  hashOwnImage,
-  type ImageChoice,
-  imageRef,
-  programBuild,
-  serfBuild,
-} from "../../../../lib/serf/image.ts";
+import { type ImageChoice, programBuild, serfBuild } from "../../../../lib/serf/image.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 const choice = { serfVersion: "0.11.0", builderImage: "go:1", runtimeImage: undefined };
 
-function namesOf(choice: ImageChoice): Record<string, string> {
+/** The names that a new run of the program gives the images. */
+async function namesOf(choice: ImageChoice): Promise<Record<string, string>> {
+  vi.resetModules();
+  const { hashOwnImage, imageRef, programBuild } = await import("../../../../lib/serf/image.ts");
   const serf = imageRef("serf", choice);
   return {
     serf,
@@ -27,7 +24,7 @@ function namesOf(choice: ImageChoice): Record<string, string> {
 const differences = (before: Record<string, string>, after: Record<string, string>) =>
   Object.keys(before).filter((name) => before[name] !== after[name]);
 
-test("an edit changes the names of only those images that are made from the file", () => {
+test("an edit changes the names of only those images that are made from the file", async () => {
   const [clone, copy] = [process.cwd(), temporaryFolder()];
   cpSync("docker", join(copy, "docker"), { recursive: true });
   process.chdir(copy);
@@ -44,9 +41,9 @@ test("an edit changes the names of only those images that are made from the file
     "scheduler/main.go": ["scheduler"],
     "attributes/main.go": ["attributes"],
   })) {
-    const before = namesOf(choice);
+    const before = await namesOf(choice);
     appendFileSync(join("docker", file), "\n");
-    expect(differences(before, namesOf(choice)), file).toEqual(expected);
+    expect(differences(before, await namesOf(choice)), file).toEqual(expected);
   }
 });
 
@@ -54,8 +51,9 @@ test.for([
   [{ serfVersion: "0.10.4" }, ["serf", "balancer"]],
   [{ runtimeImage: "alpine" }, ["serf", "balancer"]],
   [{ builderImage: undefined }, ["serf", "balancer", "proxy", "scheduler"]],
-] as const)("%j changes the names of %j", ([change, expected]) => {
-  expect(differences(namesOf(choice), namesOf({ ...choice, ...change }))).toEqual(expected);
+] as const)("%j changes the names of %j", async ([change, expected]) => {
+  const before = await namesOf(choice);
+  expect(differences(before, await namesOf({ ...choice, ...change }))).toEqual(expected);
 });
 
 test.for(["balancer", "proxy", "scheduler"] as const)(

@@ -25,12 +25,21 @@ export function fakeClient(engine: FakeEngine): EngineClient {
       if (name in engine.answers) return await engine.answers[name]!(request);
       const routes = routesOf(engine, execs, { ...request, name, parameters });
       for (const [pattern, respond] of Object.entries(routes)) {
-        const match = new RegExp(`^${pattern.replace("ID", "(.+)")}$`).exec(name);
+        const match = expressionOf(pattern).exec(name);
         if (match) return await respond(match[1]!);
       }
       throw new Error(`The fake engine does not know the request ${name}.`);
     },
   };
+}
+
+/** The model of the rollout sends so many requests that compiling these for each would be a tenth of its time. */
+const expressions = new Map<string, RegExp>();
+
+function expressionOf(pattern: string): RegExp {
+  const expression = expressions.get(pattern) ?? new RegExp(`^${pattern.replace("ID", "(.+)")}$`);
+  expressions.set(pattern, expression);
+  return expression;
 }
 
 interface Request extends EngineRequest {
