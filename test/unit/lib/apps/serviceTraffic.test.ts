@@ -83,3 +83,12 @@ test("an instance is checked from another member when the same `up` replaces the
   };
   expect(await findServiceFailure(engine, { ...input, check: { port: 80 } })).toBeUndefined();
 });
+
+test("an instance that no member can check is not taken for healthy", async () => {
+  const tasks = { expected: [{ address: "10.0.0.9" }], swarm: { tasks: [] } };
+  vi.mocked(waitForTasks).mockResolvedValue(tasks as never);
+  const unchecked = { ...input, check: { port: 80 }, startTimeout: 0 };
+  expect(await findServiceFailure(new FakeEngine(), unchecked)).toMatch(
+    /^10\.0\.0\.9 cannot be checked, since no member runs on the manager\./,
+  );
+});
