@@ -1,5 +1,9 @@
-/** Waits until a Swarm's tasks have formed a cluster, and prints the members. `run` waits only until the tasks run. */
+/**
+ * Waits until a Swarm's tasks have formed a cluster, and prints the members. `list` also asks each member for its tags, and
+ * `run` waits only until the tasks run.
+ */
 import {
+  listCurrentMembers,
   type SwarmTasksInput,
   waitForFormation,
   waitForTasks,
@@ -8,6 +12,7 @@ import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 
 await runWithStdinInput({
   form: waitForFormation,
+  list: listCurrentMembers,
   run: async (engine, input: SwarmTasksInput) => {
     await waitForTasks(engine, input);
   },

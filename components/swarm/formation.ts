@@ -31,7 +31,7 @@ export class Formation extends ScriptComponent {
     const outputs = (printed: ScriptOutput) => ({ members: resultIn(printed).members });
     const run = {
       inputs: { timeout: input.timeout },
-      create: "swarmFormation form",
+      create: events ? "swarmFormation list" : "swarmFormation form",
       input,
       outputs,
       commandOptions: { dependsOn: events ?? [] },
