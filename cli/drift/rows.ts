@@ -89,7 +89,8 @@ export function engineRows(
         add(`${what}: ${item.what}`, item.expected, item.found);
   }
   for (const file of changedFiles(declared, snapshot)) {
-    add(`file ${file} in ${declared.storage!.volumes.config}`, "as written", "changed");
+    const storage = declared.storages.get(snapshot.filesOn) ?? declared.storage!;
+    add(`file ${file} in ${storage.volumes.config}`, "as written", "changed");
   }
   return rows;
 }

@@ -5,7 +5,7 @@ import { keyringPath } from "../../serf/config.ts";
 import { parseKeyring, sealedGeneration } from "../../serf/keyring.ts";
 import { agentFiles, runsInAnotherFolder, readRunningAgent } from "../../serf/process.ts";
 import type { Member } from "../../serf/members.ts";
-import { hasEditions, type VolumeFiles } from "../editions/volume.ts";
+import { hasEditions } from "../editions/volume.ts";
 import { readConfigVolume } from "../containers/configVolume.ts";
 import { findDriftedContainers, type Edit, type ExpectedContainer } from "../containers/edits.ts";
 import {
@@ -76,7 +76,7 @@ export async function observeCluster(
   const named = [...declared, ...agentsAmong(containers).map(namedAgent), ...hostProcessIn(host)];
   const isShared = suffixesOf(named).length > 0;
   const members = view && ownMembers(await confirmedMembers(view, agents, named), named, guests);
-  const files = await filesOf(containers, view, written);
+  const { files, filesOn } = await filesOf(containers, view, written);
   const seen = byName(ownMembers(view?.members ?? [], named));
   const isAlive = ({ name }: { readonly name: string }) => seen.get(name)?.status === "alive";
   // Only members that the others do not see have to be asked themselves.
@@ -113,6 +113,7 @@ export async function observeCluster(
     ...(isShared && { others: otherMembers(view?.members ?? [], named) }),
     keys: view?.keys ?? [],
     files,
+    filesOn,
     host: await observeHost(
       host,
       common ?? view?.keys,
@@ -130,20 +131,20 @@ async function filesOf(
   containers: readonly FoundContainer[],
   view: AgentView | undefined,
   written: DeclaredState | undefined,
-): Promise<ReadonlyMap<string, string> | undefined> {
+): Promise<Pick<ObservedCluster, "files" | "filesOn">> {
   // Only agents mount that volume. One that is stopped can still be read.
   const byEngine = Map.groupBy(agentsAmong(containers), ({ engine }) => engine.name);
-  const found = await Promise.all(
-    [...byEngine].map(async ([name, engineContainers]) =>
-      view !== undefined && view.engine.name === name && !hasEditions(view.files)
+  const reads = [...byEngine].map(async ([filesOn, engineContainers]) => {
+    const files =
+      view !== undefined && view.engine.name === filesOn && !hasEditions(view.files)
         ? view.files
-        : await firstResponse(engineContainers, ({ id, engine }) => readConfigVolume(engine, id)),
-    ),
-  );
-  const readable = found.filter((files) => files !== undefined);
-  const isUnsealed = (files: VolumeFiles) => sealedGeneration(files) === undefined;
-  const hasDrifted = (files: VolumeFiles) => written && driftedFiles(written, files).length > 0;
-  return readable.find(hasDrifted) ?? readable.find(isUnsealed) ?? readable[0];
+        : await firstResponse(engineContainers, ({ id, engine }) => readConfigVolume(engine, id));
+    return files === undefined ? [] : [{ files, filesOn }];
+  });
+  const copies = (await Promise.all(reads)).flat();
+  const drifted = copies.find(({ files }) => written && driftedFiles(written, files).length > 0);
+  const unsealed = copies.find(({ files }) => sealedGeneration(files) === undefined);
+  return drifted ?? unsealed ?? copies[0] ?? {};
 }
 
 /**

@@ -26,6 +26,8 @@ export interface ObservedCluster {
   readonly keys?: readonly string[];
   /** The files in the configuration volume. Default: no container has the volume. */
   readonly files?: ReadonlyMap<string, string> | undefined;
+  /** The Docker engine with that copy of the volume. Default: the stack has only one. */
+  readonly filesOn?: string | undefined;
   /** What the members lack although no setting has changed, so that Pulumi sees no diff. Default: nothing. */
   readonly differences?: readonly MemberDifference[];
   /** The names of the members that have reported all that the settings declare. Default: none. */
@@ -58,13 +60,18 @@ export function describeEdits(edits: readonly Edit[]): string {
     .join("; ");
 }
 
-/** The files, apart from the keys, that are not as the commands in the state have written them. */
+/**
+ * The files, apart from the keys, that are not as the commands in the state have written them. All Docker engines get the
+ * same files, so a copy has to match the commands of each.
+ */
 export function driftedFiles(
-  { storage, hasEarlierImage }: Pick<DeclaredState, "storage" | "hasEarlierImage">,
+  { storages, hasEarlierImage }: Pick<DeclaredState, "storages" | "hasEarlierImage">,
   files: ObservedCluster["files"],
 ): string[] {
   // An earlier version has written other files, for which there is only the seal.
-  return storage && files && !hasEarlierImage ? changedFiles(storage, files) : [];
+  if (files === undefined || hasEarlierImage) return [];
+  const recorded = [...storages.values()].filter((storage) => storage !== undefined);
+  return [...new Set(recorded.flatMap((storage) => changedFiles(storage, files)))];
 }
 
 /** Whether a cluster has these secrets and no other key. */

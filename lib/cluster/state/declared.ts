@@ -41,19 +41,11 @@ export function declaredIn(resources: readonly StateResource[]) {
     role: labelIn(container.inputs, roleLabel),
   }));
   const convergence = commandInputs(resources, convergenceType).at(0);
-  // All Docker engines have the same files, so only those of the first are compared.
-  const engine = convergence?.engines?.[0]?.name;
-  const writtenBy = (role: Role) =>
-    select(resources, { type: commandType, role, engine }).flatMap(
-      ({ inputs, outputs }) =>
-        (configurationsIn((inputs ?? outputs)["environment"]) as ConfigurationsInput | undefined) ??
-        [],
-    );
-  const storageConfig = writtenBy(storageType).at(0);
-  const groupConfigs = [storageConfig, ...writtenBy("configuration")].flatMap(
-    (written) => written?.groupConfigs ?? [],
+  const first = writtenOn(convergence?.engines?.[0]?.name, resources);
+  const tags = new Map(first.groupConfigs.map(({ group, tags }) => [group, tags]));
+  const engines = select(resources, { type: commandType, role: storageType }).map(
+    ({ identity }) => identity!.engine,
   );
-  const tags = new Map(groupConfigs.map(({ group, tags }) => [group, tags]));
   const hostProcess = commandInputs(resources, hostAgentType).at(0);
   if (hostProcess !== undefined) tags.set("host", hostProcess.tags);
   return {
@@ -90,13 +82,27 @@ export function declaredIn(resources: readonly StateResource[]) {
     /** The members that should be alive; undefined when no `up` has completed. */
     expected: convergence?.expected.map((member) => withWrittenTags(member, tags)),
     guests: convergence?.guests,
-    /** The files written for the agents, with the secrets; undefined when none were written. */
-    storage: storageConfig && {
-      ...storageConfig,
-      groupConfigs,
-      ...commandInputs(resources, storageType, { engine })[0]!,
-    },
+    /** The files written for the agents on the first Docker engine, with the secrets; undefined when none were written. */
+    storage: first.storage,
+    /** The same for each engine, by its name. They differ if an `up` has ended between two engines. */
+    storages: new Map(engines.map((engine) => [engine, writtenOn(engine, resources).storage])),
   };
+}
+
+/** What the commands of a Docker engine have written into its configuration volume. */
+function writtenOn(engine: string | undefined, resources: readonly StateResource[]) {
+  const writtenBy = (role: Role) =>
+    select(resources, { type: commandType, role, engine }).flatMap(
+      ({ inputs, outputs }) =>
+        (configurationsIn((inputs ?? outputs)["environment"]) as ConfigurationsInput | undefined) ??
+        [],
+    );
+  const withKeys = writtenBy(storageType).at(0);
+  const groupConfigs = [withKeys, ...writtenBy("configuration")].flatMap(
+    (written) => written?.groupConfigs ?? [],
+  );
+  const [secrets] = commandInputs(resources, storageType, { engine });
+  return { groupConfigs, storage: withKeys && { ...withKeys, groupConfigs, ...secrets! } };
 }
 
 /**

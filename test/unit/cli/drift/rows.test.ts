@@ -16,6 +16,7 @@ import { readRecordedState } from "../../../../lib/cluster/state/recorded.ts";
 import { configOf, joiner, resources, seed, volumes } from "../../support/deployed.ts";
 import { onlyEngine } from "../../support/engines.ts";
 import { emptyInventory } from "../../support/inventory.ts";
+import { stateOf, types } from "../../support/mocks.ts";
 
 const declared = readRecordedState(resources).declared;
 const files = new Map([
@@ -108,6 +109,24 @@ test("files that a killed `up` has written and sealed differ from the state", ()
   // An earlier version may have written them so.
   const earlier = { ...declared, hasEarlierImage: true };
   expect(engineRows(earlier, { ...whole, files: abandoned })).toEqual([]);
+});
+
+test("files that a killed `up` has written on the second engine differ, although the first has recorded them", () => {
+  const written = (engine: string, tags: object) => {
+    const fleets = [{ ...configOf("seed"), tags }];
+    const input = { fleets, generation: "6", volumes: { config: `config-${engine}` } };
+    const stdin = JSON.stringify({ gossipKey: "key", rpcToken: "token" });
+    const environment = { SERF_CONFIGURATIONS: JSON.stringify(input) };
+    return [types.command, `storage-${engine}`, { environment, stdin }] as const;
+  };
+  const stdin = JSON.stringify({ expected: [], engines: [{ name: "a" }, { name: "b" }] });
+  const rowsWith = (tagsOfB: object) => {
+    const commands = [written("a", {}), written("b", tagsOfB)];
+    const state = stateOf([...commands, [types.command, "convergence", { stdin }]]);
+    return engineRows(readRecordedState(state).declared, { ...whole, filesOn: "b" });
+  };
+  expect(rowsWith({})).toEqual([]);
+  expect(rowsWith({ zone: "former" })).toMatchObject([{ what: "file seed.json in config-b" }]);
 });
 
 test("for a host agent process on another machine, its member status shows whether it runs", () => {

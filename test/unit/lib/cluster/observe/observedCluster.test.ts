@@ -158,7 +158,8 @@ describe("what members share", () => {
   test("is incremented for sealed files that the state's commands have not written", () => {
     const groupConfigs = [{ group: "web", tags: {}, join: [] }];
     const storage = { ...secrets, groupConfigs } as Partial<DeclaredState["storage"]>;
-    const declared = { ...recorded.declared, storage } as DeclaredState;
+    const storages = new Map([[undefined, storage]]);
+    const declared = { ...recorded.declared, storages } as DeclaredState;
     const found = { inventory, ...whole };
     expect(new Generations({ ...recorded, declared }, found).ofCluster(expected, secrets)).toBe(
       "2",

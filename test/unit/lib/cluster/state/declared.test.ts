@@ -44,6 +44,7 @@ test("an empty state has no last `up`", () => {
     keyRotation: 0,
     expected: undefined,
     storage: undefined,
+    storages: new Map(),
   });
 });
 
