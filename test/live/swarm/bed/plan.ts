@@ -68,7 +68,8 @@ export function engineConfig({ number, address, socket }: EnginePlan) {
     tls: false,
     bip: `10.214.${90 + number}.1/24`,
     "default-address-pools": [{ base: `10.214.${(number - 2) * 16}.0/20`, size: 24 }],
-    "insecure-registries": [registryAddress],
+    // Without the scheme, the BuildKit of Docker 20.10 asks for a base image with TLS.
+    "insecure-registries": [`http://${registryAddress}`],
   };
 }
 
