@@ -8,10 +8,11 @@ const mainFiles = ["cluster", "workload", "pulumiInternals"].map(
 
 /** The unit tests that `npm test` leaves to `test:quick`: slow files, and the tests of the workflows, the test harness and benchmarks. */
 const extraUnitFiles = [
-  "test/unit/{examples,interface,index.envFiles,index.movedTags}.test.ts",
-  "test/unit/lib/review/{effects,hiddenInputs,reasons}.test.ts",
-  "test/unit/lib/cluster/rollout/{company,events,unknown,workloads}.test.ts",
+  "test/unit/{examples,imports,interface,index.envFiles,index.movedTags}.test.ts",
+  "test/unit/lib/review/{cautions,effects,hiddenInputs,reasons}.test.ts",
+  "test/unit/lib/cluster/rollout/{company,events,transitions,unknown,workloads}.test.ts",
   "test/unit/lib/cluster/observe/leftovers/walk.test.ts",
+  "test/unit/policy/verdicts.test.ts",
   "test/unit/cli/{init,setup/run}.test.ts",
   "test/unit/cli/development/test*.test.ts",
   "test/unit/{bench,github,live,workflows}/**/*.test.ts",
