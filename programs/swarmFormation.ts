@@ -3,11 +3,11 @@
  * `run` waits only until the tasks run.
  */
 import {
-  listCurrentMembers,
   type SwarmTasksInput,
   waitForFormation,
   waitForTasks,
 } from "../lib/cluster/swarm/convergence.ts";
+import { listCurrentMembers } from "../lib/cluster/swarm/currentMembers.ts";
 import { runWithStdinInput } from "../lib/cluster/helperScript.ts";
 
 await runWithStdinInput({

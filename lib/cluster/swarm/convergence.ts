@@ -10,7 +10,6 @@ import { quoted } from "../../output/printable.ts";
 import { pause } from "../../system/run.ts";
 import { formatTable } from "../../output/table.ts";
 import {
-  byName,
   type Difference,
   hasFormed,
   joinMissing,
@@ -24,9 +23,7 @@ import {
   membersSeenBy,
   repairInterval,
   storedView,
-  synchronize,
   type View,
-  viewFrom,
 } from "../membership/views.ts";
 import { endingOf, searchedLines, taskLog } from "../../docker/logs.ts";
 import { readSwarm, type Swarm, type SwarmPart } from "../../docker/swarm.ts";
@@ -40,7 +37,7 @@ import {
 import { pollAloud, type Reasons } from "../../output/waits.ts";
 
 /** Milliseconds until an agent must answer. */
-const viewTimeout = 10_000;
+export const viewTimeout = 10_000;
 
 export interface SwarmTasksInput extends SwarmPart {
   readonly services: readonly DeclaredService[];
@@ -176,26 +173,6 @@ export async function waitForFormation(
   await prune(state, observation);
   const members = state.members.filter(({ status }) => status === "alive");
   return { view: storedView(state.view), members };
-}
-
-/**
- * Waits like {@link waitForFormation}, and returns the tags that the members have now. A tag that a handler has just set
- * may not have been gossiped yet, and if that packet is lost it takes half a minute.
- */
-export async function listCurrentMembers(
-  engine: Engine,
-  input: SwarmFormationInput,
-): Promise<SwarmFormationResult> {
-  const formed = await waitForFormation(engine, input);
-  const view = viewFrom(formed.view, engine);
-  const others = formed.members.filter(({ name }) => name !== view.name);
-  await synchronize(view, others);
-  const seen = byName(await membersSeenBy(view, viewTimeout));
-  const members = formed.members.map((member) => {
-    const { tags } = seen.get(member.name) ?? member;
-    return { ...member, tags };
-  });
-  return { ...formed, members };
 }
 
 /** Waits until every service runs what was declared, whatever its agents see. Throws like {@link waitForFormation}. */
