@@ -116,7 +116,7 @@ test("a workload that is not ready holds back only the groups after it, and fail
   const declared: Declared[] = [];
   const config = configOf({ ...chain, kv: workload(), shop: app("kv") });
   await expect(deploy({ config, ...engineWith(["mid"]) }, declared)).rejects.toThrow(
-    /serf-test-mid-1: its workload is broken.*were not started or replaced: last, web\.$/s,
+    /serf-test-mid-1: its workload is broken.*stay as they were: last, web\.$/s,
   );
   const steps = ["release", "release.after.kv", "release.after.mid", "last-1", "convergence"];
   expect(orderOf(declared, steps)).toEqual(["release", "release.after.kv"]);

@@ -248,9 +248,7 @@ function describeHeldBack(schedule: Schedule): string[] {
         ]
       : []),
     ...(groups.size > 0
-      ? [
-          `These groups wait for that, and were not started or replaced: ${[...groups].sort().join(", ")}.`,
-        ]
+      ? [`These groups wait for that, and stay as they were: ${[...groups].sort().join(", ")}.`]
       : []),
   ];
 }
