@@ -151,7 +151,10 @@ test("a failing resource costs no member, and the data is restored as the errors
   expect(await rows()).toBe("first\n");
 
   await program.pulumi("destroy", "--yes", "--skip-preview");
-  await docker(["volume", "rm", ...(await program.remains())]);
+  const [removal] = /docker volume rm .*/.exec(readFileSync("docs/teams/component.md", "utf8"))!;
+  const renamed = removal.replaceAll("shop", "packaged-data").replaceAll("dev-app", "test-shop");
+  await program.run("sh", "-c", renamed);
+  expect(await program.remains()).toEqual([]);
   const restored = await program.command("restore", "db", "FILE", "--cluster", "shop");
   expect(restored).toContain(`Restored ${volume}.`);
   await docker(["volume", "rm", volume]);
