@@ -89,9 +89,13 @@ function strandedMembers({ before, after, code, wasSignalled, output }: Attempt)
   const deleted = [...output.matchAll(/Container (\S+) deleted original/g)];
   const isReplaced = (name: string) =>
     deleted.some(([, resource]) => name.endsWith(`-${resource!}`));
-  return [...before.members.keys()]
-    .filter((name) => !after.members.has(name) && isReplaced(name))
-    .map((name) => `the failure has left ${name} deleted`);
+  const members = [...before.members.keys()].filter(
+    (name) => !after.members.has(name) && isReplaced(name),
+  );
+  const services = [...output.matchAll(/Service (\S+) deleted original/g)]
+    .map(([, resource]) => resource!)
+    .filter((resource) => !output.includes(`Service ${resource} created replacement`));
+  return [...members, ...services].map((name) => `the failure has left ${name} deleted`);
 }
 
 /** An app that need not stop first always has an instance. */
