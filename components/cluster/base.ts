@@ -2,6 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { replacedMembers } from "../../lib/cluster/rollout/plan.ts";
 import { unlessRolling, type StackPlan } from "../planning/model/stackPlan.ts";
 import { ownershipId } from "../../lib/naming/names.ts";
+import { prepareNewSubnet } from "../rollout/newSubnet.ts";
 import { promised } from "../runtime/pulumiInternals.ts";
 import type { ClusterBase } from "./clusterBase.ts";
 import { ClusterNetwork } from "./clusterNetwork.ts";
@@ -47,10 +48,9 @@ export function declareBase(plan: StackPlan, images: Images): ClusterBase {
   return { ...base, firstHost, options };
 }
 
-/** Pulumi deletes the members when it replaces their network, without asking the rollout. So that waits for the images too. */
+/** Pulumi deletes the members when it replaces their network. So that waits for the layer's images too. */
 async function beforeNetwork(plan: StackPlan, images: Images): Promise<readonly pulumi.Resource[]> {
-  const { change, recorded, settings } = plan;
   if (replacedMembers(plan).length === 0) return [];
-  await change.layerImages;
-  return recorded.allocation.subnet === settings.subnet.cidr ? [] : images.ready;
+  await plan.change.layerImages;
+  return prepareNewSubnet(plan, images);
 }

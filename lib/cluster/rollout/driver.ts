@@ -96,7 +96,7 @@ export async function drive(schedule: Schedule, deployment: Deployment): Promise
   } finally {
     // An error would make Pulumi stop, perhaps between deleting and creating a member.
     await Promise.allSettled(changes);
-    userTasks.setBlocked(false);
+    userTasks.unblock();
   }
 }
 

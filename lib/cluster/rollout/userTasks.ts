@@ -37,6 +37,9 @@ const isUnderWay = ({ startedAt, cluster }: Task): boolean =>
 /** The program's tasks, as one cluster sees them. */
 export class UserTasks {
   readonly #program: Program;
+  /** The name of the cluster's task in which Pulumi deletes all its members. */
+  #replacesAll: string | undefined;
+  #areAllDeleted = false;
 
   /** @param other any of the same program. */
   constructor(other?: UserTasks) {
@@ -89,10 +92,20 @@ export class UserTasks {
 
   /** @param isBlocked whether Pulumi is replacing a member. */
   setBlocked(isBlocked: boolean): void {
-    const { replacing } = this.#program;
-    if (isBlocked) replacing.set(this, replacing.get(this) ?? Date.now());
-    else replacing.delete(this);
+    if (isBlocked || this.#areAllDeleted) this.#block();
+    else this.#program.replacing.delete(this);
     this.#startUnblocked();
+  }
+
+  /** The cluster's task of this name waits for the others' tasks, and then blocks them until {@link unblock}. */
+  replaceAllMembersWith(name: string): void {
+    this.#replacesAll = name;
+  }
+
+  /** For when Pulumi is done with all members. */
+  unblock(): void {
+    this.#areAllDeleted = false;
+    this.setBlocked(false);
   }
 
   /** The waiting tasks then never start. */
@@ -103,10 +116,10 @@ export class UserTasks {
   /** For when the members that block the tasks may depend on them. Starts the user's tasks, or those of one cluster. */
   force(): void {
     this.#startUnblocked();
-    const waiting = this.#tasks.filter((task) => isWaiting(task) && !this.#followsForced(task));
+    const waiting = this.#tasks.filter((task) => isWaiting(task) && !this.#followsRival(task));
     for (const task of waiting.filter(({ cluster }) => cluster === waiting[0]!.cluster)) {
       task.isForced = true;
-      begin(task);
+      this.#begin(task);
     }
   }
 
@@ -114,26 +127,36 @@ export class UserTasks {
     return [...this.#program.tasks];
   }
 
+  #block(): void {
+    const { replacing } = this.#program;
+    replacing.set(this, replacing.get(this) ?? Date.now());
+  }
+
   #startUnblocked(): void {
     if (this.hasEnded) return;
-    const replacing = [...this.#program.replacing.keys()];
     for (const task of this.#tasks.filter(isWaiting)) {
+      const replacing = [...this.#program.replacing.keys()];
       const isBlocked = replacing.some((cluster) => cluster !== task.cluster);
-      if (!isBlocked && !this.#followsForced(task)) begin(task);
+      if (!isBlocked && !this.#followsRival(task)) this.#begin(task);
     }
   }
 
-  /** The members may just have been slow, and must not be deleted while a forced task can still fail. */
-  #followsForced({ cluster }: Task): boolean {
-    const isRival = (other: Task) =>
-      other.isForced && other.cluster !== cluster && isUnderWay(other);
-    return (
-      cluster !== undefined && this.#program.replacing.has(cluster) && this.#tasks.some(isRival)
-    );
+  /** Members must not be deleted while a task of somebody else can still fail. */
+  #followsRival({ name, cluster }: Task): boolean {
+    if (cluster === undefined) return false;
+    const rivals = this.#tasks.filter((other) => other.cluster !== cluster && isUnderWay(other));
+    if (name === cluster.#replacesAll) return rivals.length > 0;
+    // A task is forced if the members do not reach Pulumi, but they may just have been slow.
+    return this.#program.replacing.has(cluster) && rivals.some(({ isForced }) => isForced);
   }
-}
 
-function begin(task: Task): void {
-  task.startedAt = Date.now();
-  task.start();
+  #begin(task: Task): void {
+    const { name, cluster } = task;
+    if (cluster !== undefined && name === cluster.#replacesAll) {
+      cluster.#areAllDeleted = true;
+      cluster.#block();
+    }
+    task.startedAt = Date.now();
+    task.start();
+  }
 }

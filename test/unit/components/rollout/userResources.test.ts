@@ -1,8 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import type { Cluster } from "../../../../components/runtime/cluster.ts";
 import { interceptRegistrations } from "../../../../components/runtime/pulumiInternals.ts";
 import { watchResources, withUserTasks } from "../../../../components/rollout/userResources.ts";
+import { patience } from "../../../../lib/cluster/rollout/userTasks.ts";
 
 vi.mock(import("../../../../components/runtime/pulumiInternals.ts"), () => ({
   interceptRegistrations: vi.fn(),
@@ -127,4 +128,55 @@ test("once a failure has stopped Pulumi, nothing more goes to it", async () => {
   const seed = declare("seed");
   await pass(60);
   expect([cluster.hasEnded, seed.isSent]).toEqual([true, false]);
+});
+
+describe("a network with which Pulumi deletes all members", () => {
+  function clusterWithNewNetwork(network = "network") {
+    const cluster = clusterWith(network, "seed");
+    cluster.replaceAllMembersWith(network);
+    return cluster;
+  }
+
+  test("waits for a user's resource, and stays away from Pulumi if that fails", async () => {
+    clusterWithNewNetwork();
+    const [hello, network] = [declare("hello"), declare("network")];
+    await pass(60);
+    expect([hello.isSent, network.isSent]).toEqual([true, false]);
+    hello.finish(false);
+    await pass(600);
+    expect(network.isSent).toBe(false);
+  });
+
+  test("waits no longer than a member does", async () => {
+    clusterWithNewNetwork();
+    const [, network] = [declare("hello"), declare("network")];
+    await pass(patience + 3);
+    expect(network.isSent).toBe(true);
+  });
+
+  test("holds back a user's resource until all members are back", async () => {
+    const cluster = clusterWithNewNetwork();
+    const [network, hello] = [declare("network"), declare("hello")];
+    await pass(60);
+    network.finish();
+    // The rollout has handed no member to Pulumi yet.
+    cluster.setBlocked(false);
+    await pass(2);
+    expect([network.isSent, hello.isSent]).toEqual([true, false]);
+    cluster.unblock();
+    await pass(0);
+    expect(hello.isSent).toBe(true);
+  });
+
+  test("goes after that of another cluster", async () => {
+    const one = clusterWithNewNetwork("one-network");
+    clusterWithNewNetwork("two-network");
+    const [first, second] = [declare("one-network"), declare("two-network")];
+    await pass(600);
+    expect([first.isSent, second.isSent]).toEqual([true, false]);
+    first.finish();
+    one.unblock();
+    await pass(0);
+    expect(second.isSent).toBe(true);
+  });
 });
