@@ -15,7 +15,7 @@ const settings = withoutEnvironments(stack);
 const team = new Team(stack, settings);
 const deployed = ["reviewed", `others (${stack}) / apply`];
 
-beforeAll(() => team.begin({ ...siteOn(port), dockerHost: host.address }));
+beforeAll(() => team.begin("git", { ...siteOn(port), dockerHost: host.address }));
 
 test("the first pull request is reviewed, and its merge creates the stack", async () => {
   const change = await team.propose({ "index.html": "first" });

@@ -14,7 +14,7 @@ const settings = {
 };
 const team = new Team(stack, settings);
 
-beforeAll(() => team.begin({ ...siteOn(port), deployOn: "approval" }));
+beforeAll(() => team.begin("tarball", { ...siteOn(port), deployOn: "approval" }));
 
 /** @returns the summary of the merge's run. */
 async function merge(change: Change): Promise<string> {

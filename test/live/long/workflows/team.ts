@@ -1,12 +1,12 @@
 /** A small team follows docs/teams/pull-requests.md, in a private repository that has only a Dockerfile. */
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, onTestFinished } from "vitest";
 import { parseDocument } from "yaml";
 import { docker } from "../../../support/docker.ts";
 import type { Host, RunResult } from "../../../workflows/runner.ts";
 import { containersWith, remainsOf } from "../../support/inspect.ts";
-import { repositoryIn } from "../../support/installedProgram.ts";
+import { packedPackage, repositoryIn } from "../../support/installedProgram.ts";
 import { removeRemains } from "../../support/project.ts";
 import { temporaryFolder } from "../../support/stack.ts";
 import type { Proposal } from "./origin.ts";
@@ -64,17 +64,28 @@ export class Team {
     afterAll(() => removeRemains(stack));
   }
 
-  /** Installs the package from Git with the manual's commands, and commits the result. The stack is never deployed from here. */
-  async begin(config: Readonly<Record<string, unknown>>): Promise<void> {
+  /**
+   * Installs the package with the manual's commands, and commits the result. The stack is never deployed from here.
+   *
+   * @param source From Git, npm installs all of the package's development dependencies in every job, which takes minutes.
+   */
+  async begin(source: "git" | "tarball", config: Readonly<Record<string, unknown>>): Promise<void> {
     await removeRemains(this.#stack);
     writeFileSync(join(origin.folder, "Dockerfile"), dockerfile);
     const page = readFileSync("docs/teams/pull-requests.md", "utf8");
     const [commands] = /^ +echo allow-git[^]*? init --github$/m.exec(page)!;
-    const script = commands.replace(/git\+https\S+/, await repositoryIn(this.#packageFolder));
+    const script = commands.replace(/git\+https\S+/, await this.#provide(source));
     await operateIn(origin.folder, "bash", "-ec", script);
     // The stack `dev` may be running on this machine.
     renameSync(join(origin.folder, "Pulumi.dev.yaml"), join(origin.folder, this.#file));
     await origin.begin({ "index.html": "empty", ...this.withConfig(config) });
+  }
+
+  /** @returns the argument of `npm install`. */
+  async #provide(source: "git" | "tarball"): Promise<string> {
+    if (source === "git") return await repositoryIn(this.#packageFolder);
+    cpSync(await packedPackage(), join(origin.folder, "serf-cluster.tgz"));
+    return "./serf-cluster.tgz";
   }
 
   get #file(): string {
