@@ -2,7 +2,6 @@ import type * as pulumi from "@pulumi/pulumi";
 import { replacedMembers } from "../../lib/cluster/rollout/plan.ts";
 import { unlessRolling, type StackPlan } from "../planning/model/stackPlan.ts";
 import { ownershipId } from "../../lib/naming/names.ts";
-import { prepareNewSubnet } from "../rollout/newSubnet.ts";
 import { promised } from "../runtime/pulumiInternals.ts";
 import type { ClusterBase } from "./clusterBase.ts";
 import { ClusterNetwork } from "./clusterNetwork.ts";
@@ -48,9 +47,15 @@ export function declareBase(plan: StackPlan, images: Images): ClusterBase {
   return { ...base, firstHost, options };
 }
 
-/** Pulumi deletes the members when it replaces their network. So that waits for the layer's images too. */
+/**
+ * Pulumi deletes the members when it replaces their network, without asking the rollout. A failure would leave them deleted,
+ * so the network follows the images, and takes turns with the program's other resources.
+ */
 async function beforeNetwork(plan: StackPlan, images: Images): Promise<readonly pulumi.Resource[]> {
+  const { change, cluster, nameOf, recorded, settings } = plan;
   if (replacedMembers(plan).length === 0) return [];
-  await plan.change.layerImages;
-  return prepareNewSubnet(plan, images);
+  await change.layerImages;
+  if (recorded.allocation.subnet === settings.subnet.cidr) return [];
+  cluster.userTasks?.replaceAllMembersWith(nameOf("network"));
+  return images.ready;
 }

@@ -47,7 +47,7 @@ import {
   checkReplacements,
   refuse,
   warn,
-  checkUpgrade,
+  checkAgainstState,
 } from "./checks/preflight.ts";
 import { reconcile, reserveAddresses, settleKilledRestore } from "./reconcile.ts";
 import { changedSettingsOf, recordFacts } from "./review.ts";
@@ -118,7 +118,7 @@ export async function planStack<Plan, Chosen extends Topology>(
   );
   const services = await topology.planServices(members, layer);
   const wanted: WantedStack = { ...members, ...choice, cluster, services };
-  checkUpgrade(wanted);
+  checkAgainstState(wanted);
 
   const observed = isReachable
     ? await reconcileAndObserve(wanted, layer, topology, lock)

@@ -10,7 +10,6 @@ import { ClusterSecrets } from "../cluster/clusterSecrets.ts";
 import { declareImages, type Images } from "../cluster/images.ts";
 import { declareEvents } from "../cluster/memberEvents.ts";
 import { Protection } from "../cluster/protection.ts";
-import { prepareNewSubnet } from "../rollout/newSubnet.ts";
 import {
   type DeclaredCluster,
   type DeclaredLayer,
@@ -18,7 +17,6 @@ import {
   seedOutput,
   type StackOutputs,
 } from "../runtime/outputs.ts";
-import { knownValue } from "../runtime/outputValues.ts";
 import { identify } from "../runtime/resourceRecord.ts";
 import { ScriptComponent, type ScriptInput, toJson } from "../runtime/runScript.ts";
 import { optionsAfter, type StackPlan } from "../planning/model/stackPlan.ts";
@@ -64,8 +62,7 @@ export function declareServices(
   const { gossipKey, rpcToken } = secrets;
   const ownership = new SwarmOwnership(nameOf(ownershipId), plan, link);
   const networkArgs = { plan, images: images.ready };
-  const networkOptions = optionsAfter(plan, ownership, ...prepareNewSubnet(plan, images));
-  const network = new OverlayNetwork(nameOf("network"), networkArgs, networkOptions);
+  const network = new OverlayNetwork(nameOf("network"), networkArgs, optionsAfter(plan, ownership));
   // The running members rotate their key before the services get the new secret: a task with only the new key could not
   // talk to the others otherwise.
   const rotate = {
@@ -107,7 +104,6 @@ export function declareServices(
 
   const all = [...first, ...joiners];
   const revisions = pulumi.all(all.map(({ revision }) => revision));
-  void Promise.allSettled([knownValue(revisions)]).then(() => plan.cluster.userTasks?.unblock());
   const check = {
     ...tasksOf(plan, all),
     profile: settings.profile,

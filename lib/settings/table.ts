@@ -93,7 +93,7 @@ export const table = {
     description: "The IPv4 subnet of the cluster's network",
     ...orAuto({ allowed: allowedSubnets, parse: planSubnet }, `a free one in ${subnetPool}`),
     change:
-      "the network and all members are replaced; the change is rejected if maxUnavailable is a number",
+      "the network and all members are replaced; the change is rejected if maxUnavailable is a number, and with Swarm services",
     sharing: "printOnly",
   }),
   gossipPort: text({

@@ -7,7 +7,7 @@ import { swarmOwnershipType } from "../../lib/naming/resourceTypes.ts";
 import { FakeEngine } from "./support/fakeEngine.ts";
 import { info } from "./support/fakeEngine/forms.ts";
 import { type Declared, stateOf, types } from "./support/mocks.ts";
-import { addMember, deploy, ownLabels } from "./support/program.ts";
+import { addMember, deploy, downEngine, ownLabels } from "./support/program.ts";
 
 test("requireGossipKey refuses a stack without its key, with the command that sets it", async () => {
   const [engine, declared]: [FakeEngine, Declared[]] = [new FakeEngine(), []];
@@ -45,31 +45,44 @@ test("a changed subnet is refused in a rolling change, since it would take all m
   await move("all");
 });
 
-test.each([
-  ["engines", JSON.stringify([{ name: "a", host: "tcp://a.example:2375" }])],
-  ["swarm", "services"],
-])("a changed subnet is refused in a rolling change with %s too", async (setting, value) => {
+const onSwarm = { registry: "registry.example:5000/serf", gossipPort: "auto", rpcPort: "auto" };
+
+test("a changed subnet is refused in a rolling change with engines too", async () => {
   const engine = new FakeEngine();
   const name = "serf-test";
   engine.addNetwork(name, { labels: ownLabels, subnet: "172.30.0.0/24" });
   const state = stateOf([
     [types.provider, "default-engine", {}],
     [types.network, "network", { id: name, name, labels: labelList(ownLabels) }],
-    setting === "swarm"
-      ? [swarmOwnershipType, "lease", {}]
-      : addMember(engine, "seed", "seed", "172.30.0.2"),
+    addMember(engine, "seed", "seed", "172.30.0.2"),
   ]);
   const config = {
-    [setting]: value,
-    registry: "registry.example:5000/serf",
-    gossipPort: "auto",
-    rpcPort: "auto",
+    ...onSwarm,
+    engines: JSON.stringify([{ name: "a", host: "tcp://a.example:2375" }]),
     subnet: "172.30.1.0/24",
     maxUnavailable: "1",
   };
   await expect(deploy({ config, state, engines: [engine], preview: true })).rejects.toThrow(
     "subnet is 172.30.1.0/24, but the cluster runs in 172.30.0.0/24",
   );
+});
+
+test("a changed subnet is refused once there are services, also in an offline preview", async () => {
+  const [name, subnet] = ["serf-test", "172.30.0.0/24"];
+  const labels = labelList(ownLabels);
+  const base = [
+    [types.provider, "default-engine", {}],
+    [swarmOwnershipType, "lease", {}],
+    [types.network, "network", { id: name, name, labels, ipamConfigs: [{ subnet }] }],
+  ] as const;
+  const config = { ...onSwarm, swarm: "services", subnet: "172.30.1.0/24" };
+  const state = stateOf([...base, [types.service, "seed", { name: "serf-test-seed", labels }]]);
+  const refusal =
+    "subnet is 172.30.1.0/24, but the services run in 172.30.0.0/24, and Swarm cannot";
+  await expect(deploy({ config, state })).rejects.toThrow(refusal);
+  const offline = { config, state, engines: [downEngine()], preview: true };
+  await expect(deploy(offline)).rejects.toThrow(refusal);
+  await deploy({ config, state: stateOf([...base]) });
 });
 
 test("Docker from Ubuntu's snap is refused where AppArmor confines it", async () => {

@@ -6,6 +6,7 @@ import { sharedClusterErrors } from "../../../lib/cluster/preflight/advertised.t
 import { checkAdvertisingHost } from "../../../lib/cluster/preflight/advertisingHost.ts";
 import { firstContactWarnings } from "../../../lib/cluster/preflight/firstContact.ts";
 import { replacementError } from "../../../lib/cluster/preflight/replacements.ts";
+import { serviceSubnetErrors } from "../../../lib/cluster/preflight/severalEngines.ts";
 import { describePreflightErrors } from "../../../lib/cluster/preflight/singleEngine.ts";
 import type { DesiredStack } from "../../../lib/cluster/desiredStack.ts";
 import { providerOf, type RecordedState } from "../../../lib/cluster/state/recorded.ts";
@@ -59,12 +60,17 @@ export async function checkReplacements(
   if (error !== undefined) throw new pulumi.RunError(error);
 }
 
-/** Refuses an upgrade that could not obey `maxUnavailable`, or would close a port unasked. */
-export function checkUpgrade({ settings, recorded, agents }: DesiredStack): void {
+/**
+ * Refuses what the state alone rules out: an upgrade that could not obey `maxUnavailable` or would close a port unasked, and
+ * a new subnet for services.
+ */
+export function checkAgainstState(wanted: DesiredStack): void {
   if (isRefreshOrDestroy()) return;
+  const { settings, recorded, agents } = wanted;
   refuse([
     ...unrollableErrors(settings, recorded.resources, agents.seed.container.image),
     ...undecidedPortErrors(settings, recorded.declared),
+    ...serviceSubnetErrors(wanted),
   ]);
 }
 

@@ -14,9 +14,11 @@ import { destroyCommand } from "../../output/advice.ts";
 import { isShared } from "../../pulumi/backend.ts";
 import { owns } from "../../naming/labels.ts";
 import { volumesOn } from "../../naming/names.ts";
+import { serviceType } from "../../naming/resourceTypes.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import { containersOf } from "../plan/agents.ts";
 import type { RecordedState } from "../state/recorded.ts";
+import { select } from "../state/resources.ts";
 import { placementErrors } from "../swarm/plan.ts";
 import { foreignContainerErrors, rollingErrors, subnetErrors } from "./singleEngine.ts";
 import type { DesiredStack } from "../desiredStack.ts";
@@ -108,8 +110,18 @@ export async function findSwarmErrors(
     ...nameConflicts("the Swarm", "service", serviceNames, foreign),
     ...nameConflicts("the engine", "network", [names.network], foreignNetworks(owner, networks)),
     ...subnetErrors(wanted, networks, await isEngineOnThisHost(engine)),
-    ...rollingErrors(wanted, inventory),
     ...(await foreignContainerErrors(engine, wanted, inventory)),
+  ];
+}
+
+/** Pulumi would delete the apps' services, and then fail on a network that the members' services still use. */
+export function serviceSubnetErrors({ settings, recorded }: DesiredStack): string[] {
+  const [{ subnet }, { cidr }] = [recorded.allocation, settings.subnet];
+  const runsServices = select(recorded.resources, { type: serviceType }).length > 0;
+  if (!runsServices || subnet === undefined || subnet === cidr) return [];
+  return [
+    `subnet is ${cidr}, but the services run in ${subnet}, and Swarm cannot replace their network; set subnet back, ` +
+      `or first destroy the stack with ${destroyCommand()}`,
   ];
 }
 

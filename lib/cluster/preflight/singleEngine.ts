@@ -86,10 +86,10 @@ export function subnetErrors(
 }
 
 export function rollingErrors(
-  { settings: { maxUnavailable, subnet }, names, recorded }: DesiredStack,
+  { settings: { maxUnavailable, subnet }, names }: DesiredStack,
   { networks, containers }: Inventory,
 ): string[] {
-  const hasMembers = recorded.hasServices || containers.some(({ isRunning }) => isRunning);
+  const hasMembers = containers.some(({ isRunning }) => isRunning);
   if (!hasBudget(maxUnavailable) || !hasMembers) return [];
   return networks
     .filter((network) => network.name === names.network && network.subnets.join() !== subnet.cidr)

@@ -88,6 +88,10 @@ function clusterExamples(place: Place): Examples {
   const { engines } = place.settings as { engines?: readonly object[] };
   const needsLogin = "the simulated registry has no login";
   const needsDestroy = "a change is refused until the stack is destroyed";
+  const newSubnet = set("subnet", subnet(place, 1), {
+    subnet: subnet(place, 0),
+    maxUnavailable: undefined,
+  });
   return {
     joiners: set("joiners", 3),
     "joiners/fewer": set("joiners", 1),
@@ -111,10 +115,7 @@ function clusterExamples(place: Place): Examples {
     requireGossipKey: set("requireGossipKey", true, { gossipKey: secret("key") }),
     maxUnavailable: set("maxUnavailable", 2),
     convergenceTimeout: set("convergenceTimeout", 150),
-    subnet: set("subnet", subnet(place, 1), {
-      subnet: subnet(place, 0),
-      maxUnavailable: undefined,
-    }),
+    subnet: place.mode === "services" ? needsDestroy : newSubnet,
     join: set("join", "dns"),
     "join/gateway": set("join", "gateway"),
     gossipPort: set("gossipPort", port(place, 1)),

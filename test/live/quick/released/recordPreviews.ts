@@ -52,7 +52,6 @@ const changes = {
     "swarm-rotate": { keyRotation: 1 },
     "swarm-rolling": { joiners: 3, limits, maxUnavailable: 1 },
     "swarm-pace": { maxUnavailable: 1 },
-    "swarm-subnet": { subnet: "172.31.0.0/24" },
   },
 } as const;
 

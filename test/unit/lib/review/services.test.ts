@@ -135,3 +135,9 @@ test("several services are counted, and their list is truncated", () => {
   expect(scaled.table).toHaveLength(102);
   expect(scaled.table.at(-1)).toEqual(["… and 20 more", "", "", ""]);
 });
+
+test("a replaced service has all its members down", () => {
+  const { verdict, warnings } = summary(service("web", { op: "replace" }));
+  expect(verdict).toContain("taken down and created again");
+  expect(warnings).toEqual(["All members are down at the same time."]);
+});

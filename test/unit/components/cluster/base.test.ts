@@ -1,7 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { expect, test, vi } from "vitest";
 import { labelList } from "../../../../lib/naming/labels.ts";
-import { swarmOwnershipType } from "../../../../lib/naming/resourceTypes.ts";
 import { pause } from "../../../../lib/system/run.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 import { type Declared, stateOf, types } from "../../support/mocks.ts";
@@ -10,16 +9,14 @@ import { addMember, deployProgram, names, ownLabels } from "../../support/progra
 const [name, subnet] = ["serf-test", "172.30.0.0/24"];
 
 /** Deploys while Pulumi works on a resource of the user's. @returns the networks that it gets before that is done. */
-async function networksBesideOwnResource(config: Readonly<Record<string, string>>) {
+async function networksBesideOwnResource(wanted: string) {
   const engine = new FakeEngine();
   engine.addNetwork(name, { labels: ownLabels, subnet });
   const network = { id: name, name, labels: labelList(ownLabels), ipamConfigs: [{ subnet }] };
   const state = stateOf([
     [types.provider, "default-engine", {}],
     [types.network, "network", network],
-    "swarm" in config
-      ? [swarmOwnershipType, "lease", {}]
-      : addMember(engine, "seed", "seed", "172.30.0.2"),
+    addMember(engine, "seed", "seed", "172.30.0.2"),
   ]);
   const declared: Declared[] = [];
   const early = Promise.withResolvers<string[]>();
@@ -35,22 +32,16 @@ async function networksBesideOwnResource(config: Readonly<Record<string, string>
     void watchResources()!.tasks.run("own", ownResource);
     return await stack.declare(cluster);
   };
-  const deployment = { config: { joiners: "0", ...config }, state, engines: [engine] };
+  const deployment = { config: { joiners: "0", subnet: wanted }, state, engines: [engine] };
   await deployProgram({ declare } as never, deployment, declared);
   expect(names(declared, types.network)).toEqual(["network"]);
   return await early.promise;
 }
 
-test.each([
-  ["containers", {}],
-  [
-    "Swarm services",
-    { swarm: "services", registry: "registry.example/serf", gossipPort: "auto", rpcPort: "auto" },
-  ],
-])("with %s, a new subnet waits for the user's resources", async (_, config) => {
-  expect(await networksBesideOwnResource({ ...config, subnet: "172.30.1.0/24" })).toEqual([]);
+test("a new subnet waits for the user's resources", async () => {
+  expect(await networksBesideOwnResource("172.30.1.0/24")).toEqual([]);
 });
 
 test("a network that stays does not wait for them", async () => {
-  expect(await networksBesideOwnResource({ subnet })).toEqual(["network"]);
+  expect(await networksBesideOwnResource(subnet)).toEqual(["network"]);
 });
