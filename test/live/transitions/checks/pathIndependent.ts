@@ -23,6 +23,13 @@ export function fingerprintOf(snapshot: Snapshot, settings: Config): Fingerprint
         value,
       ]),
     ),
+    // The mask hides all other names of engines.
+    ...[...members]
+      .filter(([, { group }]) => valueAt(settings, `groups.${group}.on`) !== undefined)
+      .map(([name, { container }]): [string, unknown] => [
+        `${name}: engine`,
+        container?.engine.name,
+      ]),
     // No `up` waits for the gossip of the handler's tag. The member's own report has it.
     ...[...alive].map(([name, tags]): [string, unknown] => [
       `${name} as the seed sees it`,
@@ -81,18 +88,15 @@ function maskFor({ members, others }: Snapshot, settings: Config): (text: string
   const key = seed?.report["keys"]?.match(/"([^"]+)"/)?.[1];
   const configured = Object.entries(secretValues).find(([, value]) => value === key)?.[0];
   // A joiner stays on the engine that it got when it was added, unless its group chooses one.
-  const hasPlacement = Object.values(settings["groups"] as object).some((group) => "on" in group);
   const ofEngine = /(?<=-config-|-data-|serf\.engine=)[ab]\b/g;
   // A proxy or a scheduler follows its members, unless each engine has one.
   const isOnOne = (name: string) => others.has(`${name}-a`) !== others.has(`${name}-b`);
   const withoutEngine = (text: string) =>
-    hasPlacement
-      ? text
-      : text
-          .replaceAll(ofEngine, "<engine>")
-          .replaceAll(/([\w-]+)-[ab]\b/g, (found, name: string) =>
-            isOnOne(name) ? `${name}-<engine>` : found,
-          );
+    text
+      .replaceAll(ofEngine, "<engine>")
+      .replaceAll(/([\w-]+)-[ab]\b/g, (found, name: string) =>
+        isOnOne(name) ? `${name}-<engine>` : found,
+      );
   // The tag of a workload's image also hashes whether its `image` has moved, or has followed another one.
   const isPulled = valueAt(settings, "groups.db.workload.image") !== undefined;
   return (text) =>
