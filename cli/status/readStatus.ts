@@ -1,5 +1,7 @@
 /** Reads a cluster's status once, for every output format of `npm run status`. */
+import type { BalancedServer } from "../../lib/apps/balancer/control.ts";
 import { findUnretired } from "../../lib/apps/compose/containers.ts";
+import { sharedHost } from "../../lib/apps/plan/services.ts";
 import { describeOwner } from "../../lib/cluster/observe/leftovers.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { destroyCommand, ownCommand, upCommand } from "../../lib/output/advice.ts";
@@ -151,10 +153,20 @@ async function statusOf(
     silent,
     unconfigured,
     faults,
-    waiting: (servers ?? []).filter(({ status }) => status !== "up"),
+    waiting: (servers ?? []).filter(
+      (server) => server.status !== "up" && !isOfRemovedService(server, observed),
+    ),
     connections,
     certificates,
   };
+}
+
+/** Scaling does not reconfigure a Swarm's balancers, and they keep the last servers of an app whose `count` has become 0. */
+function isOfRemovedService(
+  { backend, member }: BalancedServer,
+  { expected }: DriftObservation,
+): boolean {
+  return member === sharedHost(backend) && expected.every(({ tags }) => tags["role"] !== backend);
 }
 
 function isSiteDown({ expected, containers }: DriftObservation): boolean {

@@ -11,7 +11,7 @@ vi.mock("../../../../cli/drift/topology.ts", () => ({
     isComplete: true,
     inspect: () =>
       Promise.resolve({
-        expected: [],
+        expected: [{ name: "api.1", tags: { role: "api" } }],
         members: [],
         containers: [],
         views: [],
@@ -25,7 +25,9 @@ vi.mock("../../../../cli/drift/topology.ts", () => ({
 
 vi.mock("../../../../lib/apps/balancer/control.ts", () => {
   const server = { backend: "web", member: "web-1", address: "10.0.0.9", port: 80, check: "" };
-  const servers = [{ ...server, status: "down", sessions: 0, rate: 2, failed: 0 }];
+  const down = { ...server, status: "down", sessions: 0, rate: 2, failed: 0 };
+  const ofService = (group: string) => ({ ...down, backend: group, member: `${group}.internal` });
+  const servers = [down, ofService("api"), ofService("removed")];
   const serving = { isConfigured: true, servers, connections: { open: 1, most: 10 } };
   const statuses: Record<string, object> = {
     one: serving,
@@ -40,19 +42,26 @@ vi.mock("../../../../lib/apps/balancer/control.ts", () => {
   };
 });
 
+const stack = {
+  resources: [],
+  settings: stackSettings({}),
+  engine: onlyEngine,
+  engines: [onlyEngine],
+} as unknown as Stack;
+
 test("the balancers' reports are merged, and a balancer that serves nothing is named", async () => {
-  expect(
-    await readStatus({
-      resources: [],
-      settings: stackSettings({}),
-      engine: onlyEngine,
-      engines: [onlyEngine],
-    } as unknown as Stack),
-  ).toMatchObject({
+  expect(await readStatus(stack)).toMatchObject({
     silent: ["two", "hung", "new"],
     unconfigured: ["new"],
-    waiting: [{ member: "web-1", rate: 4 }],
+    waiting: expect.arrayContaining([
+      expect.objectContaining({ member: "web-1", rate: 4 }),
+    ]) as unknown,
     connections: { open: 2, most: 20 },
     certificates: undefined,
   });
+});
+
+test("the last server of a service whose count is 0 is not waited for", async () => {
+  const { waiting } = await readStatus(stack);
+  expect(waiting.map(({ member }) => member)).toEqual(["web-1", "api.internal"]);
 });
