@@ -38,7 +38,8 @@ async function strayAnswers({ after, settings }: Attempt): Promise<string[]> {
   if (!apps.some((app) => "host" in app) || isAnyHost || !seed || !balancer) return [];
   const request = `wget -qO /dev/null --header 'Host: other.invalid' http://${balancer.address!}:8080/passwd 2>&1 || true`;
   const answer = await execute(seed.engine, seed.id, ["sh", "-c", request], 30_000);
-  return answer.includes("404")
+  const refusal = valueAt(settings, "balancer.maintenance") ? "503" : "404";
+  return answer.includes(refusal)
     ? []
     : [`a request for another host name got "${answer.trim() || "200"}"`];
 }
