@@ -172,13 +172,30 @@ export async function removeOldImages(
   earlier: readonly Version[],
 ): Promise<void> {
   const [builder, ...others] = input.engines;
-  await removeOldImagesOn(builder, input, kept, earlier);
+  const builtForOthers = await builtImagesUsedOn(others, builder, input);
+  await removeOldImagesOn(builder, input, kept, earlier, builtForOthers);
   if (others.length === 0) return;
   // The other engines pull by digest, so only the first has the name of an image whose containers are still to come.
   const built = (await listImages(builder, input.labels))
     .filter((image) => stackImage(image, input.labels)?.names.length)
     .map(({ id }) => id);
   await Promise.all(others.map((engine) => removeOldImagesOn(engine, input, kept, earlier, built)));
+}
+
+/** Each `up` expects an image on the engine that has built it, wherever its containers run. */
+async function builtImagesUsedOn(
+  engines: readonly Engine[],
+  builder: Engine,
+  { labels }: ImageOwner,
+): Promise<string[]> {
+  if (engines.length === 0) return [];
+  const used = (await Promise.all(engines.map(usedImageIds))).flat();
+  return (await listImages(builder, labels)).map(({ id }) => id).filter((id) => used.includes(id));
+}
+
+async function usedImageIds(engine: Engine): Promise<string[]> {
+  const containers = await engine.client.request({ method: "GET", path: "/containers/json?all=1" });
+  return (containers as readonly { readonly ImageID: string }[]).map(({ ImageID }) => ImageID);
 }
 
 async function removeOldImagesOn(
@@ -197,10 +214,7 @@ async function removeOldImagesOn(
     (await Promise.all(images.map(findByReference))).filter((image) => image !== undefined);
   const known = new Set(imagesOf(earlier).map(({ name }) => normalizeImageName(name)));
   // The images of jobs and of the scheduler belong to no version.
-  const containers = await engine.client.request({ method: "GET", path: "/containers/json?all=1" });
-  const used = (containers as readonly { readonly ImageID: string }[]).map(
-    ({ ImageID }) => ImageID,
-  );
+  const used = await usedImageIds(engine);
   const declared = await Promise.all(others.map(({ image }) => findImage(engine, image)));
   const wanted = [...(await findAll(imagesOf(kept))), ...declared];
   const needed = new Set([...wanted.flatMap((image) => image?.Id ?? []), ...used, ...sparedIds]);

@@ -137,6 +137,17 @@ test("nor is its copy on another engine, where it has no name", async () => {
   expect(engines[1].images.map(({ id }) => id)).toEqual(["wanted"]);
 });
 
+test("a built image stays on the first engine while a container on another one uses it", async () => {
+  const engines = [new FakeEngine("a"), new FakeEngine("b")] as const;
+  const config = { Labels: labels };
+  for (const id of ["clock", "old"])
+    engines[0].addImage(id, { config, names: [`serf-test:${id}-0123456789ab`] });
+  engines[1].addImage("clock", { config });
+  engines[1].addContainer("scheduler", { image: "clock" });
+  await removeOldImages({ labels, engines }, [], []);
+  expect(engines[0].images.map(({ id }) => id)).toEqual(["clock"]);
+});
+
 test("a user's untagged image gets a tag only if the engine does not list it, since the provider would miss it", async () => {
   const engine = new FakeEngine();
   for (const id of ["listed", "parent"]) engine.addImage(id);
