@@ -4,6 +4,7 @@ import { walkSteps } from "../support/walks.ts";
 import { type Mode, modes, samplePlace } from "./baseStack.ts";
 import { drawTransitions } from "./draw.ts";
 import { Deployment, type Setup } from "./modes/deployment.ts";
+import { sweepTransitions } from "./sweep.ts";
 import { nameOf, type Transition, transitionNamed } from "./transition.ts";
 import { Walk } from "./walk.ts";
 import { tmpdir } from "node:os";
@@ -13,6 +14,7 @@ import { withLock } from "../../../lib/system/lock.mjs";
 /** The transitions in `SERF_TRANSITIONS`, or else those of `SERF_RANDOM_SEED`. */
 export function chosenTransitions(mode: Mode): Transition[] {
   const { SERF_TRANSITIONS: names, SERF_RANDOM_SEED: seed = "1" } = process.env;
+  if (names === "every-setting") return sweepTransitions(samplePlace(mode));
   if (names !== undefined) return names.trim().split(/\s+/).map(transitionNamed);
   // Each mode draws other examples.
   return drawTransitions(
