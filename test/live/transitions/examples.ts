@@ -336,7 +336,8 @@ function balancerExamples(place: Place): Examples {
   return {
     balancer: { change: site(place), needs: {} },
     ...own("port", port(place, 11)),
-    ...own("address", place.address),
+    // With several engines, the balancer may run on a host that lacks the place's address.
+    ...own("address", place.mode === "engines" ? "0.0.0.0" : place.address),
     ...own("count", 2),
     ...own("answerTimeout", 30),
     ...own("idleTimeout", 600),
