@@ -75,9 +75,7 @@ test("the chain and a workload that retries come up beside a broken workload, wh
 
 test("a link that fails its rolling change holds back only the next, which keeps serving at its previous port", async () => {
   configure(chain(2, { beforeMid: "echo no such table; exit 3", webPort: 8001 }));
-  expect(await pulumi.fail("up", ...atOnce)).toMatch(
-    /no such table[^]*stay as they were: web\./,
-  );
+  expect(await pulumi.fail("up", ...atOnce)).toMatch(/no such table[^]*stay as they were: web\./);
   expect(await pageOf("db")).toBe("db2");
   expect(await page()).toBe("web1 mid1 db1");
 });
