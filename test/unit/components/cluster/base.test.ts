@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { expect, test, vi } from "vitest";
+import type { Cluster } from "../../../../components/runtime/cluster.ts";
 import { labelList } from "../../../../lib/naming/labels.ts";
 import { pause } from "../../../../lib/system/run.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
@@ -25,7 +26,7 @@ async function networksBesideOwnResource(wanted: string) {
     await pause(1000);
     early.resolve(names(declared, types.network));
   };
-  const declare = async (cluster: never) => {
+  const declare = async (cluster: Cluster) => {
     const { watchResources } = await import("../../../../components/rollout/userResources.ts");
     const { default: stack } = await import("../../../support/program.ts");
     await pulumi.runtime.runInPulumiStack(() => Promise.resolve());
